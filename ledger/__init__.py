@@ -1,7 +1,8 @@
-"""The shared ledger: canonical encoding, signed statements, the log and its proofs, the state, offline checks.
+"""The shared ledger: canonical encoding, signed statements, the log and its proofs, the state, and offline
+verification.
 
-Promises: everything here works on bytes, without network, clock or server. Each format is one small file
-(`docs/formats.md`). There are four classes of error (`ledger.errors`).
+Everything here works on bytes, without a network, clock or server. Each format has one small module
+(`docs/formats.md`). Errors fall into four classes (`ledger.errors`).
 
-Does not: know what a declaration or an escort is, or who orders the statements. It imports nothing else of ours.
+This package knows nothing about declarations, escorts or consensus, and imports no other Comity package.
 """

@@ -1,7 +1,7 @@
-"""Writes files that people keep: completely under their name, or not at all.
+"""Writes files atomically: a file appears complete under its name, or not at all.
 
-Promises: this holds even if the disk is full or the power fails. A failed write leaves nothing behind, and the error
-names the file that the user asked for.
+This is true even if the disk is full or the power fails. A failed write removes its temporary file, and the error names
+the target file.
 """
 
 from __future__ import annotations
@@ -15,27 +15,27 @@ from pathlib import Path
 from typing import BinaryIO
 
 PUBLIC_FILE_MODE = 0o644
-# What holds other people's data, or a secret: for whoever made it alone.
+# Owner-only permissions, for secrets and other people's data.
 PRIVATE_FILE_MODE = 0o600
 PRIVATE_FOLDER_MODE = 0o700
 _WINDOWS = os.name == "nt"
 
 
 def replace_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE) -> None:
-    """Write a file, in place of what may be there. Raises OSError."""
-    with _beside(path, data, mode, durable=True) as part:
+    """Write a file atomically, replacing any existing one. Raises OSError."""
+    with _temporary_file(path, data, mode, durable=True) as part:
         part.replace(path)
 
 
 def write_new_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE, *, durable: bool = True) -> None:
-    """Write a file that is not there yet. Raises FileExistsError, OSError."""
-    with _beside(path, data, mode, durable=durable) as part:
+    """Create a file atomically. Raises FileExistsError if it exists, and OSError if the write fails."""
+    with _temporary_file(path, data, mode, durable=durable) as part:
         try:
             os.link(part, path)
         except FileExistsError:
             raise
         except OSError:
-            # A file system without links.
+            # The file system does not support hard links.
             if os.path.lexists(path):
                 raise FileExistsError(path) from None
             part.rename(path)
@@ -65,8 +65,8 @@ def lock_exclusively(file: BinaryIO) -> None:
 
 
 @contextmanager
-def _beside(path: Path, data: bytes, mode: int, *, durable: bool) -> Iterator[Path]:
-    """The data in a file of another name, to be given the right one."""
+def _temporary_file(path: Path, data: bytes, mode: int, *, durable: bool) -> Iterator[Path]:
+    """Write the data to a temporary file next to `path`, and yield its path for the caller to rename."""
     part = path.with_name(f".{secrets.token_hex(8)}.part")
     try:
         descriptor = os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
@@ -77,7 +77,7 @@ def _beside(path: Path, data: bytes, mode: int, *, durable: bool) -> Iterator[Pa
                 os.fsync(descriptor)
         yield part
         if durable:
-            with suppress(OSError):  # the file is whole; some file systems sync no folders
+            with suppress(OSError):  # the file is complete; some file systems cannot sync directories
                 sync(path.parent)
     except FileExistsError:
         raise

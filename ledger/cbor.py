@@ -1,20 +1,21 @@
-"""Deterministic CBOR: RFC 8949 section 4.2.1 (core deterministic encoding), limited to the values that are hashed here.
+"""Deterministic CBOR: RFC 8949 section 4.2.1 (core deterministic encoding), limited to the values that the ledger
+hashes.
 
-Promises: each value has exactly one encoding. `decode` accepts only what `encode` produces: `encode(decode(x)) == x`,
+Guarantees: each value has exactly one encoding. `decode` accepts only what `encode` produces: `encode(decode(x)) == x`,
 or `x` is refused. Map keys are unique and in bytewise order of their encodings, integers and lengths are as short as
 possible, lengths are definite, text is valid UTF-8, and nothing follows the item. Values are integers, text, bytes,
 booleans, null, arrays, and maps whose keys are text or integers.
 
-Does not: know tags, floats, undefined or other simple values. `ledger.statement` reads the one tag of a statement.
+Tags, floats, undefined and other simple values are not supported. `ledger.statement` reads the one tag of a statement.
 
-How `decode` works: cbor2 builds the value, and then its length is compared. Bytes without tags and indefinite lengths
-cannot be shorter than the deterministic encoding of their value. So if they are no longer than that and the keys are in
-order, they are that encoding. Everything else goes to the decoder in this module. It follows the rules byte by byte,
-and it alone decides what is refused and why. `encode` is written here because cbor2's `canonical=True` puts shorter
-keys first (RFC 7049), which is another order as soon as text and integer keys are mixed.
+`decode` has a fast path: cbor2 builds the value, and the length of its deterministic encoding is compared with the
+input. Input without tags and indefinite lengths cannot be shorter than that encoding. So if it is no longer, and the
+keys are in order, it is that encoding. All other input goes to the strict decoder in this module, which alone decides
+what is refused and why. `encode` is written here because cbor2's `canonical=True` puts shorter keys first (RFC 7049),
+which gives a different order when text and integer keys are mixed.
 
-A value in memory can be sixty times as large as its bytes: 32,000 empty arrays are one byte each there, and a list each
-here. So the items are counted before any of them is built, unless there are fewer bytes than items allowed.
+A value in memory can be sixty times as large as its encoding: an empty array is one byte, but a whole Python list. So
+items are counted before any is built, unless the input has fewer bytes than the item limit.
 """
 
 from __future__ import annotations
@@ -37,10 +38,10 @@ Encodable: TypeAlias = (
 
 MAX_CBOR_BYTES = 1 << 20
 MAX_CBOR_DEPTH = 16  # nested arrays and maps
-# Items in one value, the value itself included: arrays and maps count one each, and so does all that is in them, keys
-# too. Above the number of statements in a block.
+# Items in one value, including the value itself: every array, map, element and key counts as one. Greater than the
+# number of statements in a block.
 MAX_CBOR_ITEMS = 1 << 17
-# Keys of a map and their characters together, for the set of keys to be remembered.
+# A map's key set is cached only if the number of keys plus their characters is at most this.
 MAX_REMEMBERED_KEYS_SIZE = 256
 MIN_INT = -(1 << 63)
 MAX_INT = (1 << 64) - 1
@@ -61,7 +62,7 @@ def _long_head(major: int, argument: int) -> bytes:
     return bytes((major << 5 | 27,)) + argument.to_bytes(8, "big")
 
 
-# Arguments below 256 are nearly all of them: look their heads up.
+# Nearly all arguments are below 256, so their heads are precomputed.
 _HEADS = [[_long_head(major, argument) for argument in range(256)] for major in range(6)]
 _UNSIGNED_HEADS, _BYTES_HEADS, _TEXT_HEADS = _HEADS[_UNSIGNED], _HEADS[_BYTES], _HEADS[_TEXT]
 _ARRAY_HEADS = _HEADS[_ARRAY]
@@ -73,7 +74,7 @@ def head(major: int, argument: int) -> bytes:
 
 
 def encode(value: Encodable) -> bytes:
-    """Return the one deterministic encoding of a value; Misuse for what has none."""
+    """Return the deterministic encoding of a value. Raises Misuse if the value cannot be encoded."""
     if type(value) is tuple:  # records and their parts
         length = len(value)
         start = _ARRAY_HEADS[length] if length < 256 else _long_head(_ARRAY, length)
@@ -82,12 +83,12 @@ def encode(value: Encodable) -> bytes:
 
 
 def _encode(value: Any, depth: int) -> bytes:
-    kind = type(value)  # exact types: bool is an int, and subclasses may lie about their value
+    kind = type(value)  # exact types: bool is an int, and subclasses may override behaviour
     if kind is str:
         try:
             text: bytes = value.encode()
         except UnicodeEncodeError as error:
-            raise Misuse("text holds a surrogate, which UTF-8 cannot spell") from error
+            raise Misuse("text contains a surrogate, which UTF-8 cannot encode") from error
         length = len(text)
         return (_TEXT_HEADS[length] if length < 256 else _long_head(_TEXT, length)) + text
     if kind is int:
@@ -115,13 +116,13 @@ def _encode(value: Any, depth: int) -> bytes:
 
 
 @lru_cache(4096)
-def _spell_short_key(key: str) -> bytes:
+def _encode_short_key(key: str) -> bytes:
     return _encode(key, 0)
 
 
-def _spell_key(key: str | int) -> bytes:
-    """Return the encoding of a map key. Records have few different ones, and those are short."""
-    return _spell_short_key(key) if type(key) is str and len(key) < 32 else _encode(key, 0)
+def _encode_key(key: str | int) -> bytes:
+    """Return the encoding of a map key. Short text keys are cached, because records use few distinct ones."""
+    return _encode_short_key(key) if type(key) is str and len(key) < 32 else _encode(key, 0)
 
 
 def _encode_container(
@@ -134,7 +135,7 @@ def _encode_container(
     for key, item in value.items():
         if type(key) is not str and type(key) is not int:
             raise Misuse(f"map key must be text or an integer: got {type(key).__name__}")
-        pairs.append((_spell_key(key), _encode(item, depth)))
+        pairs.append((_encode_key(key), _encode(item, depth)))
     pairs.sort()
     return head(_MAP, len(value)) + b"".join([part for pair in pairs for part in pair])
 
@@ -144,34 +145,34 @@ def _encode_array(value: Any, depth: int) -> bytes:
 
 
 def encode_sequence(values: Sequence[Encodable]) -> bytes:
-    """Return the encodings of values end to end (RFC 8742): the elements of an array that is put together in parts."""
+    """Return the concatenated encodings of values (RFC 8742), for building an array in parts."""
     return _encode_items(values, MAX_CBOR_DEPTH - 1)
 
 
-# Encodings of short texts: roles, states, the ids of those who are busy. Emptied when it is full.
-_spelled: dict[str, bytes] = {}
+# Cache of encoded short texts (roles, states, ids of active participants). Cleared when it is full.
+_text_cache: dict[str, bytes] = {}
 MAX_SPELLED_TEXTS = 8192
 MAX_SPELLED_CHARS = 64
 
 
-def _spell_text(text: str) -> bytes:
-    spelling = _encode(text, 0)
+def _encode_and_cache_text(text: str) -> bytes:
+    encoded = _encode(text, 0)
     if len(text) <= MAX_SPELLED_CHARS:
-        if len(_spelled) >= MAX_SPELLED_TEXTS:
-            _spelled.clear()
-        _spelled[text] = spelling
-    return spelling
+        if len(_text_cache) >= MAX_SPELLED_TEXTS:
+            _text_cache.clear()
+        _text_cache[text] = encoded
+    return encoded
 
 
 def _encode_items(value: Any, depth: int) -> bytes:
-    """Records are arrays of short texts, hashes and numbers: spell those here, without a call for each."""
+    """Encode the elements of an array. Short texts, hashes and numbers are handled inline for speed."""
     parts: list[bytes] = []
     add = parts.append
-    spelled = _spelled.get
+    cached = _text_cache.get
     for item in value:
         kind = type(item)
         if kind is str:
-            add(spelled(item) or _spell_text(item))
+            add(cached(item) or _encode_and_cache_text(item))
         elif kind is int and 0 <= item < 1 << 64:
             if item < 256:
                 add(_UNSIGNED_HEADS[item])
@@ -192,15 +193,15 @@ def _encode_items(value: Any, depth: int) -> bytes:
     return b"".join(parts)
 
 
-class _Doubt(Exception):
-    """The fast decoder cannot vouch for a value."""
+class _NeedsStrictDecoding(Exception):
+    """The fast path cannot confirm that the input is canonical; the strict decoder must decide."""
 
 
 class _NoTags(dict[int, object]):
-    """Refuses every tag before cbor2 makes anything of it: shared references and regular expressions included."""
+    """A tag table that makes cbor2 refuse every tag, including shared references and regular expressions."""
 
     def get(self, key: int, default: object = None) -> object:
-        raise _Doubt(key)
+        raise _NeedsStrictDecoding(key)
 
     __getitem__ = __missing__ = get
 
@@ -220,55 +221,59 @@ def _head_length(argument: int) -> int:
 
 @lru_cache(1024)
 def _ordered_keys_length(*keys: str | int) -> int:
-    """Return how long the keys of a map are together; 0 unless each is a key and they are in order, each once.
+    """Return the total encoded length of a map's keys, or 0 unless they are unique and in canonical order.
 
-    Payloads have few different sets of keys. Texts and integers are never equal, so they are never taken for another.
+    Cached, because payloads have few distinct key sets. A text never equals an integer, so cache keys cannot collide.
     """
     total = 0
     previous = b""
     for key in keys:
-        spelling = _encode(key, 0)
-        if spelling <= previous:
+        encoded = _encode(key, 0)
+        if encoded <= previous:
             return 0
-        previous = spelling
-        total += len(spelling)
+        previous = encoded
+        total += len(encoded)
     return total
 
 
 def _keys_length(value: dict[Any, object]) -> int:
-    """Return how long the keys of a decoded map are together; _Doubt if they lack order or are no keys."""
+    """Return the total encoded length of a decoded map's keys. Raises _NeedsStrictDecoding for invalid or unordered
+    keys.
+    """
     size = len(value)
     for key in value:
         if type(key) is str:
             size += len(key)
         elif type(key) is not int or not MIN_INT <= key <= MAX_INT:
-            raise _Doubt
+            raise _NeedsStrictDecoding
     known = _ordered_keys_length if size <= MAX_REMEMBERED_KEYS_SIZE else _ordered_keys_length.__wrapped__
     length = known(*value)
     if not length:
-        raise _Doubt
+        raise _NeedsStrictDecoding
     return length
 
 
 def _deterministic_length(value: Any, depth: int) -> int:
-    """Return how long the deterministic encoding of a decoded value is; _Doubt if it has none or keys lack order."""
+    """Return the length of a value's deterministic encoding. Raises _NeedsStrictDecoding if it has none, or keys are
+    unordered.
+    """
     kind = type(value)
     if kind is dict:
         if not depth:
-            raise _Doubt
+            raise _NeedsStrictDecoding
         total = _head_length(len(value))
         if not value:
             return total
         return total + _keys_length(value) + _lengths(value.values(), depth - 1)
     if kind is list:
         if not depth:
-            raise _Doubt
+            raise _NeedsStrictDecoding
         return _head_length(len(value)) + _lengths(value, depth - 1)
     return _lengths((value,), depth)
 
 
 def _lengths(items: Iterable[Any], depth: int) -> int:
-    """The lengths of items together. Most are short texts, hashes and numbers: those are counted without a call."""
+    """Return the total encoded length of items. Short texts, hashes and numbers are handled inline for speed."""
     total = 0
     for value in items:
         kind = type(value)
@@ -283,7 +288,7 @@ def _lengths(items: Iterable[Any], depth: int) -> int:
             elif value <= MAX_INT:
                 total += 9
             else:
-                raise _Doubt
+                raise _NeedsStrictDecoding
         elif kind is bytes:
             length = len(value)
             total += length + (1 if length < 24 else _head_length(length))
@@ -292,17 +297,17 @@ def _lengths(items: Iterable[Any], depth: int) -> int:
         elif value is True or value is False or value is None:
             total += 1
         else:
-            raise _Doubt
+            raise _NeedsStrictDecoding
     return total
 
 
 def _negative_length(value: int) -> int:
     if value < MIN_INT:
-        raise _Doubt
+        raise _NeedsStrictDecoding
     return _head_length(-1 - value)
 
 
-# By initial byte, how long an item is without what it contains; 0 for strings whose length follows.
+# The length of an item without its nested items, by initial byte; 0 for strings whose length follows.
 _ITEM_BYTES = [
     1 + (information if major in (_BYTES, _TEXT) else 0)
     if information < 24
@@ -315,7 +320,9 @@ _ITEM_BYTES = [
 
 
 def _verify_item_count(data: bytes, max_items: int) -> None:
-    """Count heads, one after the other, with no regard for what is in what. Well-formed or not is for the decoder."""
+    """Raise Malformed if the input has more than `max_items` items. Counts heads only; the decoder checks the
+    structure.
+    """
     steps, position = _ITEM_BYTES, 0
     try:
         for _ in range(max_items):
@@ -337,7 +344,7 @@ def _verify_item_count(data: bytes, max_items: int) -> None:
 
 
 def decode(data: bytes, *, max_bytes: int = MAX_CBOR_BYTES, max_items: int = MAX_CBOR_ITEMS) -> Value:
-    """Return the value that the bytes spell; Malformed unless they are its one deterministic encoding."""
+    """Decode a value. Raises Malformed unless the bytes are its deterministic encoding and within the limits."""
     if len(data) > max_bytes:
         raise Malformed("too_large", f"cbor is too large: expected at most {max_bytes} bytes, got {len(data)}")
     if len(data) > max_items:
@@ -346,7 +353,7 @@ def decode(data: bytes, *, max_bytes: int = MAX_CBOR_BYTES, max_items: int = MAX
         fast = _build(data)
         if _deterministic_length(fast, MAX_CBOR_DEPTH) == len(data):
             return fast
-    except (cbor2.CBORDecodeError, _Doubt, UnicodeError):
+    except (cbor2.CBORDecodeError, _NeedsStrictDecoding, UnicodeError):
         pass
     return decode_strictly(data)
 
@@ -357,21 +364,21 @@ def _build(data: bytes) -> Value:
 
 
 def decode_unmeasured(data: bytes, *, max_bytes: int = MAX_CBOR_BYTES) -> Value:
-    """Return the value that the bytes spell in any way: only for who formats what it accepts again and compares."""
+    """Decode a value without checking that its encoding is canonical. The caller must re-encode and compare."""
     if len(data) > max_bytes:
         raise Malformed("too_large", f"cbor is too large: expected at most {max_bytes} bytes, got {len(data)}")
     try:
         return _build(data)
-    except (cbor2.CBORDecodeError, _Doubt):
+    except (cbor2.CBORDecodeError, _NeedsStrictDecoding):
         return decode_strictly(data)
 
 
 def decode_strictly(data: bytes) -> Value:
-    """Do what `decode` does with nothing but the rules, byte by byte: slower, and it can say where a fault is."""
+    """Decode like `decode`, but byte by byte without the fast path. Slower, and reports the position of an error."""
     try:
         value, end = _decode(data, 0, MAX_CBOR_DEPTH)
     except IndexError as error:
-        raise Malformed("malformed_cbor", f"cbor ends early: got {len(data)} bytes") from error
+        raise Malformed("malformed_cbor", f"cbor is truncated: got {len(data)} bytes") from error
     if end != len(data):
         raise Malformed("malformed_cbor", f"bytes follow the cbor item: expected {end} bytes, got {len(data)}")
     return value
@@ -391,7 +398,7 @@ def _argument(data: bytes, start: int, information: int) -> tuple[int, int]:
     width = 1 << (information - 24)
     end = start + width
     if end > len(data):
-        raise Malformed("malformed_cbor", f"cbor ends early: got {len(data)} bytes")
+        raise Malformed("malformed_cbor", f"cbor is truncated: got {len(data)} bytes")
     argument = int.from_bytes(data[start:end], "big")
     if argument >> (width * 4) == 0:
         raise Malformed("non_canonical_cbor", f"argument is not in its shortest form at byte {start}")
@@ -409,7 +416,7 @@ def _decode(data: bytes, start: int, depth: int) -> tuple[Value, int]:
         stop = end + argument
         content = data[end:stop]
         if len(content) != argument:
-            raise Malformed("malformed_cbor", f"string ends early at byte {start}: expected {argument} bytes")
+            raise Malformed("malformed_cbor", f"string is truncated at byte {start}: expected {argument} bytes")
         if major == _BYTES:
             return content, stop
         try:
@@ -422,7 +429,7 @@ def _decode(data: bytes, start: int, depth: int) -> tuple[Value, int]:
         if depth == 0:
             raise Malformed("unsupported_cbor", f"nested too deeply at byte {start}: at most {MAX_CBOR_DEPTH} levels")
         if argument > len(data) - end:
-            raise Malformed("malformed_cbor", f"container ends early at byte {start}: expected {argument} items")
+            raise Malformed("malformed_cbor", f"container is truncated at byte {start}: expected {argument} items")
         return (_decode_map if major == _MAP else _decode_array)(data, end, argument, depth - 1)
     if major == _NEGATIVE:
         value = -1 - argument
@@ -440,7 +447,7 @@ def _decode_simple(initial: int, start: int) -> Value:
     if initial == 0xF6:
         return None
     if initial >> 5 == _TAG:
-        raise Malformed("unsupported_cbor", f"tag at byte {start}")
+        raise Malformed("unsupported_cbor", f"unsupported tag at byte {start}")
     raise Malformed("unsupported_cbor", f"float, undefined or other simple value at byte {start}: got {initial:#04x}")
 
 
@@ -457,12 +464,12 @@ def _decode_map(data: bytes, start: int, count: int, depth: int) -> tuple[dict[s
     previous = b""
     for _ in range(count):
         key, end = _decode(data, start, 0)
-        spelling = data[start:end]
-        if spelling <= previous:
-            fault = "repeated" if spelling == previous else "out of order"
+        encoded = data[start:end]
+        if encoded <= previous:
+            fault = "repeated" if encoded == previous else "out of order"
             raise Malformed("non_canonical_cbor", f"map key is {fault} at byte {start}")
         if type(key) is not str and type(key) is not int:
             raise Malformed("unsupported_cbor", f"map key is neither text nor an integer at byte {start}")
-        previous = spelling
+        previous = encoded
         items[key], start = _decode(data, end, depth)
     return items, start

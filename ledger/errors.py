@@ -1,21 +1,24 @@
-"""The four classes of error.
+"""The exceptions of the ledger package.
 
-Promises: each class tells the caller what to do. `Malformed`: the bytes do not follow their format; return them to the
-sender. `Untrue`: the claim is well formed but does not hold; refuse it. `Misuse`: the calling code is wrong; correct
-it. `UnknownDurableState`: the data on the disk contradicts itself; stop, load it again, and compute everything anew.
+Each of the four classes shows the caller what to do:
 
-Does not: know HTTP statuses or the outcomes of contracts; those belong to the packages above.
+- `Malformed`: the input does not follow its format. Report the error to the sender.
+- `Untrue`: the input is well formed but fails verification. Refuse it.
+- `Misuse`: the calling code is wrong. Fix it.
+- `UnknownDurableState`: the data on disk is inconsistent. Stop, reload it, and recompute everything derived from it.
+
+HTTP statuses and contract outcomes belong to the higher packages.
 """
 
 from __future__ import annotations
 
 
 class LedgerError(Exception):
-    """Base of everything that this package raises on purpose."""
+    """Base class of the exceptions that the ledger package raises. Catch it to handle all of them."""
 
 
 class _Coded(LedgerError):
-    """An error that programs tell apart by `code`, stable for ever, and people by its text."""
+    """An error with a stable `code` for programs and a message for people."""
 
     def __init__(self, code: str, message: str) -> None:
         super().__init__(message)
@@ -25,25 +28,47 @@ class _Coded(LedgerError):
         return f"{self.code}: {self.args[0]}"
 
     def __reduce__(self) -> tuple[type[_Coded], tuple[str, str]]:
-        # The audit checks in several processes; the default would pickle the message alone and lose the code.
+        # The audit runs in several processes; default pickling would keep only the message and lose the code.
         return type(self), (self.code, self.args[0])
 
 
 class Malformed(_Coded):
-    """The bytes are not what their format says."""
+    """The input does not follow its format: it is truncated, too large, not canonical or of the wrong kind.
+
+    `str(error)` is the code, a colon and the message.
+
+    Args:
+        code: A stable identifier for programs, such as `too_large`. Available as the attribute `code`.
+        message: A description for people. Its wording may change between releases.
+    """
 
 
 class Untrue(_Coded):
-    """A well-formed claim that does not hold: a bad signature, a root that differs."""
+    """The input is well formed but fails verification: for example, a signature is invalid or a root hash differs.
+
+    `str(error)` is the code, a colon and the message.
+
+    Args:
+        code: A stable identifier for programs, such as `bad_signature`. Available as the attribute `code`.
+        message: A description for people. Its wording may change between releases.
+    """
 
 
 class Misuse(LedgerError):
-    """The caller broke the contract of this package's interface."""
+    """A usage error: the calling code passed an invalid argument, or made a call that is not allowed.
+
+    It has a message and no `code`. Fix the calling code; a retry fails in the same way.
+    """
 
 
 class UnknownDurableState(LedgerError):
-    """What is stored contradicts itself. Fatal: stop, reload, derive it again."""
+    """Stored data is damaged or inconsistent.
+
+    This is fatal for the open store: stop using it, reload it, and recompute everything derived from it.
+    """
 
 
 class WriteFailed(UnknownDurableState):
-    """A write failed half way. Whether it is there only opening the store again tells: what is there may be sound."""
+    """A write failed partway. The stored data may be intact; reopen the store to learn whether the write took
+    effect.
+    """

@@ -1,6 +1,6 @@
 """The Merkle tree of the log: RFC 6962 section 2 (the same as RFC 9162 section 2), with SHA-256.
 
-Promises: the first byte separates leaf hashes from node hashes. A proof verifies only if it has the right length for
+Guarantees: the first byte separates leaf hashes from node hashes. A proof verifies only if it has the right length for
 its sizes and leads from its start to the root. Proofs and roots are computed from stored tiles alone (C2SP tlog-tiles:
 256 hashes, eight levels of the tree each). A `Frontier` appends entries with at most 64 hashes in memory.
 
@@ -16,7 +16,7 @@ from typing import TypeAlias
 
 from comity.ledger.errors import Malformed, Misuse, Untrue
 
-# The code of what `verify_consistency` refuses.
+# The error code that `verify_consistency` raises.
 INCONSISTENT = "bad_consistency_proof"
 HASH_BYTES = 32
 TILE_HEIGHT = 8
@@ -39,7 +39,7 @@ def node_hash(left: bytes, right: bytes) -> bytes:
 
 
 def perfect_root(leaves: bytes) -> bytes:
-    """Return the root over a power of two of leaf hashes that stand end to end."""
+    """Return the root of concatenated leaf hashes, whose number is a power of two."""
     row = leaves
     while len(row) > HASH_BYTES:
         row = b"".join(
@@ -48,14 +48,14 @@ def perfect_root(leaves: bytes) -> bytes:
     return row
 
 
-# Whoever proves one leaf of a tile needs nearly every inner node of it, and most tiles are asked for more than once. So
-# those are remembered, by the hashes of the tile, so that nothing can make them stale: at most 16 KB each.
+# A proof for one leaf needs nearly every inner node of its tile, and most tiles are requested repeatedly. So inner
+# nodes are cached (at most 16 KB a tile). The key is the tile's content, so the cache cannot become stale.
 MAX_REMEMBERED_TILES = 512
 
 
 @lru_cache(MAX_REMEMBERED_TILES)
 def _inner_nodes(tile: bytes) -> tuple[bytes, ...]:
-    """The hashes of a tile, and above them, row by row, those of every perfect subtree in it."""
+    """Return the rows of a tile's subtree: the tile's own hashes, then each level of inner nodes above them."""
     rows = [tile]
     while len(rows[-1]) >= 2 * HASH_BYTES:
         row = rows[-1]
@@ -77,7 +77,7 @@ class Frontier:
 
     @classmethod
     def from_tiles(cls, size: int, read_tile: TileReader) -> Frontier:
-        """Return the frontier of the first `size` leaves as stored tiles have it."""
+        """Return the frontier of the first `size` leaves, computed from stored tiles."""
         reader = _NodeReader(size, read_tile)
         return cls(size, [reader.node(height, index) for height, index in _cover(0, size)])
 
@@ -111,7 +111,7 @@ class Frontier:
         return _fold(self._hashes)
 
     def copy(self) -> Frontier:
-        """Return a frontier that grows on its own."""
+        """Return an independent copy of the frontier."""
         return Frontier(self._size, self._hashes)
 
 
@@ -138,7 +138,7 @@ def _cover(start: int, stop: int) -> list[tuple[int, int]]:
 
 
 class _NodeReader:
-    """Any node of the tree from its tiles; reads each tile once, hashes each inner node once."""
+    """Computes any node of the tree from tiles, reading each tile and hashing each inner node only once."""
 
     def __init__(self, size: int, read_tile: TileReader) -> None:
         if not 0 <= size <= MAX_TREE_SIZE:
@@ -202,7 +202,9 @@ def inclusion_proof(index: int, size: int, read_tile: TileReader) -> list[bytes]
 
 
 def consistency_proof(old_size: int, new_size: int, read_tile: TileReader) -> list[bytes]:
-    """Return the proof that the tree of `old_size` leaves begins that of `new_size` (RFC 6962 section 2.1.2)."""
+    """Return the proof that the tree of `old_size` leaves is a prefix of that of `new_size` (RFC 6962 section
+    2.1.2).
+    """
     if not 0 <= old_size <= new_size:
         raise Misuse(f"sizes are not in order: expected at most {new_size}, got {old_size}")
     if old_size in (0, new_size):
@@ -210,7 +212,7 @@ def consistency_proof(old_size: int, new_size: int, read_tile: TileReader) -> li
     reader = _NodeReader(new_size, read_tile)
     path = []
     start, stop = 0, new_size
-    whole = True  # [start, stop) still begins at 0, so that its hash is one that the verifier has
+    is_prefix = True  # [start, stop) still begins at 0, so the verifier already has its hash
     while old_size != stop:
         middle = start + split(stop - start)
         if old_size <= middle:
@@ -219,8 +221,8 @@ def consistency_proof(old_size: int, new_size: int, read_tile: TileReader) -> li
         else:
             path.append(reader.range_root(start, middle))
             start = middle
-            whole = False
-    if not whole:
+            is_prefix = False
+    if not is_prefix:
         path.append(reader.range_root(start, stop))
     path.reverse()
     return path
@@ -232,9 +234,9 @@ def split(count: int) -> int:
 
 
 def inclusion_root(index: int, size: int, leaf: bytes, proof: Sequence[bytes]) -> bytes:
-    """Return the root of the tree of `size` leaves to which the proof leads from the leaf hash at `index`.
+    """Compute the root of the tree of `size` leaves from the leaf hash at `index` and its inclusion proof.
 
-    Untrue if no proof for that place can have this length. What the root is worth, others have to say.
+    Raises Untrue if the proof has the wrong length for that position. The caller must check that the root is trusted.
     """
     code = "bad_inclusion_proof"
     if not 0 <= index < size <= MAX_TREE_SIZE:
@@ -264,7 +266,7 @@ def verify_inclusion(index: int, size: int, leaf: bytes, proof: Sequence[bytes],
 
 
 def verify_consistency(old_size: int, old_root: bytes, new_size: int, new_root: bytes, proof: Sequence[bytes]) -> None:
-    """Raise Untrue unless the proof shows that the old tree is the beginning of the new one."""
+    """Raise Untrue unless the proof shows that the old tree is a prefix of the new one."""
     code = INCONSISTENT
     if not 0 <= old_size <= new_size <= MAX_TREE_SIZE:
         raise Untrue(code, f"sizes are not in order: expected at most {new_size}, got {old_size}")

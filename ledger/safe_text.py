@@ -1,12 +1,12 @@
-"""Makes text from outside safe to show to people: hidden and control characters are written out.
+"""Escapes control and invisible characters, so that untrusted text is safe to display.
 
 A terminal obeys escape sequences. Terminals and browsers obey characters that change the direction of writing (U+202E
-and others). Without this, whoever writes a name into a statement could decide what the reader sees of the checks.
+and others). Without escaping, the author of a statement could control what a reader sees of the verification result.
 
-Promises: the result has only printable characters of any script, spaces, and the characters that the caller allows. All
-others are written as JSON writes them in ASCII, so JSON stays the same JSON.
+The result has only printable characters of any script, spaces, and the characters that the caller allows. All others
+become JSON escapes, so escaped JSON keeps its meaning.
 
-Does not: say that a text is what it looks like. Letters of two scripts can look the same.
+Look-alike letters of different scripts are not detected.
 """
 
 from __future__ import annotations
@@ -16,26 +16,26 @@ import re
 import unicodedata
 
 # Control, format (directions, joiners, tags), surrogates, line and paragraph separators.
-_SPELLED_OUT = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
-# Every line ends with a character that is not printable, so a look at the whole would seldom be enough.
-_beside_ascii = re.compile(r"[^ -~]+")
+_ESCAPED_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
+# Match runs of non-ASCII text: every line ends with a non-printable character, so testing the whole text rarely helps.
+_not_printable_ascii = re.compile(r"[^ -~]+")
 
 
 def plain(text: str, keep: str = "") -> str:
-    """The text, with every character spelled out that is not to be shown as it is, but those in `keep`."""
+    """Return the text with control and invisible characters escaped, except those in `keep`."""
 
     def shown(found: re.Match[str]) -> str:
         run = found[0]
         if run.isprintable():
             return run
-        return "".join(each if each in keep or not _is_spelled_out(each) else _spelled(each) for each in run)
+        return "".join(each if each in keep or not _needs_escape(each) else _escape(each) for each in run)
 
-    return _beside_ascii.sub(shown, text)
-
-
-def _is_spelled_out(character: str) -> bool:
-    return unicodedata.category(character) in _SPELLED_OUT
+    return _not_printable_ascii.sub(shown, text)
 
 
-def _spelled(character: str) -> str:
+def _needs_escape(character: str) -> bool:
+    return unicodedata.category(character) in _ESCAPED_CATEGORIES
+
+
+def _escape(character: str) -> str:
     return "\\u007f" if character == "\x7f" else json.dumps(character)[1:-1]

@@ -1,13 +1,15 @@
-"""What a participant signs: a tagged COSE_Sign1 (RFC 9052 section 4.2) that is a SCITT signed statement (RFC 9943).
+"""Signs, parses and verifies statements: tagged COSE_Sign1 messages (RFC 9052 section 4.2), as SCITT defines them (RFC
+9943).
 
     18([ h'{1: alg, 3: content type, 4: kid, 15: {1: iss, 2: sub, 6: iat, 7: cti}}', {}, h'payload', h'signature' ])
 
-Promises: each statement has exactly one form. Anything else is refused with a code that gives the reason, before a
-signature is checked. The id of a statement is the RFC 6962 leaf hash of exactly these bytes. The CWT claims are in the
-protected header (RFC 9597), `kid` is the thumbprint of the key (RFC 9679), `iat` is in whole seconds (RFC 8392), and
-`cti` is 16 bytes that its issuer never uses again. It can bind the statement to one ledger (`ledger.binding`).
+Guarantees: each statement has one canonical encoding. Anything else is refused with a code that gives the reason,
+before a signature is checked. The id of a statement is the RFC 6962 leaf hash of exactly these bytes. The CWT claims
+are in the protected header (RFC 9597), `kid` is the thumbprint of the key (RFC 9679), `iat` is in whole seconds (RFC
+8392), and `cti` is 16 bytes that the issuer never reuses. The `cti` can bind the statement to one ledger
+(`ledger.binding`).
 
-Does not: know which keys are enrolled or what a payload means; `contracts` does.
+Which keys are enrolled, and what a payload means, is decided in `contracts`.
 """
 
 from __future__ import annotations
@@ -25,7 +27,7 @@ from comity.ledger.merkle import leaf_hash
 
 MAX_STATEMENT_BYTES = 32 * 1024
 MAX_PROTECTED_BYTES = 1024
-MAX_PAYLOAD_ITEMS = 4096  # of CBOR, as `ledger.cbor` counts them
+MAX_PAYLOAD_ITEMS = 4096  # CBOR items, as `ledger.cbor` counts them
 MAX_PARTICIPANT_ID_CHARS = 64
 MAX_SUBJECT_CHARS = 128
 MAX_KIND_CHARS = 64
@@ -58,15 +60,30 @@ Header: TypeAlias = tuple[int, str, bytes, str, str, int, bytes]
 
 # The first bytes of a header by algorithm: map of four, 1, the algorithm, 3.
 _USUAL_ALGORITHMS = {b"\xa4\x01" + cbor.encode(alg) + b"\x03": alg for alg in algorithms.supported() if -24 <= alg < 24}
-# A header with texts of one character.
+# The length of a header whose texts have one character each.
 _SHORTEST_HEADER_BYTES = 100
-# Of each sort: a movement has many statements, a truck more, and there are few kinds.
-_MAX_REMEMBERED_TEXTS = 4096
+# Entries in each cache of header texts. Subjects, issuers and kinds repeat often.
+_TEXT_CACHE_SIZE = 4096
 
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """One statement, parsed. Two statements are equal when their bytes are; everything else follows from them."""
+    """A parsed, signed statement. Create one with `parse_statement` or `sign_statement`.
+
+    Two statements are equal if their bytes are equal. Parsing does not verify the signature.
+
+    Attributes:
+        raw: The encoded statement, as it is submitted and stored in the log.
+        alg: The COSE algorithm id of the signature: -8 for Ed25519, -7 for ES256.
+        kid: The thumbprint of the signing key, 32 bytes.
+        kind: The contract and event, such as `declaration.lodge`.
+        iss: The participant id of the signer.
+        sub: The subject: the id of the record that the statement is about.
+        iat_s: The signing time according to the signer, in Unix seconds.
+        cti: The signer's unique id for this statement, 16 bytes.
+        payload: The decoded payload, a map.
+        signature: The signature bytes.
+    """
 
     raw: bytes
     alg: int = field(compare=False)
@@ -92,7 +109,7 @@ class Statement:
 
     @property
     def id_hex(self) -> str:
-        """The id as people and URLs write it: 64 lower-case hexadecimal digits."""
+        """The id as 64 lower-case hexadecimal digits, as used in URLs and output."""
         return self.id.hex()
 
     def to_be_signed(self) -> bytes:
@@ -106,7 +123,17 @@ class Statement:
 
 
 def parse_statement(raw: bytes) -> Statement:
-    """Return the statement that the bytes are; Malformed with a code of its own for each way in which they are none."""
+    """Parse an encoded statement. The signature is not verified.
+
+    Args:
+        raw: The statement's bytes, at most 32 KiB.
+
+    Returns:
+        The parsed statement.
+
+    Raises:
+        Malformed: The bytes are not the canonical encoding of a statement. The error's `code` gives the reason.
+    """
     protected, protected_end = _read_protected(raw)
     if raw[protected_end : protected_end + 1] != b"\xa0":
         raise _unprotected_not_empty(raw, protected_end)
@@ -114,7 +141,7 @@ def parse_statement(raw: bytes) -> Statement:
     signature, end = _read_bytes(raw, payload_end, "signature")
     if end != len(raw):
         raise Malformed("malformed_cbor", f"bytes follow the statement: expected {end} bytes, got {len(raw)}")
-    alg, kind, kid, iss, sub, iat_s, cti = _read_usual_header(protected) or _parse_header(protected)
+    alg, kind, kid, iss, sub, iat_s, cti = _parse_header_fast(protected) or _parse_header(protected)
     members = cbor.decode(payload, max_bytes=MAX_STATEMENT_BYTES, max_items=MAX_PAYLOAD_ITEMS)
     if type(members) is not dict:
         raise Malformed("bad_payload", f"payload must be a map: got {type(members).__name__}")
@@ -123,9 +150,9 @@ def parse_statement(raw: bytes) -> Statement:
 
 
 def parse_statement_header(raw: bytes) -> Header:
-    """Return the header of bytes that are known to be a statement. Raises Malformed; looks at nothing behind it."""
+    """Parse only the header of bytes that are known to be a statement. Raises Malformed."""
     protected, _ = _read_protected(raw)
-    return _read_usual_header(protected) or _parse_header(protected)
+    return _parse_header_fast(protected) or _parse_header(protected)
 
 
 def _read_protected(raw: bytes) -> tuple[bytes, int]:
@@ -153,7 +180,7 @@ def _unprotected_not_empty(raw: bytes, start: int) -> Malformed:
         return Malformed("malformed_cbor", "statement ends before its unprotected header")
     if raw[start] >> 5 != 5:
         return Malformed("malformed_cbor", f"unprotected header must be a map: got {raw[start]:#04x}")
-    return Malformed("unprotected_not_empty", "unprotected header must be empty, as nothing vouches for it")
+    return Malformed("unprotected_not_empty", "unprotected header must be empty, because it is not signed")
 
 
 def _read_bytes(raw: bytes, start: int, what: str) -> tuple[bytes, int]:
@@ -173,15 +200,17 @@ def _read_bytes(raw: bytes, start: int, what: str) -> tuple[bytes, int]:
         raise Malformed("malformed_cbor", f"{what} must be a byte string: got {got}")
     end = begin + length
     if end > len(raw):
-        raise Malformed("malformed_cbor", f"{what} ends early: expected {length} bytes, got {max(0, len(raw) - begin)}")
+        raise Malformed(
+            "malformed_cbor", f"{what} is truncated: expected {length} bytes, got {max(0, len(raw) - begin)}"
+        )
     return raw[begin:end], end
 
 
-def _read_usual_header(protected: bytes) -> Header | None:
-    """Read a header that is spelled as it must be, by its positions; None for any other, faulty or only unusual.
+def _parse_header_fast(protected: bytes) -> Header | None:
+    """Parse a typical canonical header by byte positions. Return None for any other, whether invalid or only unusual.
 
-    Every byte is either compared or taken for a value whose length is given, and each value is checked as
-    `_parse_header` does. So what comes out here would come out there, only ten times later.
+    Every byte is either compared or read as a value of known length, and each value is checked as in `_parse_header`.
+    So the result is the same, about ten times faster.
     """
     alg = _USUAL_ALGORITHMS.get(protected[:4])
     if alg is None or len(protected) < _SHORTEST_HEADER_BYTES:
@@ -208,32 +237,32 @@ def _read_usual_header(protected: bytes) -> Header | None:
     if sub is None or len(tail) != 24 or tail[:2] != b"\x06\x1a" or tail[6:8] != b"\x07\x50":
         return None
     iat_s = int.from_bytes(tail[2:6], "big")
-    if iat_s < 1 << 16:  # has a shorter spelling
+    if iat_s < 1 << 16:  # has a shorter encoding
         return None
     return alg, kind, protected[kid_at : kid_at + KID_BYTES], iss, sub, iat_s, tail[8:]
 
 
-@lru_cache(_MAX_REMEMBERED_TEXTS)
+@lru_cache(_TEXT_CACHE_SIZE)
 def _usual_kind(spelled: bytes) -> str | None:
-    """The kind in an encoded content type; None if it is none, or is spelled in another way."""
+    """Return the kind in an encoded content type, or None if it is invalid or not canonical."""
     match = _match_content_type(text) if (text := _usual_text(spelled)) is not None else None
     return None if match is None else match[1]
 
 
-@lru_cache(_MAX_REMEMBERED_TEXTS)
+@lru_cache(_TEXT_CACHE_SIZE)
 def _usual_participant_id(spelled: bytes) -> str | None:
     text = _usual_text(spelled)
     return text if text is not None and _match_participant_id(text) else None
 
 
-@lru_cache(_MAX_REMEMBERED_TEXTS)
+@lru_cache(_TEXT_CACHE_SIZE)
 def _usual_subject(spelled: bytes) -> str | None:
     text = _usual_text(spelled)
     return text if text is not None and _match_subject(text) else None
 
 
 def _usual_text(spelled: bytes) -> str | None:
-    """The text whose one encoding these bytes are, where it is ASCII and shorter than 256 bytes."""
+    """Decode a canonical CBOR text that is ASCII and shorter than 256 bytes. Return None for anything else."""
     content = spelled[2:] if spelled[:1] == b"\x78" else spelled[1:]
     if len(content) < 256 and content.isascii() and spelled == cbor.head(3, len(content)) + content:
         return content.decode("ascii")
@@ -241,7 +270,7 @@ def _usual_text(spelled: bytes) -> str | None:
 
 
 def _parse_header(protected: bytes) -> Header:
-    """Read a header whatever it holds, and say what is wrong with it."""
+    """Parse any protected header. Raises Malformed with the reason if it is invalid."""
     alg, kind, kid, claims = _parse_labels(protected)
     iss, sub, iat_s, cti = _parse_claims(claims)
     if _format_header(alg, kind, kid, iss, sub, iat_s, cti) != protected:
@@ -299,7 +328,7 @@ def _labels(header: Payload) -> str:
 
 
 def _format_header(alg: int, kind: str, kid: bytes, iss: str, sub: str, iat_s: int, cti: bytes) -> bytes:
-    """Return the protected header: the deterministic encoding of the map that the module's first lines show."""
+    """Return the deterministic encoding of the protected header."""
     content_type = content_type_of(kind)
     return b"".join(
         (
@@ -345,10 +374,25 @@ def sign_statement(
     payload: cbor.Encodable,
     genesis_sha256: bytes | None = None,
 ) -> Statement:
-    """Return the statement with its signature. Misuse for what `parse_statement` would refuse.
+    """Create and sign a statement.
 
-    With `genesis_sha256` the statement is valid on that ledger only. Its `cti` is then derived from the given one, so a
-    signer that repeats a `cti` on purpose still gets the same one.
+    Args:
+        key: The signer's private key.
+        kind: The contract and event, such as `declaration.lodge`.
+        iss: The participant id of the signer.
+        sub: The subject, 1 to 128 visible ASCII characters.
+        iat_s: The signing time, in Unix seconds.
+        cti: 16 bytes that this signer has not used before, such as `os.urandom(16)`.
+        payload: A map of CBOR values, without floats.
+        genesis_sha256: The SHA-256 of a ledger's genesis record. If given, the statement is valid on that ledger only.
+            Its `cti` is then derived from the given one, so repeating a `cti` on purpose still gives the same result.
+
+    Returns:
+        The signed statement. Its `raw` bytes are what is submitted.
+
+    Raises:
+        Misuse: An argument is invalid, or the statement would be larger than 32 KiB.
+        KeyUnavailable: The key is in a hardware token that is absent or does not respond.
     """
     public = key.public
     if not _match_kind(kind):
@@ -368,16 +412,17 @@ def sign_statement(
     try:
         return parse_statement(raw)
     except Malformed as error:
-        raise Misuse(f"no such statement can be: {error}") from error
+        raise Misuse(f"cannot build a valid statement: {error}") from error
 
 
 def payload_room(kind: str, sub: str) -> int:
-    """How many bytes the payload of a statement of this kind, about this, may have, whoever signs it."""
+    """Return the largest payload size, in bytes, that fits a statement of this kind and subject for any signer."""
     longest = "x" * MAX_PARTICIPANT_ID_CHARS
     header = _format_header(
         min(algorithms.supported()), kind, bytes(KID_BYTES), longest, sub, MAX_IAT_S, bytes(CTI_BYTES)
     )
-    # Tag, array and open header; the head of the payload; the signature, which has 64 bytes with every algorithm here.
+    # Subtract the tag, array and unprotected header; the payload's head; and the signature (64 bytes for every
+    # algorithm).
     return MAX_STATEMENT_BYTES - len(cbor.encode(header)) - 3 - 3 - 66
 
 
@@ -393,7 +438,7 @@ def verify_statement(statement: Statement, key: PublicKey) -> None:
 
 
 def parse_statement_sequence(data: bytes, max_count: int) -> list[bytes]:
-    """Split a CBOR sequence (RFC 8742) of statements, Malformed if it is none. The parts are not parsed further."""
+    """Split a CBOR sequence (RFC 8742) into encoded statements, without parsing them. Raises Malformed."""
     if len(data) > max_count * MAX_STATEMENT_BYTES:
         limit = max_count * MAX_STATEMENT_BYTES
         raise Malformed("too_large", f"sequence is too large: expected at most {limit} bytes, got {len(data)}")

@@ -1,7 +1,7 @@
-"""Writes times for people, in UTC.
+"""Formats times for display, in UTC.
 
-A cosigner states its own time, and nothing limits that to the calendar. A time outside the calendar is shown as its
-number. Nothing here is hashed or signed.
+A cosigner reports its own time, which may be outside the calendar's range; such a time is shown as a number. Nothing
+here is hashed or signed.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ DAY = "%Y-%m-%d"
 
 
 def time_text(at_s: int, form: str = ISO) -> str:
-    """Write a Unix time in seconds."""
+    """Format a Unix time given in seconds."""
     try:
         return datetime.fromtimestamp(at_s, UTC).strftime(form)
     except (OverflowError, ValueError, OSError):
@@ -22,5 +22,5 @@ def time_text(at_s: int, form: str = ISO) -> str:
 
 
 def signed_text(name: str, at_s: int, form: str = ISO) -> str:
-    """Write who cosigned, and when. A time of 0 says nothing of it (tlog-cosignature)."""
-    return f"{name} at {time_text(at_s, form)}" if at_s else f"{name} (it does not say when)"
+    """Format a cosigner's name and signing time. A time of 0 means that none was given (tlog-cosignature)."""
+    return f"{name} at {time_text(at_s, form)}" if at_s else f"{name} (no time given)"

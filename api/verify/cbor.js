@@ -44,7 +44,7 @@ export function decode(data, maxBytes) {
 
 function take(reader, count) {
   const end = reader.at + count;
-  if (end > reader.data.length) throw new Malformed(`cbor ends early: got ${reader.data.length} bytes`);
+  if (end > reader.data.length) throw new Malformed(`cbor is truncated: got ${reader.data.length} bytes`);
   const bytes = reader.data.subarray(reader.at, end);
   reader.at = end;
   return bytes;
@@ -63,7 +63,7 @@ function argument(reader, information) {
 
 function length(reader, information) {
   const count = argument(reader, information);
-  if (typeof count === "bigint" || count > reader.data.length) throw new Malformed("cbor ends early");
+  if (typeof count === "bigint" || count > reader.data.length) throw new Malformed("cbor is truncated");
   return count;
 }
 

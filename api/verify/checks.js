@@ -76,7 +76,7 @@ function passOf(data) {
   if (isTypedInRussian(data)) throw new Malformed("the scanner typed on a Russian keyboard: switch the keyboard to English and scan again");
   const values = Array.from(text, (letter) => ALPHABET.indexOf(letter));
   const raw = [];
-  const damaged = () => new Malformed("text of a code is damaged: expected base45, as a code has it, whole");
+  const damaged = () => new Malformed("text of a code is damaged: expected complete base45");
   if (values.length > 4296 || values.length % 3 === 1 || values.includes(-1)) throw damaged();
   for (let at = 0; at < values.length; at += 3) {
     const [low, middle, high] = values.slice(at, at + 3);
@@ -167,7 +167,7 @@ async function periodOfKids(policy, kids, report) {
 async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
   if (policy === null || note === null) {
     checks.notReached("log", needs);
-    checks.notReached("quorum", "a checkpoint whose signatures are good");
+    checks.notReached("quorum", "a checkpoint with valid signatures");
     return null;
   }
   let weighed = null;
@@ -177,7 +177,7 @@ async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
     if (!weighed.log) throw new Untrue(`no log of the policy signed a checkpoint of ${found.origin}`);
     return [found, said("size", { origin: found.origin, size: found.size })];
   });
-  if (weighed === null) checks.notReached("quorum", "a checkpoint whose signatures are good");
+  if (weighed === null) checks.notReached("quorum", "a checkpoint with valid signatures");
   else if (weighed.met) checks.holds("quorum", said("cosigned", { quorum: weighed.quorum, names: signers(weighed.times) }));
   else checks.fails("quorum", said("cosigned.missing", { quorum: weighed.quorum, names: signers(weighed.times), missing: weighed.missing }));
   if (weighed?.unchecked.length) report.notChecked.push(said("not.post_quantum", { names: weighed.unchecked }));
@@ -220,7 +220,7 @@ async function tlogProof(checks, data, context, report) {
     return [parsed, said("proof", { index: parsed.index, size: parseCheckpoint(parseNote(parsed.note).text).size })];
   });
   const statement = await checks.make("statement", async () => {
-    if (context.statement === null) throw new Malformed("a proof is about a statement, which is a file of its own: drop it too");
+    if (context.statement === null) throw new Malformed("a proof needs its statement, which is a separate file: drop it too");
     const parsed = await parseStatement(withoutOpenHeader(context.statement));
     return [parsed, said("statement", { kind: kindSaid(parsed.kind), subject: parsed.subject, issuer: parsed.issuer, time: time(parsed.signedAt) })];
   });
@@ -260,7 +260,7 @@ async function singleReceipt(checks, data, context, report) {
     return [parsed, said("receipt", { signer: parsed.signer, origin: parsed.origin })];
   });
   const statement = await checks.make("statement", async () => {
-    if (context.statement === null) throw new Malformed("a receipt is about a statement, which is a file of its own: drop it too");
+    if (context.statement === null) throw new Malformed("a receipt needs its statement, which is a separate file: drop it too");
     const parsed = await parseStatement(withoutOpenHeader(context.statement));
     return [parsed, told(parsed)];
   });
@@ -285,7 +285,7 @@ async function enoughReceipts(checks, statement, receipts, policy, report) {
     const by = { names: known.length ? known : said("receipts.nobody"), origin: (receipts.find((_, at) => signed[at] !== null) ?? receipts[0]).origin };
     return [known, known.length < signed.length ? said("receipts.unknown", { ...by, count: signed.length - known.length }) : said("receipts", by)];
   });
-  if (names === null) checks.notReached("quorum", "receipts that all hold");
+  if (names === null) checks.notReached("quorum", "valid receipts");
   else await checks.make("quorum", async () => [null, said("signed", { quorum: period.quorum, names: enough(period, names) })]);
   report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
 }
@@ -486,14 +486,14 @@ async function crossing(checks, data, context, report) {
   if (!isProven && certificate.genesis.origin === checkpoint.origin) checks.notReached("genesis", "entries that are proven under a final checkpoint");
   else await checks.make("genesis", async () => {
     const { genesis } = certificate;
-    if (genesis.origin !== checkpoint.origin) throw new Untrue(`it begins another log: expected ${checkpoint.origin}, got ${genesis.origin}`);
+    if (genesis.origin !== checkpoint.origin) throw new Untrue(`it belongs to another log: expected ${checkpoint.origin}, got ${genesis.origin}`);
     const named = policy?.logs.some(({ key }) => genesis.authorities.some(({ logKey }) => equal(logKey, key.publicKey)));
     const names = genesis.authorities.map(({ name, country }) => `${name} (${country})`);
     // Log keys are replaced, the genesis record never is. The check before ties it to the root that both cosigned.
     return [null, said(named ? "genesis" : "genesis.replaced", { names })];
   });
   const times = await checks.make("blocks", async () => blockTimes(certificate, checkpoint));
-  if (times === null) checks.notReached("story", "a certificate whose block records hold");
+  if (times === null) checks.notReached("story", "a certificate with valid block records");
   const told = times === null ? null : await checks.make("story", async () => storyOf(certificate, times, report));
   if (certificate.record !== null) await movementRecord(checks, certificate, checkpoint, told, report);
   else report.notChecked.push(WITHOUT_RECORD);
@@ -517,7 +517,7 @@ function parseAbridgement(value, statements) {
   const follows = ([subject, kind], at) => at === 0 || omitted[at - 1][0] < subject || (omitted[at - 1][0] === subject && omitted[at - 1][1] < kind);
   if (!omitted.every(isRow) || !omitted.every(follows)) throw new Malformed("expected omitted statements as [subject, kind, count], sorted by subject and kind");
   const indexes = new Set(statements.map(({ index }) => index));
-  if (!listed.every((index, at) => indexes.has(index) && (at === 0 || listed[at - 1] < index))) throw new Malformed("expected the listed statements as rising indexes of statements in the file");
+  if (!listed.every((index, at) => indexes.has(index) && (at === 0 || listed[at - 1] < index))) throw new Malformed("expected the listed statements as ascending indexes of statements in the file");
   return { omitted, listed: new Set(listed), partial };
 }
 
@@ -531,7 +531,7 @@ async function parseCrossing(data) {
   const entries = [];
   for (const pair of pairs) {
     const [index, raw] = Array.isArray(pair) && pair.length === 2 ? pair : [];
-    if (typeof index !== "number" || index <= before || !(raw instanceof Uint8Array)) throw new Malformed("expected entries by rising index");
+    if (typeof index !== "number" || index <= before || !(raw instanceof Uint8Array)) throw new Malformed("expected entries by ascending index");
     before = index;
     const entry = { index, raw };
     if (index === 0) entry.genesis = parseGenesis(raw);
@@ -555,7 +555,7 @@ function blockTimes(certificate, checkpoint) {
   for (const { index, statement, block } of certificate.entries) {
     if (statement) waiting.push(index);
     if (!block) continue;
-    if (block.first + block.count !== index || block.first < before.end) throw new Untrue(`entry ${index} is no record of a block that ends there`);
+    if (block.first + block.count !== index || block.first < before.end) throw new Untrue(`entry ${index} is not the record of a block that ends there`);
     if (block.height <= before.height) throw new Untrue(`block record ${index}: expected a height above ${before.height}, got ${block.height}`);
     if (block.time_ms < before.time_ms) throw new Untrue(`block record ${index}: its time is before that of block ${before.height}`);
     if (!waiting.length && !(certificate.record !== null && BigInt(index) === checkpoint.size - 1n)) throw new Untrue(`block record ${index} closes none of the statements`);
@@ -626,7 +626,7 @@ function story(certificate, times, report) {
 }
 
 async function movementRecord(checks, certificate, checkpoint, told, report) {
-  if (checks.made.some(({ verdict }) => verdict !== "holds")) return checks.notReached("record", "all that is before it");
+  if (checks.made.some(({ verdict }) => verdict !== "holds")) return checks.notReached("record", "all earlier checks to pass");
   await checks.make("record", async () => {
     const last = certificate.entries.at(-1);
     if (!last.block || BigInt(last.index) !== checkpoint.size - 1n) throw new Untrue("the block record that closes the log is not in the certificate");

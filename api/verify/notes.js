@@ -90,7 +90,7 @@ export async function canVerify() {
 export function parseNote(bytes) {
   if (bytes.length > MAX_NOTE_BYTES) throw new Malformed(`note is too large: expected at most ${MAX_NOTE_BYTES} bytes, got ${bytes.length}`);
   const whole = utf8(bytes, "note");
-  if (/[\x00-\x09\x0b-\x1f]/.test(whole)) throw new Malformed("note holds a control character other than newline");
+  if (/[\x00-\x09\x0b-\x1f]/.test(whole)) throw new Malformed("note contains a control character other than newline");
   const blank = whole.lastIndexOf("\n\n");
   if (blank < 0 || !whole.endsWith("\n")) throw new Malformed("note must be text, an empty line, and signature lines that end in a newline");
   const lines = whole.slice(blank + 2, -1).split("\n");
@@ -132,7 +132,7 @@ async function parseVkey(text) {
   if (expected !== id) throw new Malformed(`vkey of ${name} has the wrong id: expected ${expected}, got ${id.slice(0, 8)}`);
   const key = { name, id, algorithm: data[0], publicKey: data.subarray(1) };
   if (![LOG, COSIGNATURE, ...UNCHECKED].includes(key.algorithm)) throw new Malformed(`vkey of ${name} is of an unknown type: ${key.algorithm}`);
-  if (!UNCHECKED.includes(key.algorithm) && (key.publicKey.length !== 32 || isOfSmallOrder(key.publicKey))) throw new Malformed(`vkey of ${name} holds no good key`);
+  if (!UNCHECKED.includes(key.algorithm) && (key.publicKey.length !== 32 || isOfSmallOrder(key.publicKey))) throw new Malformed(`vkey of ${name} contains an invalid key`);
   return key;
 }
 
@@ -142,15 +142,15 @@ export function checkUnaltered(bytes) {
   let altered = null;
   if (start.startsWith("fffe") || start.startsWith("feff")) altered = "it is UTF-16";
   else if (start === "efbbbf") altered = "it begins with a byte order mark";
-  else if (bytes.subarray(0, bytes.includes(10) ? bytes.indexOf(10) : 4096).includes(13)) altered = "its lines end as Windows has them";
-  if (altered !== null) throw new Malformed(`an editor or a mail program has changed the file: ${altered}; take the file as it was handed out, or save it as UTF-8 without a mark and with Unix line ends`);
+  else if (bytes.subarray(0, bytes.includes(10) ? bytes.indexOf(10) : 4096).includes(13)) altered = "it has Windows line endings";
+  if (altered !== null) throw new Malformed(`an editor or a mail program has changed the file: ${altered}; use the original file, or save it as UTF-8 without a byte order mark and with Unix line endings`);
 }
 
 export async function parsePolicy(bytes) {
   if (bytes.length > MAX_POLICY_BYTES) throw new Malformed(`policy is too large: expected at most ${MAX_POLICY_BYTES} bytes`);
   checkUnaltered(bytes);
   const text = octets(bytes);
-  if (!text.endsWith("\n")) throw new Malformed("last line does not end in a newline: is the file cut short?");
+  if (!text.endsWith("\n")) throw new Malformed("last line does not end in a newline: is the file truncated?");
   if (/[^\t\n\x20-\x7e\x80-\uffff]/u.test(text.replace(/[\u{10000}-\u{10ffff}]/gu, ""))) throw new Malformed("octet is not allowed");
   const policy = { logs: [], witnesses: [], groups: [], quorum: null };
   const names = new Set();

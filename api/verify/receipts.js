@@ -53,7 +53,7 @@ export function parseReceipt(data) {
   const [kid, claims] = [header.get(KID), header.get(CLAIMS)];
   if (!isBytes(kid, 32)) throw new Malformed("kid of a receipt must be 32 bytes");
   if (!hasOnly(claims, 1, 2) || ![...claims.values()].every((name) => typeof name === "string" && isKeyName(name))) throw new Malformed("claims of a receipt must be exactly iss and sub, which are key names");
-  if (payload !== null) throw new Malformed("payload of a receipt must be detached: who verifies computes the root");
+  if (payload !== null) throw new Malformed("payload of a receipt must be detached: the verifier computes the root");
   if (!isBytes(signature, 64)) throw new Malformed("signature of a receipt must be 64 bytes");
   return { signed, kid, signer: claims.get(1), origin: claims.get(2), signature, ...pathIn(open) };
 }
@@ -61,12 +61,12 @@ export function parseReceipt(data) {
 function pathIn(open) {
   const proofs = hasOnly(open, PROOFS) ? open.get(PROOFS) : null;
   const paths = hasOnly(proofs, -1) ? proofs.get(-1) : null;
-  if (!Array.isArray(paths) || paths.length !== 1 || !isBytes(paths[0])) throw new Malformed("receipt must have one inclusion proof, and nothing else, in its open header");
+  if (!Array.isArray(paths) || paths.length !== 1 || !isBytes(paths[0])) throw new Malformed("receipt must have one inclusion proof, and nothing else, in its unprotected header");
   const items = decode(paths[0], MAX_RECEIPT_BYTES);
   const isNumber = (value) => typeof value === "number" || typeof value === "bigint";
   if (!Array.isArray(items) || items.length !== 3 || !isNumber(items[0]) || !isNumber(items[1])) throw new Malformed("inclusion proof must be an array of size, index and hashes");
   const [size, index, hashes] = [BigInt(items[0]), BigInt(items[1]), items[2]];
-  if (index < 0n || index >= size || size > MAX_TREE_SIZE) throw new Malformed("inclusion proof must be of an index in its tree");
+  if (index < 0n || index >= size || size > MAX_TREE_SIZE) throw new Malformed("index of the inclusion proof must be within its tree");
   if (!Array.isArray(hashes) || hashes.length < 1 || hashes.length > 63 || !hashes.every((hash) => isBytes(hash, 32))) throw new Malformed("inclusion proof must have 1 to 63 hashes of 32 bytes");
   return { size, index, hashes };
 }
@@ -75,7 +75,7 @@ function pathIn(open) {
 export function receiptsIn(data) {
   const [, open] = sign1(data, "transparent statement", MAX_TRANSPARENT_BYTES);
   const found = hasOnly(open, RECEIPTS) ? open.get(RECEIPTS) : null;
-  if (!Array.isArray(found) || found.length < 1 || found.length > MAX_RECEIPTS || !found.every((each) => isBytes(each))) throw new Malformed(`transparent statement must have 1 to ${MAX_RECEIPTS} receipts, and nothing else, in its open header`);
+  if (!Array.isArray(found) || found.length < 1 || found.length > MAX_RECEIPTS || !found.every((each) => isBytes(each))) throw new Malformed(`transparent statement must have 1 to ${MAX_RECEIPTS} receipts, and nothing else, in its unprotected header`);
   const receipts = found.map(parseReceipt);
   if (new Set(receipts.map(({ kid }) => hex(kid))).size !== receipts.length) throw new Malformed("one key has signed twice");
   return receipts;
@@ -98,7 +98,7 @@ async function verifyReceipt(receipt, leaf, policy) {
   for (const { name, key } of policy.witnesses) {
     if (key.algorithm !== 4 || !equal(await kidOf(key.publicKey), receipt.kid)) continue;
     checkLog(receipt, policy);
-    if (key.name !== receipt.signer) throw new Untrue(`bad_receipt: receipt is in another name: expected ${key.name}, got ${receipt.signer}`);
+    if (key.name !== receipt.signer) throw new Untrue(`bad_receipt: receipt names another signer: expected ${key.name}, got ${receipt.signer}`);
     const root = await inclusionRoot(receipt.index, receipt.size, leaf, receipt.hashes);
     const message = concat(Uint8Array.of(0x84), spellText("Signature1"), spellBytes(receipt.signed), Uint8Array.of(0x40), spellBytes(root));
     await verifyEd25519(key.publicKey, message, receipt.signature, receipt.signer);

@@ -20,7 +20,7 @@ export async function parseStatement(raw) {
   const parts = decode(raw.subarray(1), MAX_STATEMENT_BYTES);
   if (!Array.isArray(parts) || parts.length !== 4) throw new Malformed("cose_sign1 must be an array of four");
   const [protectedHeader, unprotected, payloadBytes, signature] = parts;
-  if (!(unprotected instanceof Map) || unprotected.size) throw new Malformed("unprotected header must be empty, as nothing vouches for it");
+  if (!(unprotected instanceof Map) || unprotected.size) throw new Malformed("unprotected header must be empty, because it is not signed");
   if (![protectedHeader, payloadBytes, signature].every((part) => part instanceof Uint8Array)) throw new Malformed("header, payload and signature must be byte strings");
   const header = fields(decode(protectedHeader, 1024), [1, 3, 4, 15], "protected header");
   const claims = fields(header[15], [1, 2, 6, 7], "claims");

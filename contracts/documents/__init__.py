@@ -1,6 +1,4 @@
-"""Files that people carry and show: crossing certificates, passes, disclosures. It verifies each of them.
+"""Creates and verifies the files that people carry and show: crossing certificates, passes and disclosures.
 
-Promises: verifies offline; only a policy file is needed.
-
-Does not: ask a server.
+Verification is offline. It needs only a policy file, and never contacts a server.
 """

@@ -1,26 +1,26 @@
-"""A crossing certificate: one file with all proofs about one movement, for a court, a bank or a carrier.
+"""The format of a crossing certificate: one file with all proofs about one movement, for a court, a bank or a carrier.
 
     certificate = ["comity.crossing.v1", mrn, checkpoint, hashes, entries, record]        deterministic CBOR
     entries     = [[index, bytes], ...]      by index: the genesis record; the statements about the movement (without
                                              positions) and about its declarations; the block record of each of them
-    hashes      = the hashes of one `ledger.tlog.multiproof` for all entries, end to end
+    hashes      = the concatenated hashes of one `ledger.tlog.multiproof` for all entries
     record      = null, or [value, state proof] of the movement's own record under the checkpoint's last block
 
 If the statements do not fit, the certificate is abridged (`contracts.documents.certificate_selection`):
 
     certificate = ["comity.crossing.v2", mrn, checkpoint, hashes, entries, record, [omitted, listed, partial]]
     omitted     = [[subject, kind, count], ...]    sorted; the maker's count of the statements that are not in the file
-    listed      = [index, ...]                     rising; statements in the file that the story does not replay
+    listed      = [index, ...]                     ascending; statements in the file that are not replayed
     partial     = true if the replayed statements do not reach the movement's latest state
 
-All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records say when each
-statement was written to the ledger. The cosignatures say when each side vouched for all of it.
+All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records show when each
+statement was written to the ledger. The cosignatures show when each side signed all of it.
 
-Promises: each certificate has exactly one form (`encode(parse(x)) == x`, or x is malformed). Limits are checked before
-parsing. For the same checkpoint, entries and record, an archive and a gateway give the same bytes.
+Guarantees: each certificate has one canonical encoding (`encode(parse(x)) == x`, or x is malformed). Limits are checked
+before parsing. For the same checkpoint, entries and record, an archive and a gateway give the same bytes.
 
-Does not: contain positions (there are thousands), attachments, or openings of private fields. Verify itself;
-`contracts.documents.certificate_check` does.
+A certificate has no positions (there are thousands), attachments, or openings of private fields.
+`contracts.documents.certificate_check` verifies it.
 """
 
 from __future__ import annotations
@@ -63,7 +63,7 @@ Entry = Genesis | Statement | BlockRecord
 
 @dataclass(frozen=True, slots=True)
 class Abridgement:
-    """What an abridged certificate omits, and which of its statements the story does not replay."""
+    """The statements that an abridged certificate omits, and those that it includes without replaying them."""
 
     omitted: tuple[tuple[str, str, int], ...]
     listed: tuple[int, ...]
@@ -76,7 +76,7 @@ class Abridgement:
 
 @dataclass(frozen=True, slots=True)
 class Certificate:
-    """A certificate as the file has it; nothing of it is verified. `entries` are those of `raw_entries`, parsed."""
+    """A parsed, unverified crossing certificate. `entries` are the parsed `raw_entries`."""
 
     mrn: str
     checkpoint_note: bytes
@@ -89,7 +89,7 @@ class Certificate:
     @property
     def genesis(self) -> Genesis:
         first = self.entries[0][1]
-        if not isinstance(first, Genesis):  # parsing saw to it
+        if not isinstance(first, Genesis):  # already checked by the parser
             raise Malformed(_CODE, "the first entry is not the genesis record")
         return first
 
@@ -105,7 +105,7 @@ class Certificate:
         return {index: leaf_hash(raw) for index, raw in self.raw_entries}
 
     def encode(self) -> bytes:
-        """The file."""
+        """Encode the certificate as a file."""
         hashes = b"".join(self.hashes)
         fields = (self.mrn, self.checkpoint_note, hashes, self.raw_entries, self.record)
         if self.abridgement is None:
@@ -115,7 +115,7 @@ class Certificate:
 
 
 def belongs(statement: Statement, mrn: str, declarations: Iterable[str]) -> bool:
-    """Whether a statement is part of the certificate of a movement with these declarations."""
+    """Return whether a statement is part of the certificate of a movement with these declarations."""
     if not told_in_a_certificate(statement.kind):
         return False
     contract = kind_parts(statement.kind)[0]
@@ -131,7 +131,7 @@ def make_certificate(
     record: tuple[bytes, bytes] | None = None,
     abridgement: Abridgement | None = None,
 ) -> bytes:
-    """The certificate of these entries of the log of `size`. Misuse if they make none. Nothing is verified."""
+    """Encode a certificate for these entries of a log of `size` entries. Raises Misuse if they break the format."""
     indexes = sorted(entries)
     hashes = multiproof(indexes, size, read_tile)
     raw_entries = tuple((index, entries[index]) for index in indexes)
@@ -139,12 +139,12 @@ def make_certificate(
     try:
         parse_certificate(raw)
     except Malformed as error:
-        raise Misuse(f"no such certificate can be: {error}") from error
+        raise Misuse(f"cannot build a valid certificate: {error}") from error
     return raw
 
 
 def parse_certificate(raw: bytes) -> Certificate:
-    """Malformed for anything but the one spelling of a certificate. Nothing is verified."""
+    """Parse a crossing certificate, without verifying it. Raises Malformed unless it is canonical."""
     value = decode(raw, max_bytes=MAX_CERTIFICATE_BYTES)
     if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START)):
         raise Malformed(_CODE, f"expected [{TAG}, mrn, checkpoint, hashes, entries, record]")
@@ -182,7 +182,7 @@ def _abridgement(value: object, entries: Sequence[tuple[int, Entry]]) -> Abridge
         raise Malformed(_CODE, "expected the omitted statements sorted by subject and kind")
     statements = {index for index, entry in entries if isinstance(entry, Statement)}
     if not all(type(index) is int and index in statements for index in listed) or listed != sorted(set(listed)):
-        raise Malformed(_CODE, "expected the listed statements as rising indexes of statements in the file")
+        raise Malformed(_CODE, "expected the listed statements as ascending indexes of statements in the file")
     return Abridgement(omitted, tuple(listed), is_partial)
 
 
@@ -203,7 +203,7 @@ def _raw_entries(value: object) -> tuple[tuple[int, bytes], ...]:
             raise Malformed(_CODE, "expected each entry as [index, bytes]")
         index, raw = pair
         if type(index) is not int or not 0 <= index < MAX_TREE_SIZE or (entries and index <= entries[-1][0]):
-            raise Malformed(_CODE, f"expected entries by rising index, got {index!r:.40}")
+            raise Malformed(_CODE, f"expected entries by ascending index, got {index!r:.40}")
         if not isinstance(raw, bytes) or len(raw) > MAX_ENTRY_BYTES:
             raise Malformed(_CODE, f"entry {index}: expected at most {MAX_ENTRY_BYTES} bytes")
         entries.append((index, raw))

@@ -1,21 +1,20 @@
-"""The checks of a crossing certificate, one after the other, each with its number, its name and what was found.
+"""Runs the numbered checks of a crossing certificate, and reports the result of each.
 
-    1 policy         the policy file is one (C2SP tlog-policy)
+    1 policy         the policy file is well formed (C2SP tlog-policy)
     2 certificate    the file is a certificate in its canonical form
     3 log            a log of the policy signed the checkpoint
-    4 quorum         the witnesses that the policy demands cosigned it
+    4 quorum         the witnesses that the policy requires cosigned it
     5 inclusion      every entry is at its index in the tree of the checkpoint
-    6 genesis        the first of them is the genesis record of this log; it shows whether the policy has its log keys
-    7 blocks         each statement's block has its block record, their heights rise, and no time goes back
-    8 story          each statement follows from those before it, by the tables of the contracts, from the plan on
-    9 record         the movement's own record, proven under the last block's state root, says the same
+    6 genesis        the first entry is the genesis record of this log; it shows whether the policy has its log keys
+    7 blocks         each statement's block has its block record, heights increase, and times never decrease
+    8 story          from the plan on, each statement follows from those before it, by the contracts' state machines
+    9 record         the movement's own record, proven under the last block's state root, agrees
                      (if the certificate has it)
 
-Promises: every check that is possible is made. If an earlier failure makes a check impossible, the result says so.
-Bytes from outside never raise an error here. If you trust the policy, you need nothing else: no network, no server, no
-registry.
+Guarantees: every check that can run is run. If an earlier failure prevents a check, the result says so. Invalid input
+never raises an exception. A trusted policy is all that is needed: no network, server or registry.
 
-Does not: check the signatures of the statements. Both authorities did before they cosigned.
+The statements' own signatures are not checked. Both authorities checked them before they cosigned.
 """
 
 from __future__ import annotations
@@ -45,20 +44,20 @@ _ALWAYS_NOT_CHECKED = (
     "positions of the truck, photos and other attachments: they are not in a certificate",
 )
 _NOT_CHECKED_WITHOUT_RECORD = (
-    "that the last statements were not left out, and with them a later state and another custody; nor what changes no "
-    "state, such as an incident that held nothing, or a time limit that has passed since the last statement: this "
-    "certificate has no proof of the movement's record"
+    "whether the latest statements were left out, so that state and custody have changed since; nor whether "
+    "events without a change of state were left out, such as an incident that caused no hold, or a time "
+    "limit that has passed since the last statement: this certificate has no proof of the movement's record"
 )
 _NOT_IN_THE_RECORD = (
-    "that nothing was left out which the movement's record does not keep: what became of its declarations (suspension, "
-    "withdrawal, control, request: ask for their status proofs), a time limit that passed and was extended, an offer "
-    "that lapsed"
+    "whether events that the movement's record does not keep were left out: later changes to its "
+    "declarations (suspension, withdrawal, control, request: ask for their status proofs), a time limit that "
+    "passed and was extended, an offer that lapsed"
 )
 
 
 @dataclass(slots=True)
 class CertificateReport:
-    """All checks of one certificate, and what they established: believe `story` only if `holds`."""
+    """The results of all checks of one crossing certificate. Trust `story` only if `holds` is true."""
 
     checks: list[Check] = field(default_factory=list)
     certificate: Certificate | None = None
@@ -69,11 +68,12 @@ class CertificateReport:
 
     @property
     def holds(self) -> bool:
+        """True if all checks passed."""
         return len(self.checks) >= 8 and all(check.verdict is Verdict.HOLDS for check in self.checks)
 
     @property
     def state(self) -> str:
-        """Where the movement stands: by its record if that is proven, as a time limit passes without a statement."""
+        """The movement's state. A proven record takes precedence, because time limits pass without a statement."""
         if self.record is not None:
             return self.record.state
         return "" if self.story is None else self.story.state
@@ -84,27 +84,27 @@ class CertificateReport:
 
     @property
     def replayed_until(self) -> int | None:
-        """The last entry that the story replays, if it stops short of the movement's latest state."""
+        """The index of the last replayed entry, if the replay stops before the movement's latest state."""
         if self.story is None or self.abridgement is None or not self.abridgement.is_partial:
             return None
         return max(told.index for told in self.story.told if told.state)
 
     @property
     def omissions(self) -> tuple[str, ...]:
-        """In plain words, what an abridged certificate omits."""
+        """Descriptions of what an abridged certificate omits."""
         if self.abridgement is None:
             return ()
         kinds = ", ".join(f"{count} {kind} ({subject})" for subject, kind, count in self.abridgement.omitted)
         omitted = f"statements that this abridged certificate omits, as its maker counted them: {kinds or 'none'}"
         until = self.replayed_until
         partial = (
-            f"the story after entry {until}: later statements are proven but not replayed, and some may be omitted"
+            f"the history after entry {until}: later statements are proven but not replayed, and some may be omitted"
         )
         return (omitted,) if until is None else (omitted, partial)
 
     @property
     def not_checked(self) -> tuple[str, ...]:
-        """In plain words, what this certificate cannot tell."""
+        """Descriptions of what this certificate cannot prove."""
         without = self.story.not_told() if self.story is not None else ()
         undeclared = (
             (f"declarations {', '.join(without)}: what they say and how they were decided is not in this certificate",)
@@ -116,7 +116,7 @@ class CertificateReport:
 
     @property
     def summary(self) -> str:
-        """In one sentence, what it says; empty where that cannot be believed."""
+        """The certificate's content in one sentence; empty if verification failed."""
         if not self.holds or self.story is None or self.checkpoint is None:
             return ""
         story, record, until = self.story, self.record, self.replayed_until
@@ -141,11 +141,11 @@ class CertificateReport:
 
 
 def check_certificate(policy_bytes: bytes, raw: bytes) -> CertificateReport:
-    """Make the checks. Never raises for what the files hold."""
+    """Run all checks on a crossing certificate. Never raises for invalid files."""
     report = CertificateReport()
     policy = _policy(report, policy_bytes)
     certificate = _certificate(report, raw)
-    _weigh(report, policy, certificate)
+    _check_signatures(report, policy, certificate)
     _inclusion(report, certificate)
     _genesis(report, policy, certificate)
     times = _blocks(report, certificate)
@@ -176,7 +176,7 @@ def _certificate(report: CertificateReport, raw: bytes) -> Certificate | None:
     return certificate
 
 
-def _weigh(report: CertificateReport, policy: Policy | None, certificate: Certificate | None) -> None:
+def _check_signatures(report: CertificateReport, policy: Policy | None, certificate: Certificate | None) -> None:
     if policy is None or certificate is None:
         report.add(3, "log", Verdict.NOT_REACHED, "needs a policy and a certificate")
         report.add(4, "quorum", Verdict.NOT_REACHED, "needs a policy and a certificate")
@@ -188,7 +188,7 @@ def _weigh(report: CertificateReport, policy: Policy | None, certificate: Certif
                 result.pin.check_time(f"block {block.height}", block.time_ms // 1000)
     except (Malformed, Untrue) as error:
         report.add(3, "log", Verdict.FAILS, str(error))
-        report.add(4, "quorum", Verdict.NOT_REACHED, "needs a checkpoint whose signatures are good")
+        report.add(4, "quorum", Verdict.NOT_REACHED, "needs a checkpoint with valid signatures")
         return
     report.quorum, report.checkpoint = result, result.checkpoint
     if result.log is None:
@@ -220,7 +220,7 @@ def _genesis(report: CertificateReport, policy: Policy | None, certificate: Cert
     names = " and ".join(f"{each.name} ({each.country})" for each in genesis.authorities)
     keys = {each.log_key for each in genesis.authorities}
     if genesis.origin != report.checkpoint.origin:
-        detail = f"it begins another log: expected {report.checkpoint.origin}, got {genesis.origin}"
+        detail = f"it belongs to another log: expected {report.checkpoint.origin}, got {genesis.origin}"
         report.add(6, "genesis", Verdict.FAILS, detail)
     elif any(check.verdict is not Verdict.HOLDS for check in report.checks):
         report.add(6, "genesis", Verdict.NOT_REACHED, "needs entries that are proven under a final checkpoint")
@@ -232,7 +232,7 @@ def _genesis(report: CertificateReport, policy: Policy | None, certificate: Cert
 
 
 def _blocks(report: CertificateReport, certificate: Certificate | None) -> dict[int, int] | None:
-    """Check the block records; return the block time of each statement by its index, None if they do not hold."""
+    """Check the block records. Return the block time of each statement by its index, or None if the check fails."""
     if certificate is None:
         report.add(7, "blocks", Verdict.NOT_REACHED, "needs a certificate")
         return None
@@ -250,35 +250,35 @@ def _blocks(report: CertificateReport, certificate: Certificate | None) -> dict[
 
 
 def _block_times(certificate: Certificate, checkpoint: Checkpoint | None) -> Iterator[tuple[int, int]]:
-    waiting: list[int] = []
+    pending: list[int] = []
     before: BlockRecord | None = None
     after_before = 1  # index after the last block record seen
     for index, entry in certificate.entries:
         if isinstance(entry, Statement):
-            waiting.append(index)
+            pending.append(index)
         elif isinstance(entry, BlockRecord):
             if entry.first + entry.count != index or entry.first < after_before:
-                raise Untrue("bad_blocks", f"entry {index} is no record of a block that ends there")
+                raise Untrue("bad_blocks", f"entry {index} is not the record of a block that ends there")
             if before is not None and entry.height <= before.height:
                 text = f"expected a height above {before.height}, got {entry.height}"
                 raise Untrue("bad_blocks", f"block record {index}: {text}")
             if before is not None and entry.time_ms < before.time_ms:
                 raise Untrue("bad_blocks", f"block record {index}: its time is before that of block {before.height}")
             last = checkpoint is not None and certificate.record is not None and index == checkpoint.size - 1
-            if not waiting and not last:
+            if not pending and not last:
                 raise Untrue("bad_blocks", f"block record {index} closes none of the statements")
-            for each in waiting:
+            for each in pending:
                 if each < entry.first:
                     raise Untrue("bad_blocks", f"statement {each}: the record of its block is not in the certificate")
                 yield each, entry.time_ms
-            waiting.clear()
+            pending.clear()
             before, after_before = entry, index + 1
-    if waiting:
-        raise Untrue("bad_blocks", f"statement {waiting[0]}: the record of its block is not in the certificate")
+    if pending:
+        raise Untrue("bad_blocks", f"statement {pending[0]}: the record of its block is not in the certificate")
 
 
 def authority_of(genesis: Genesis, participant_id: str) -> str:
-    """Who enrols under a participant's namespace, which is an authority's name or country; empty if nobody."""
+    """Return the authority whose name or country is the participant id's namespace, or "" if there is none."""
     namespace = participant_id.partition("/")[0]
     for authority in genesis.authorities:
         if namespace in (authority.name, authority.country.lower()):
@@ -288,7 +288,7 @@ def authority_of(genesis: Genesis, participant_id: str) -> str:
 
 def _story(report: CertificateReport, certificate: Certificate | None, times: dict[int, int] | None) -> None:
     if certificate is None or times is None:
-        report.add(8, "story", Verdict.NOT_REACHED, "needs a certificate whose block records hold")
+        report.add(8, "story", Verdict.NOT_REACHED, "needs a certificate with valid block records")
         return
     genesis = certificate.genesis
     try:
@@ -319,9 +319,9 @@ def _record(report: CertificateReport, certificate: Certificate | None) -> None:
     if certificate is None or certificate.record is None:
         return
     checkpoint, story = report.checkpoint, report.story
-    # A record that nobody vouches for could be anything: it is not even read.
+    # An unverified record is untrusted input, so it is not even decoded.
     if checkpoint is None or story is None or any(check.verdict is not Verdict.HOLDS for check in report.checks):
-        report.add(9, "record", Verdict.NOT_REACHED, "needs all that is before it")
+        report.add(9, "record", Verdict.NOT_REACHED, "needs all earlier checks to pass")
         return
     try:
         record = _proven_record(certificate, checkpoint)
@@ -347,7 +347,7 @@ def _proven_record(certificate: Certificate, checkpoint: Checkpoint) -> Movement
 
 
 def _compare(story: Story, record: Movement, abridgement: Abridgement | None = None) -> None:
-    """Untrue where the record says otherwise than the statements: then some of them are missing."""
+    """Raise Untrue if the record contradicts the statements, which means that some of them are missing."""
     omitted = 0 if abridgement is None else abridgement.count("escort.incident")
     found = differences(story, record, len(story.incidents) + omitted)
     if abridgement is not None and abridgement.is_partial:
@@ -357,7 +357,7 @@ def _compare(story: Story, record: Movement, abridgement: Abridgement | None = N
 
 
 def differences(story: Story, record: Movement, incident_count: int) -> dict[str, str]:
-    """Return each fact on which the movement's record and its story disagree, with both values."""
+    """Return each fact on which the movement's record and its replayed history disagree, with both values."""
     custody = story.custody[-1]
     pairs: tuple[tuple[str, object, object], ...] = (
         ("custody", record.custody.authority, custody.authority),
@@ -370,11 +370,11 @@ def differences(story: Story, record: Movement, incident_count: int) -> dict[str
         ("seals", _seals_of(record), {seal.id: seal.state for seal in story.seals.values()}),
     )
     found = {
-        name: f"the record says {_shown(got)}, the statements {_shown(told)}"
+        name: f"the record says {_format_value(got)}, the statements {_format_value(told)}"
         for name, got, told in pairs
         if got != told
     }
-    # A time limit may have passed of which no statement tells; nothing else changes a state without one.
+    # Only a time limit can change the state without a statement.
     if record.state not in story.states_now():
         found["state"] = f"the record says {record.state}, the statements {story.state}"
     return found
@@ -384,7 +384,7 @@ def _seals_of(record: Movement) -> dict[str, str]:
     return {seal.id: seal.state for seal in record.seals}
 
 
-def _shown(value: object) -> str:
+def _format_value(value: object) -> str:
     return value.hex() if isinstance(value, bytes) else str(value)
 
 

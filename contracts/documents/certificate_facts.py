@@ -1,8 +1,6 @@
-"""The contents of a crossing certificate as plain data for programs: texts, integers, lists and maps; times in Unix ms.
+"""Converts a crossing certificate to JSON-compatible data: texts, integers, lists and maps, with times in Unix ms.
 
-Promises: the names of the fields do not change.
-
-Does not: verify. Use these facts only if the certificate holds.
+The field names are stable. Nothing is verified here: use these facts only if the certificate is valid.
 """
 
 from __future__ import annotations
@@ -18,7 +16,7 @@ _PARTED = {"resume": "taken off", "unload": "unloaded"}
 
 
 def certificate_facts(report: CertificateReport) -> Facts:
-    """What `comity verify --json` shows of a certificate; empty for what is none."""
+    """Return the facts that `comity verify --json` shows for a certificate; empty if it could not be parsed."""
     facts: Facts = {}
     if report.certificate is not None:
         facts["mrn"] = report.certificate.mrn
@@ -122,6 +120,6 @@ def _declaration(declaration: DeclarationTold, parted: Told | None) -> Facts:
         "partner_number": declaration.partner_number or None,
         "declarant": declaration.declarant,
         "committed_to": sorted(each["name"] for each in declaration.content.get("commitments", ())),
-        # Its goods left the movement before the others.
+        # Set if its goods left the movement before the others.
         "parted": None if parted is None else {"how": _PARTED[parted.event], **_when(parted)},
     }

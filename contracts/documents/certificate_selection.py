@@ -7,7 +7,7 @@ While all statements fit, all are selected. Otherwise the certificate is abridge
 - the first and the last of the other statements of each signer and kind, so that a flood crowds out only its own kind;
 - the number of omitted statements, by subject and kind.
 
-Promises: after every replayed statement, the abridged story is exactly where the full story was. If even those
+Guarantees: after every replayed statement, the abridged story is exactly where the full story was. If even those
 statements do not fit, the largest declarations are no longer replayed; then the story stops early, and the certificate
 says so. The selection depends on the statements alone. Memory does not grow with the number of statements.
 """

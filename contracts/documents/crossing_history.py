@@ -1,15 +1,15 @@
-"""Tells the story of a crossing from its statements: one after the other, by the tables of the contracts alone.
+"""Reconstructs the history of a crossing by replaying its statements on the contracts' state machines.
 
-It says where the movement stood after each statement, who had custody from when to when, which seals were attached and
-what happened to them, which incidents there were, and what the declarations said and how they were decided.
+The history gives the movement's state after each statement, who had custody when, which seals were attached and what
+happened to them, which incidents occurred, and what the declarations said and how they were decided.
 
-Promises: if a statement does not follow from those before it, the story ends with `Untrue`: an earlier statement is
-missing, or this one belongs to another movement. If a statement is only possible after a time limit has passed, the
-story says that it has. For everything that the contracts accepted, the story agrees with their own record; tests
-compare the two.
+Guarantees: if a statement does not follow from those before it, `Untrue` is raised: an earlier statement is missing, or
+this one belongs to another movement. If a statement is only possible after a time limit has passed, the history records
+that it has. For everything that the contracts accepted, the history agrees with their own record; tests compare the
+two.
 
-Does not: notice a missing statement that changed no state (a note, a harmless incident), or check masses, posts and
-time limits again; both authorities did.
+A missing statement that changed no state (a note, a harmless incident) is not detected. Masses, posts and time limits
+are not checked again; both authorities checked them.
 """
 
 from __future__ import annotations
@@ -33,13 +33,13 @@ from comity.ledger.statement import Statement
 
 ESCORT = "escort"
 DECLARATION = "declaration"
-# The most frequent statement, and the one that changes nothing that a certificate tells.
+# The most frequent statement. It changes nothing that a certificate reports.
 POSITION = "escort.position"
 _CODE = "story_breaks"
 
 
-def _rows(contract: str, machine: int) -> dict[tuple[str, str], tuple[str, ...]]:
-    """(state, event) to the states it can end in, of all versions of a contract."""
+def _transitions(contract: str, machine: int) -> dict[tuple[str, str], tuple[str, ...]]:
+    """Map (state, event) to the possible next states, across all versions of a contract."""
     rows: dict[tuple[str, str], tuple[str, ...]] = {}
     for (name, _), declared in sorted(CONTRACTS.items()):
         if name == contract:
@@ -49,25 +49,25 @@ def _rows(contract: str, machine: int) -> dict[tuple[str, str], tuple[str, ...]]
 
 
 _ENDED = (d.REJECTED, d.REFUSED, d.INVALIDATED, d.CLEARED)
-_MOVEMENT = _rows(ESCORT, 0)
-# Told beside the way: none of these is a decision, unless the movement stands elsewhere after it.
+_MOVEMENT = _transitions(ESCORT, 0)
+# Reports rather than decisions: they count as a decision that can be undone only if they change the state.
 BESIDE = ("control", "seen", "incident", "reach_border", "resolve", "give_up")
-# Told anew where they were told wrongly.
+# These cannot be undone; a mistake is corrected by sending the event again.
 FOR_GOOD = ("plan", "load", "seal", "reach_border")
-_STATUS = _rows(DECLARATION, 0)
-_RECOGNITION = _rows(DECLARATION, 1)
+_STATUS = _transitions(DECLARATION, 0)
+_RECOGNITION = _transitions(DECLARATION, 1)
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """One statement on the ledger, and what came of it."""
+    """One event in a crossing's history: a statement, its position in the log, and the resulting state."""
 
     index: int
     block_time_ms: int
     statement: Statement
-    authority: str  # under whose namespace its signer is; empty if nobody's
-    state: str = ""  # of its subject, after it
-    lapsed: str = ""  # a state that the passing of a time limit had brought it to before this statement
+    authority: str  # the authority whose namespace the signer is in; empty if there is none
+    state: str = ""  # the state of its subject afterwards
+    lapsed: str = ""  # the state that an expired time limit had caused before this statement, if any
 
     @property
     def event(self) -> str:
@@ -75,12 +75,12 @@ class Told:
 
     @property
     def payload(self) -> Mapping[str, Any]:
-        return self.statement.payload  # type: ignore[return-value]  # its keys are text: its schema was held against it
+        return self.statement.payload  # type: ignore[return-value]  # validated by its schema, so keys are text
 
 
 @dataclass(frozen=True, slots=True)
 class CustodyTold:
-    """From a statement on, until the next."""
+    """A period of custody: the authority and the liable party from the event `since` until the next period."""
 
     authority: str
     liable: str
@@ -89,7 +89,9 @@ class CustodyTold:
 
 @dataclass(slots=True)
 class SealTold:
-    """A seal from the statement that put it on to the one that ended it; `state` as in the movement's record."""
+    """The history of one seal, from the event that attached it to the one that ended it. `state` is as in the
+    record.
+    """
 
     id: str
     seal_class: str
@@ -106,7 +108,7 @@ class SealTold:
 
 @dataclass(slots=True)
 class DeclarationTold:
-    """A declaration as far as it was told. Contents are payloads as they were signed."""
+    """A declaration's state and history, as far as its statements were replayed. Contents are the signed payloads."""
 
     ucr: str
     status: str = ABSENT
@@ -120,13 +122,13 @@ class DeclarationTold:
     legal_basis: Mapping[str, Any] = field(default_factory=dict)
     declarant: str = ""
     content: Mapping[str, Any] = field(default_factory=dict)
-    content_of: Statement | None = None  # in which the content in force was declared
-    pending: Statement | None = None  # a request to amend that is not decided
+    content_of: Statement | None = None  # the statement that declared the current content
+    pending: Statement | None = None  # an undecided amendment request
     told: list[Told] = field(default_factory=list)
     ended_from: str = ""
 
     def reopened_to(self, rows: tuple[str, ...]) -> str:
-        """Where a declaration goes on whose end, or release, is taken back."""
+        """Return the status to which a declaration returns when its final decision, or its release, is reverted."""
         to = self.ended_from or d.ACCEPTED
         if not self.number and to not in (d.LODGED, d.REGISTERED):
             to = d.REGISTERED
@@ -140,7 +142,7 @@ class DeclarationTold:
             self.partner_number = right
 
     def stands(self) -> bool:
-        """Whether goods may move on it: released, and recognised in its present version."""
+        """Return whether goods may move under it: it is released, and recognised in its current version."""
         return (
             self.status in (d.RELEASED, d.CLEARED)
             and self.recognition == d.RECOGNISED
@@ -149,7 +151,7 @@ class DeclarationTold:
 
 
 class Story:
-    """A crossing as its statements tell it. `told` has all of them, of movement and declarations, in their order."""
+    """The replayed history of one crossing. `told` lists the events of the movement and its declarations, in order."""
 
     def __init__(self, mrn: str) -> None:
         self.mrn = mrn
@@ -169,17 +171,17 @@ class Story:
         self.masses_g: list[tuple[Told, int]] = []
         self.discharged: Told | None = None
         self.parted: dict[str, Told] = {}  # declarations that were taken off, or unloaded before the others
-        self._at_border: set[bool] = set()  # by the truck, by the gate
+        self._at_border: set[bool] = set()  # who reported the arrival: True for the truck, False for the gate
         self._opened: frozenset[str] = frozenset()  # seals that the receiving terminal did not find intact
         self._decisions: dict[str, str] = {}
         self._vehicle_changed = False
         self._incident_vehicle: str | None = None
         self._ids: set[bytes] = set()
         self._on_board: tuple[str, ...] = ()  # declarations
-        self._before: tuple[bytes, dict[str, Any]] | None = None  # the last decision, and what it found
+        self._before: tuple[bytes, dict[str, Any]] | None = None  # the last decision's id, and the condition before it
 
     def take(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> None:
-        """Follow the next statement. Untrue if it cannot be the next; the story is then of no use any more."""
+        """Replay the next statement. Raises Untrue if it cannot follow; the history must then be discarded."""
         told = self._admit(index, block_time_ms, statement, authority)
         contract, event = kind_parts(statement.kind)
         if contract == ESCORT and statement.sub == self.mrn:
@@ -203,7 +205,7 @@ class Story:
                 self.masses_g.append((told, told.payload["mass_g"]))
             for reading in told.payload.get("seals", ()):
                 if "class" not in reading:
-                    self._tell_seal(reading, told)
+                    self._record_seal(reading, told)
 
     def _admit(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> Told:
         try:
@@ -211,7 +213,7 @@ class Story:
         except PayloadError as error:
             raise Untrue(_CODE, f"entry {index}, {statement.kind}: {error}") from error
         if statement.id in self._ids:
-            raise Untrue(_CODE, f"entry {index}, {statement.kind}, was told before")
+            raise Untrue(_CODE, f"entry {index}, {statement.kind}, occurs twice")
         self._ids.add(statement.id)
         return Told(index, block_time_ms, statement, authority)
 
@@ -221,7 +223,7 @@ class Story:
             record = self.declarations.get(subject) or DeclarationTold(subject)
             names = (each.name for each in fields(record) if each.name not in ("told", "content"))  # see `content_of`
             return {name: _frozen(getattr(record, name)) for name in names}
-        found = self._as_it_stands()
+        found = self._undoable_fields()
         # One name for each member, so that adding to a collection does not look like overwriting it.
         found |= {f"seal {name}": state for name, (state, _) in found.pop("seals").items()}
         found |= {f"at border {by_truck}": True for by_truck in found.pop("_at_border")}
@@ -233,11 +235,11 @@ class Story:
 
     @property
     def undoable(self) -> bytes | None:
-        """The id of the decision that can still be taken back."""
+        """The id of the decision that can still be undone, or None."""
         return None if self._before is None else self._before[0]
 
     def forget_history(self) -> None:
-        """Drop what grows with the number of statements. Later statements are followed as before."""
+        """Drop the lists that grow with the number of statements. Later statements are still replayed correctly."""
         for history in (self.told, self.incidents, self.masses_g, self._ids):
             history.clear()
         for seal in self.seals.values():
@@ -246,17 +248,17 @@ class Story:
             declaration.told.clear()
 
     def states_now(self) -> tuple[str, ...]:
-        """Where the movement can stand: as its last statement left it, or where the passing of a time limit leads."""
+        """Return the possible current states: the one after the last statement, and the one after its time limit."""
         rule = DEADLINES.get(self.state)
         return (self.state,) if rule is None else (self.state, rule.to)
 
     def carried(self) -> dict[str, DeclarationTold]:
-        """The declarations of the plan that were told, in the plan's order."""
+        """Return the plan's declarations whose statements were replayed, in the plan's order."""
         named = self.plan.get("declarations", ())
         return {ucr: self.declarations[ucr] for ucr in named if ucr in self.declarations}
 
     def not_told(self) -> tuple[str, ...]:
-        """The declarations of the plan of which there is no statement."""
+        """Return the UCRs of the plan's declarations for which there is no statement."""
         return tuple(ucr for ucr in self.plan.get("declarations", ()) if ucr not in self.declarations)
 
     # ---- the movement
@@ -266,21 +268,23 @@ class Story:
         if (self.state, event) not in _MOVEMENT:
             rule = DEADLINES.get(self.state)
             if rule is None or (rule.to, event) not in _MOVEMENT:
-                raise _broken(told, f"movement {self.mrn} is {_shown(self.state)}")
+                raise _does_not_follow(told, f"movement {self.mrn} is {_format_state(self.state)}")
             self.came_from, self.state, lapsed = self.state, rule.to, rule.to
         told = _with(told, lapsed=lapsed)
         if event == "undo":
             return self._undone(told)
-        found = self._as_it_stands()
+        found = self._undoable_fields()
         effect = _EFFECTS.get(event)
         if effect is not None:
             effect(self, told)
-        to = self._after(told, event)
+        to = self._next_state(told, event)
         if to not in _MOVEMENT[self.state, event]:
-            raise _broken(told, f"it cannot bring movement {self.mrn} from {_shown(self.state)} to {to}")
+            raise _does_not_follow(
+                told, f"it cannot bring movement {self.mrn} from {_format_state(self.state)} to {to}"
+            )
         told = _with(told, state=to)
         for seal in (*told.payload.get("seals", ()), *told.payload.get("new_seals", ())):
-            self._tell_seal(seal, told)
+            self._record_seal(seal, told)
         if "mass_g" in told.payload:
             self.masses_g.append((told, told.payload["mass_g"]))
         passes = event == "take_back" or (event in ("accept", "resolve") and to in (m.HANDED_OVER, m.DISCHARGED))
@@ -292,13 +296,13 @@ class Story:
         if to != self.state or event not in BESIDE:
             self._before = None if passes or event in FOR_GOOD else (told.statement.id, found)
         elif event == "resolve" or (event == "incident" and INCIDENTS[told.payload["code"]].consequence == m.HELD):
-            # Something has followed.
+            # The last decision has had consequences, so it can no longer be undone.
             self._before = None
         self.state = to
         return told
 
-    def _as_it_stands(self) -> dict[str, Any]:
-        """What a decision can change, and its being taken back restores."""
+    def _undoable_fields(self) -> dict[str, Any]:
+        """Return everything that a decision can change, and that undoing it restores."""
         kept = ("state", "came_from", "truck", "vehicle", "containers", "discharged", "_opened", "_vehicle_changed")
         return {
             **{name: getattr(self, name) for name in (*kept, "_incident_vehicle", "_on_board", "parted", "plan")},
@@ -309,10 +313,10 @@ class Story:
 
     def _undone(self, told: Told) -> Told:
         if self._before is None or self._before[0] != told.payload["statement"]:
-            raise _broken(told, f"the last decision about movement {self.mrn} is another")
+            raise _does_not_follow(told, f"it does not name the last decision about movement {self.mrn}")
         found = self._before[1]
         seals = found.pop("seals")
-        found["_at_border"] |= self._at_border  # a report, which no decision takes back
+        found["_at_border"] |= self._at_border  # arrival reports are not undone with a decision
         for name, value in found.items():
             setattr(self, name, value)
         self.seals = {name: seal for name, seal in self.seals.items() if name in seals}
@@ -320,16 +324,16 @@ class Story:
             self.seals[name].state, self.seals[name].ended = state, ended
         self._before = None
         on_the_road = m.STARTED in (self.state, self.came_from if self.state == m.OVERDUE else "")
-        if on_the_road and self._is_there():
+        if on_the_road and self._is_at_border():
             self.state, self.came_from = m.AT_BORDER, ""
         return _with(told, state=self.state)
 
-    def _after(self, told: Told, event: str) -> str:
-        """The state after an event: the row's only one, or what the payload and the story make of it."""
+    def _next_state(self, told: Told, event: str) -> str:
+        """Return the state after an event, using the payload and the history if the transition has several targets."""
         payload = told.payload
         if event == "reach_border":
             self._at_border.add(payload.get("in_place_of") == "truck" or told.statement.iss == self.truck)
-            return self._where_it_is() if self.state in (m.STARTED, m.OVERDUE) else self.state
+            return self._state_by_position() if self.state in (m.STARTED, m.OVERDUE) else self.state
         if event == "resolve":
             self._decisions[told.authority] = payload["decision"]
             others = {made for name, made in self._decisions.items() if name != told.authority}
@@ -341,29 +345,31 @@ class Story:
         if event == "unload":
             rest = self._not_unloaded(payload)
             if rest:
-                self._part(payload["declarations"], told)
+                self._record_removed_goods(payload["declarations"], told)
                 self._on_board = rest
                 return m.HANDED_OVER
             return m.DISCHARGED if payload["as_declared"] else m.UNLOADED
         if event == "incident":
             return self._after_incident(INCIDENTS[payload["code"]].consequence)
         if event == "resume":
-            return self._where_it_is() if self.came_from == m.STARTED else self.came_from
+            return self._state_by_position() if self.came_from == m.STARTED else self.came_from
         if event == "resolve_overdue":
             return {"continue": self.came_from, "abort": m.ABORTED, "recover": m.RECOVERY}[payload["decision"]]
         if event == "start" and self.state != m.SEALED and not self.plan.get("empty"):
-            raise _broken(told, f"movement {self.mrn} has goods and is {_shown(self.state)}")
+            raise _does_not_follow(told, f"movement {self.mrn} has goods and is {_format_state(self.state)}")
         if event == "reroute" and self.state not in (m.PLANNED, m.LOADED, m.SEALED):
             self._at_border.clear()
         to = _MOVEMENT[self.state, event]
         return self.state if self.state in to else to[0]
 
-    def _is_there(self) -> bool:
-        """At the border when truck and gate have both said so, or the gate, of a vehicle without a computer."""
+    def _is_at_border(self) -> bool:
+        """Return whether the arrival at the border is confirmed: by gate and truck, or by the gate if there is no
+        device.
+        """
         return False in self._at_border and (True in self._at_border or not self.truck)
 
-    def _where_it_is(self) -> str:
-        if self._is_there():
+    def _state_by_position(self) -> str:
+        if self._is_at_border():
             return m.AT_BORDER
         return self.came_from or self.state if self.state == m.HELD else self.state
 
@@ -378,11 +384,11 @@ class Story:
             self.came_from = self.state
         return consequence
 
-    def _tell_seal(self, seal: Mapping[str, Any], told: Told) -> None:
-        if "class" in seal:  # a new one; elsewhere they are readings
+    def _record_seal(self, seal: Mapping[str, Any], told: Told) -> None:
+        if "class" in seal:  # a new seal; otherwise this is a reading
             new = SealTold(seal["id"], seal["class"], seal.get("container"), seal.get("device"), told)
             if self.seals.setdefault(seal["id"], new) is not new:
-                raise _broken(told, f"seal {seal['id']} was put on before")
+                raise _does_not_follow(told, f"seal {seal['id']} was put on before")
         elif seal["id"] in self.seals:
             self.seals[seal["id"]].readings.append((told, seal["state"]))
 
@@ -401,17 +407,17 @@ class Story:
         self.declarations = self.carried()
         for declaration in self.declarations.values():
             if not declaration.stands():
-                raise _broken(
+                raise _does_not_follow(
                     told,
-                    f"declaration {declaration.ucr} is {_shown(declaration.status)}, recognition "
-                    f"{_shown(declaration.recognition)}",
+                    f"declaration {declaration.ucr} is {_format_state(declaration.status)}, recognition "
+                    f"{_format_state(declaration.recognition)}",
                 )
             self.destination = declaration.partner
 
     def _accepted(self, told: Told) -> None:
         self.destination = told.authority
 
-    def _differs(self, told: Told) -> None:
+    def _on_differences(self, told: Told) -> None:
         self.destination = told.authority
         self._opened = frozenset(seal["id"] for seal in told.payload["seals"] if seal["state"] != m.INTACT)
 
@@ -421,12 +427,12 @@ class Story:
                 if seal.id in self._opened:
                     seal.end(m.REPLACED if "seals" in told.payload else m.REMOVED, told)
 
-    def _happened(self, told: Told) -> None:
+    def _on_incident(self, told: Told) -> None:
         self.incidents.append(told)
         rule, payload = INCIDENTS[told.payload["code"]], told.payload
         if rule.breaks_seal or rule.opens_seal:
             if payload.get("seal") not in self.seals:
-                raise _broken(told, f"seal {payload.get('seal')} was not put on")
+                raise _does_not_follow(told, f"seal {payload.get('seal')} was not put on")
             self.seals[payload["seal"]].end(m.BROKEN if rule.breaks_seal else m.OPENED, told)
         self._vehicle_changed |= rule.changes_vehicle
         if self.state != m.HELD or "vehicle" in payload:
@@ -435,59 +441,59 @@ class Story:
     def _resumed(self, told: Told) -> None:
         payload = told.payload
         vehicle = payload.get("vehicle") or self._incident_vehicle or self.vehicle
-        self._closed_anew(told)
+        self._replace_open_seals(told)
         changed = self._vehicle_changed or vehicle != self.vehicle
-        if changed and ("seals" in payload or "unsealed" in payload):  # what closed the old vehicle closes nothing now
+        if changed and ("seals" in payload or "unsealed" in payload):  # the old vehicle's seals no longer apply
             for seal in self._in_force():
                 seal.end(m.REMOVED, told)
         if "containers" in payload:
             for seal in self._in_force():
-                if seal.container not in (None, *payload["containers"]):  # it stayed behind
+                if seal.container not in (None, *payload["containers"]):  # its container stayed behind
                     seal.end(m.REMOVED, told)
         other_load = "mass_g" in payload or "taken_off" in payload
         if (self.came_from == m.OFFERED and (changed or other_load)) or (self.came_from == m.DISPUTED and other_load):
             self.came_from = m.AT_BORDER
             self._decisions.clear()
-        self._part(payload.get("taken_off", ()), told)
+        self._record_removed_goods(payload.get("taken_off", ()), told)
         self._on_board = tuple(ucr for ucr in self._on_board if ucr not in payload.get("taken_off", ()))
         self.vehicle, self.truck = vehicle, payload.get("truck", self.truck)
         self.containers = tuple(payload.get("containers", self.containers))
         self._vehicle_changed = False
 
-    def _part(self, ucrs: Iterable[str], told: Told) -> None:
+    def _record_removed_goods(self, ucrs: Iterable[str], told: Told) -> None:
         self.parted = {**self.parted, **{ucr: told for ucr in ucrs if ucr in self._on_board}}
 
     def _rerouted(self, told: Told) -> None:
         self.plan = {**self.plan, **{name: told.payload[name] for name in ("exit_post", "entry_post")}}
 
     def _sealed(self, told: Told) -> None:
-        for seal in self._in_force():  # said again
+        for seal in self._in_force():  # a repeated `seal` event replaces the earlier seals
             seal.end(m.REPLACED, told)
 
     def _sent_back(self, told: Told) -> None:
         self.vehicle = told.payload.get("vehicle", self.vehicle)
         self.truck = told.payload.get("truck", self.truck)
-        self._closed_anew(told)
+        self._replace_open_seals(told)
 
     def _taken_back(self, told: Told) -> None:
         found = {seal["id"]: seal["state"] for seal in told.payload["seals"]}
         for seal in self._in_force():
             if seal.id not in found:
-                raise _broken(told, f"seal {seal.id} is in force and was not read")
+                raise _does_not_follow(told, f"seal {seal.id} is in force and was not read")
             if found[seal.id] != m.INTACT:
                 seal.end(found[seal.id], told)
         for declaration in map(self.declarations.get, self._on_board):
             if declaration is not None and declaration.status == d.CLEARED:
                 declaration.status, declaration.ended_from = d.RELEASED, ""
 
-    def _closed_anew(self, told: Told) -> None:
-        """It goes on: what was open has other seals now, or the statement says why it has none."""
+    def _replace_open_seals(self, told: Told) -> None:
+        """Mark broken and opened seals as replaced when the movement resumes, with new seals or a reason for none."""
         for seal in self.seals.values():
             if seal.state in (m.BROKEN, m.OPENED):
                 seal.end(m.REPLACED, told)
 
     def _not_unloaded(self, payload: Mapping[str, Any]) -> tuple[str, ...]:
-        """The declarations with which it goes on after an unloading."""
+        """Return the declarations that stay on board after an unloading."""
         unloaded = payload.get("declarations", self._on_board)
         return tuple(ucr for ucr in self._on_board if ucr not in unloaded)
 
@@ -496,24 +502,24 @@ class Story:
         found = {seal["id"]: seal["state"] for seal in told.payload.get("seals", ())}
         for seal in self._in_force():
             if seal.id not in found:
-                raise _broken(told, f"seal {seal.id} is in force and was not read")
+                raise _does_not_follow(told, f"seal {seal.id} is in force and was not read")
             seal.end(becomes[found[seal.id]], told)
         if self._not_unloaded(told.payload):
-            self._closed_anew(told)
+            self._replace_open_seals(told)
 
     # ---- its declarations
 
     def _declare(self, told: Told, event: str) -> Told:
         ucr = told.statement.sub
         record = self.declarations.setdefault(ucr, DeclarationTold(ucr))
-        if event in IMPORT_SCHEMAS:  # the partner's own procedure changes nothing that a crossing rests on
+        if event in IMPORT_SCHEMAS:  # the partner's import procedure does not affect the crossing
             told = _with(told, state=record.status)
             record.told.append(told)
             return told
         state = record.recognition if event in _RECOGNITION_EVENTS else record.status
         to = (_RECOGNITION if event in _RECOGNITION_EVENTS else _STATUS).get((state, event))
         if to is None:
-            raise _broken(told, f"declaration {ucr} is {_shown(state)}")
+            raise _does_not_follow(told, f"declaration {ucr} is {_format_state(state)}")
         after = state if state in to else to[0]
         if event == "reopen":
             after = record.reopened_to(to)
@@ -548,7 +554,7 @@ class Story:
         elif event == "accept_amendment":
             declares, record.pending = record.pending, None
             if declares is None:
-                raise _broken(told, f"declaration {record.ucr} has no amendment that waits")
+                raise _does_not_follow(told, f"declaration {record.ucr} has no pending amendment")
         elif event in ("control_result", "correct") and "content" in told.payload:
             declares = told.statement
         if declares is not None:
@@ -575,11 +581,11 @@ def _with(told: Told, *, state: str = "", lapsed: str = "") -> Told:
     )
 
 
-def _shown(state: str) -> str:
+def _format_state(state: str) -> str:
     return "not there yet" if state == ABSENT else state.replace("_", " ")
 
 
-def _broken(told: Told, why: str) -> Untrue:
+def _does_not_follow(told: Told, why: str) -> Untrue:
     return Untrue(
         _CODE, f"entry {told.index}, {told.statement.kind}, does not follow from the statements before it: {why}"
     )
@@ -592,9 +598,9 @@ _EFFECTS = {
     "send_back": Story._sent_back,
     "take_back": Story._taken_back,
     "accept": Story._accepted,
-    "accept_with_differences": Story._differs,
+    "accept_with_differences": Story._on_differences,
     "resolve": Story._resolved,
-    "incident": Story._happened,
+    "incident": Story._on_incident,
     "resume": Story._resumed,
     "reroute": Story._rerouted,
     "unload": Story._unloaded,
@@ -602,14 +608,15 @@ _EFFECTS = {
 
 
 def told_in_a_certificate(kind: str) -> bool:
-    """Whether statements of a kind are part of the story: all of movement and declarations but positions."""
+    """Return whether certificates include this kind: all movement and declaration statements except positions."""
     return kind_parts(kind)[0] in (ESCORT, DECLARATION) and kind != POSITION
 
 
 def tell(mrn: str, statements: Iterable[tuple[int, int, Statement, str]], listed: Container[int] = ()) -> Story:
-    """The story of statements in the order of the log: index, block time, statement, its signer's authority.
+    """Replay statements in log order and return the crossing's history. Raises Untrue if they are inconsistent.
 
-    Statements whose index is in `listed` are shown but not replayed.
+    Each item is an entry index, a block time, a statement and its signer's authority. Statements whose index is in
+    `listed` are shown but not replayed.
     """
     story = Story(mrn)
     for index, block_time_ms, statement, authority in statements:

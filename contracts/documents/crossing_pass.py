@@ -1,22 +1,20 @@
-"""A crossing pass: what a truck shows at a gate without a network, signed by a validator of each authority.
+"""The crossing pass that a truck shows at an offline gate, signed by a validator of each authority.
 
     98([ h'{3: "application/comity.pass.v1+cbor"}', {}, h'facts', [ [h'{1: alg, 4: kid}', {}, h'signature'], ... ] ])
 
 This is COSE_Sign (RFC 9052 section 4.1): one payload, several signers. `PassFacts` lists the facts: the movement, its
-vehicle, containers and seals; its declarations, their versions and how they stand; the time and checkpoint that this
-was read from; and until when the pass is valid. Each validator reads these facts from its own final state. It signs
-only if the movement may continue: everything is released, recognised in the planned version, and not suspended
-(`objections`).
+vehicle, containers and seals; its declarations with their versions and status; the time and checkpoint at which this
+was read; and the expiry time. Each validator reads these facts from its own final state. It signs only if the movement
+may continue: everything is released, recognised in the planned version, and not suspended (`objections`).
 
-Promises: each pass has exactly one form, small enough for one QR code. The policy file is enough to verify it. No
-authority can issue a pass alone. `check_pass` says for each fact whether it holds, and names what it cannot check.
+Guarantees: each pass has one canonical encoding, small enough for one QR code. The policy file is enough to verify it.
+No authority can issue a pass alone. `check_pass` reports the result for each fact, and names what it cannot check.
 
-Does not: show that a pass was used before at another gate; a gate without a network knows only its own traffic. So a
-pass is valid for a short time only.
+An offline gate cannot know whether a pass was already used at another gate. So a pass is valid for a short time only.
 
-Two things connect a pass with its truck. It names the vehicle, containers and seals, and the gate reads these itself
-and compares; so a copied pass on another vehicle is noticed. And it has the thumbprint of the truck's key, with which
-the truck can answer a challenge.
+Two things bind a pass to its truck. It names the vehicle, containers and seals, which the gate reads and compares, so a
+copied pass on another vehicle is noticed. And it has the thumbprint of the truck's key, with which the truck can answer
+a challenge.
 """
 
 from __future__ import annotations
@@ -54,9 +52,8 @@ from comity.ledger.tlog.note import NoteSigner, is_key_name
 from comity.ledger.tlog.policy import Policy
 
 MAX_PASS_BYTES = 16 * 1024
-# What a gate needs is here and in `ledger` alone, so that it starts at once: these are as
-# `contracts.escort.v1_2.payloads`, `contracts.kernel.parameters`, `contracts.escort.record` and
-# `contracts.declaration.record` have them, held equal by a test.
+# Copied from `contracts.escort.v1_2.payloads`, `contracts.kernel.parameters`, `contracts.escort.record` and
+# `contracts.declaration.record`, so that a gate starts quickly without importing them. A test keeps them equal.
 MAX_DECLARATIONS, MAX_CONTAINERS, MAX_SEALS = 20, 10, 32
 MAX_PASS_MINUTES = 1_440
 RELEASED, RECOGNISED = "released", "recognised"
@@ -69,12 +66,12 @@ SIGNATURE_BYTES = 64
 PASS_TYPE = "application/comity.pass.v1+cbor"
 # How every pass begins: tag 98, an array of four.
 PASS_START = b"\xd8\x62\x84"
-# By how much the clock of a gate may be behind that of the validators that signed.
+# How far a gate's clock may be behind the clocks of the validators that signed.
 MAX_GATE_BEHIND_S = 60
 MAX_TIME_S = 253_402_300_799
 # In these states a movement is on its way, and may pass a gate.
 PASSING = ("started", "at_border", "offered", "handed_over", "sent_back")
-# Goods that go back need nobody's release or recognition: it may be what they lost.
+# Goods that are sent back need no release or recognition: losing those may be why they return.
 GOING_BACK = "sent_back"
 
 _BODY_HEADER = cbor.encode({CONTENT_TYPE: PASS_TYPE})
@@ -101,17 +98,17 @@ _DANGEROUS = "dangerous"
 
 @dataclass(frozen=True, slots=True)
 class PassedDeclaration:
-    """A declaration of the movement, as it stands. `planned`: the version that the movement was planned with."""
+    """The status of one declaration in a pass. `planned` is the version that the movement was planned with."""
 
     ucr: str
     planned: int
     version: int
     status: str
     recognition: str
-    recognised: int  # the version that the recognition is of
+    recognised: int  # the version that was recognised
 
     def objection(self) -> str | None:
-        """Why a movement with it may not pass; None if it may."""
+        """Return why this declaration prevents the movement from passing, or None."""
         if self.status != RELEASED:
             return f"declaration {self.ucr} is {self.status}: expected {RELEASED}"
         if self.recognition != RECOGNISED:
@@ -126,25 +123,25 @@ class PassedDeclaration:
 
 @dataclass(frozen=True, slots=True)
 class PassFacts:
-    """What a pass says."""
+    """The signed content of a crossing pass: the movement, its vehicle and goods, and the validity period."""
 
     origin: str  # of the log
     size: int  # the final checkpoint: its size and root
     root: bytes
-    as_of_s: int  # when the validators looked, Unix seconds
+    as_of_s: int  # when the validators read the state, Unix seconds
     until_s: int
     mrn: str
     state: str
     custody: str  # the authority
     exit_post: str
     entry_post: str
-    truck: str  # participant id of the vehicle's computer; of its carrier, where a manned vehicle has none
+    truck: str  # participant id of the vehicle's computer, or of its carrier if it has none
     truck_keys: tuple[bytes, ...]  # thumbprints of its keys in force
     vehicle: str
     containers: tuple[str, ...]
     seals: tuple[str, ...]  # in force
     declarations: tuple[PassedDeclaration, ...]
-    # UN number, class and packing group of what is on it, each once. Spelled only where there is any.
+    # UN number, class and packing group of the dangerous goods, each once. Omitted from the encoding if empty.
     dangerous: tuple[tuple[str, str, str], ...] = ()
 
     def encode(self) -> bytes:
@@ -161,19 +158,19 @@ class PassFacts:
 
 @dataclass(frozen=True, slots=True)
 class CrossingPass:
-    """A pass, parsed. `signatures` are thumbprints of keys, and what those claim to have signed."""
+    """A parsed, unverified crossing pass. `signatures` are pairs of key thumbprint and signature."""
 
     facts: PassFacts
     signatures: tuple[tuple[bytes, bytes], ...]
 
     def encode(self) -> bytes:
-        """Return the pass as a file. Misuse if it breaks a rule of the format."""
+        """Return the pass as a file. Raises Misuse if it breaks a rule of the format."""
         signers: list[cbor.Encodable] = [[_signer_header(kid), {}, signature] for kid, signature in self.signatures]
         raw = PASS_START[:2] + cbor.encode([_BODY_HEADER, {}, self.facts.encode(), signers])
         try:
             parse_pass(raw)
         except Malformed as error:
-            raise Misuse(f"no such pass can be: {error}") from error
+            raise Misuse(f"cannot build a valid pass: {error}") from error
         return raw
 
 
@@ -181,17 +178,17 @@ class CrossingPass:
 
 
 def objections(facts: PassFacts) -> list[str]:
-    """Why the movement may not pass, in plain words; none if it may."""
+    """Return the reasons why the movement may not pass; empty if it may."""
     found = []
     if facts.state not in PASSING:
         found.append(f"movement {facts.mrn} is {facts.state}: expected {', '.join(PASSING)}")
     if not facts.truck_keys:
-        found.append(f"{facts.truck} has no key in force: it is suspended, or its keys have ended")
+        found.append(f"{facts.truck} has no key in force: it is suspended, or its keys have expired")
     return found + goods_objections(facts)
 
 
 def goods_objections(facts: PassFacts) -> list[str]:
-    """Those about the declarations."""
+    """Return the reasons why the movement's declarations prevent it from passing."""
     if facts.state == GOING_BACK:
         return []
     return [why for each in facts.declarations if (why := each.objection()) is not None]
@@ -203,7 +200,7 @@ def pass_message(payload: bytes, kid: bytes) -> bytes:
 
 
 def sign_pass(key: NoteSigner, facts: PassFacts) -> tuple[bytes, bytes]:
-    """Return a validator's thumbprint and signature. Misuse for facts with which nothing may pass."""
+    """Return a validator's key thumbprint and signature of the facts. Raises Misuse if the movement may not pass."""
     refused = objections(facts)
     if refused:
         raise Misuse(f"no pass may be signed: {'; '.join(refused)}")
@@ -223,7 +220,7 @@ def _bad(message: str) -> Malformed:
 
 
 def parse_pass(data: bytes) -> CrossingPass:
-    """Return the pass that the bytes are; Malformed unless they are its one spelling. Nothing is verified."""
+    """Parse a crossing pass, without verifying it. Raises Malformed unless it is canonical."""
     if len(data) > MAX_PASS_BYTES:
         raise Malformed("too_large", f"pass is too large: expected at most {MAX_PASS_BYTES} bytes, got {len(data)}")
     if data[:2] != PASS_START[:2]:
@@ -247,21 +244,21 @@ def _parse_signer(value: cbor.Value) -> tuple[bytes, bytes]:
     header = members("bad_pass", "header of a signature", value[0], {ALG, KID}, MAX_PASS_HEADER_BYTES)
     kid, signature = header[KID], value[2]
     if header[ALG] != EDDSA or type(kid) is not bytes:
-        raise _bad(f"signature of a pass must be of algorithm {EDDSA} and name a kid")
+        raise _bad(f"signature of a pass must use algorithm {EDDSA} and name a kid")
     if type(signature) is not bytes or len(signature) != SIGNATURE_BYTES:
         raise _bad(f"signature of a pass must be {SIGNATURE_BYTES} bytes")
     return kid, signature
 
 
 def parse_facts(payload: bytes) -> PassFacts:
-    """Return the facts that a payload is; Malformed unless it is their one spelling."""
+    """Parse the payload of a pass. Raises Malformed unless it is canonical."""
     values = cbor.decode(payload, max_bytes=MAX_PASS_BYTES)
     if type(values) is not dict or values.keys() - {_DANGEROUS} != set(_NAMES):
         raise _bad(f"facts of a pass must be a map of exactly {', '.join(_NAMES)}, and {_DANGEROUS} if there is any")
     as_of_s = _number(values, "as_of_s", MAX_TIME_S)
     until_s = _number(values, "until_s", MAX_TIME_S)
     if not as_of_s < until_s <= as_of_s + 60 * MAX_PASS_MINUTES:
-        raise _bad(f"pass must count for 1 to {60 * MAX_PASS_MINUTES} s: got {until_s - as_of_s}")
+        raise _bad(f"pass must be valid for 1 to {60 * MAX_PASS_MINUTES} s: got {until_s - as_of_s}")
     origin = _text(values, "origin")
     if not is_key_name(origin):
         raise _bad(f"origin must be usable as a key name: got {origin[:80]!r}")
@@ -377,7 +374,9 @@ def _declaration(value: cbor.Value) -> PassedDeclaration:
 
 
 def verify_signatures(crossing: CrossingPass, policy: Policy) -> tuple[str, ...]:
-    """Return the witnesses of a policy that signed; Untrue unless all of known keys hold and they are enough."""
+    """Return the policy's witnesses that signed. Raises Untrue if a known key's signature is invalid, or there are too
+    few.
+    """
     policy, end = period_of(policy, [kid for kid, _ in crossing.signatures])
     check_log(policy, crossing.facts.origin)
     payload = crossing.facts.encode()
@@ -395,7 +394,7 @@ def verify_signatures(crossing: CrossingPass, policy: Policy) -> tuple[str, ...]
 
 
 def verify_pass(crossing: CrossingPass, policy: Policy, at_s: int) -> tuple[str, ...]:
-    """Return who signed a pass that counts at a time; Untrue, with a code for each way in which it does not."""
+    """Verify a pass at a given time and return its signers. Raises Untrue, whose code gives the reason."""
     names = verify_signatures(crossing, policy)
     check_time(crossing.facts, at_s)
     refused = objections(crossing.facts)
@@ -405,7 +404,7 @@ def verify_pass(crossing: CrossingPass, policy: Policy, at_s: int) -> tuple[str,
 
 
 def check_time(facts: PassFacts, at_s: int) -> None:
-    """Raise Untrue unless the pass counts at this time."""
+    """Raise Untrue unless the pass is valid at this time."""
     if at_s > facts.until_s:
         raise Untrue("pass_expired", f"pass expired {at_s - facts.until_s} s ago")
     if at_s < facts.as_of_s - MAX_GATE_BEHIND_S:
@@ -415,7 +414,7 @@ def check_time(facts: PassFacts, at_s: int) -> None:
 
 
 def check_seen(what: str, said: Sequence[str], seen: Sequence[str]) -> None:
-    """Raise Untrue unless a gate has seen exactly what the pass says."""
+    """Raise Untrue unless what the gate observed is exactly what the pass lists."""
     if sorted(said) != sorted(seen):
         expected, got = (", ".join(sorted(each)) or "none" for each in (said, seen))
         raise Untrue("other_" + what, f"pass is for other {what}: expected {expected}, got {got}")

@@ -1,20 +1,20 @@
-"""A disclosure: single private fields of one declaration, with proof, for somebody who trusts only a policy file.
+"""Disclosures: files that reveal selected private fields of one declaration, verifiable with only a policy file.
 
     disclosure = [1, statement, proof, [[salt, name, value], ...]]      deterministic CBOR
                = [2, statement, proof, [[salt, name, value], ...], goods list]
 
-It has the statement, its tlog-proof, and the openings of the fields that are shown. All other fields stay hidden. The
-second form is for fields of items in a goods list (`contracts.declaration.goods_list`). The checks are those of `comity
-verify` for the statement (1 to 6 of `ledger.tlog.proof_check`), and then:
+A disclosure has the statement, its tlog-proof, and the openings of the revealed fields. All other fields stay hidden.
+The second form is for fields of items in a goods list (`contracts.declaration.goods_list`). The checks are those of
+`comity verify` for the statement (1 to 6 of `ledger.tlog.proof_check`), and then:
 
     7 content      the statement declares a content with commitments
-    8 fields       each field shown opens the commitment of its name in that content
+    8 fields       each revealed field opens the commitment of its name in that content
 
-Promises: nothing in the file raises an error. If a value, a salt, a name, a statement or a proof was exchanged for
-another, a check fails and says so. The light install is enough.
+Invalid input never raises an exception. If a value, salt, name, statement or proof was replaced, a check fails and says
+so. The light install is enough.
 
-Does not: show that a content is in force (`NOT_CHECKED`), or who gave the file to whom. Whoever receives a disclosure
-can give it to others.
+A disclosure does not show that the content is still in force (`NOT_CHECKED`), or who gave the file to whom. Its
+recipient can pass it on.
 """
 
 from __future__ import annotations
@@ -46,13 +46,15 @@ DECLARING_KINDS = (
 )
 NOT_CHECKED = (
     *proof_check.NOT_CHECKED,
-    "that this content is in force: a request to amend is on the ledger as soon as it is made, decided or not, and a "
-    "later version may say otherwise",
+    "that this content is in force: an amendment request is on the ledger as soon as it is made, decided or "
+    "not, and a later version may differ",
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Disclosure:
+    """A statement, its inclusion proof, and the openings of the private fields that are revealed."""
+
     statement: bytes
     proof: bytes
     openings: tuple[Opening, ...]
@@ -67,7 +69,7 @@ class Disclosure:
 
 @dataclass(slots=True)
 class DisclosureReport:
-    """All checks of one disclosure. `fields` are those that were shown; believe them only if `holds`."""
+    """The results of all checks of one disclosure. Trust the revealed `fields` only if `holds` is true."""
 
     checks: list[Check] = field(default_factory=list)
     proof: ProofReport | None = None
@@ -75,13 +77,14 @@ class DisclosureReport:
 
     @property
     def holds(self) -> bool:
+        """True if all eight checks passed."""
         return len(self.checks) == 8 and all(check.verdict is Verdict.HOLDS for check in self.checks)
 
 
 def commitments_in(statement: Statement, goods_list: bytes | None = None) -> dict[str, bytes]:
-    """The commitments of the content that a statement declares, and of its goods list; Untrue if there are none.
+    """Return the commitments in a statement's content and its goods list. Raises Untrue if there are none.
 
-    The statement may be one that no ledger took, made to be read here: names that no field has are not repeated.
+    The statement may be forged and never accepted by a ledger, so names that are not private fields are refused.
     """
     payload = statement.payload if statement.kind in DECLARING_KINDS else {}
     content: Any = payload.get("content", payload.get("figures")) if isinstance(payload, dict) else None
@@ -91,7 +94,7 @@ def commitments_in(statement: Statement, goods_list: bytes | None = None) -> dic
         try:
             content = unfold(statement.sub, content, goods_list)
         except KeyError as error:
-            raise Untrue("goods_list_differs", f"the statement does not say {error} of its goods list") from error
+            raise Untrue("goods_list_differs", f"the statement's reference to its goods list lacks {error}") from error
     commitments = commitments_of(content)
     if not commitments:
         raise Untrue("nothing_committed", f"{statement.kind} declares no content with commitments")
@@ -110,9 +113,9 @@ def disclose(
     names: Collection[str],
     goods_list: bytes | None = None,
 ) -> Disclosure:
-    """Show the named fields. Misuse or Untrue if the openings are not those of the statement: before, not after."""
+    """Build a disclosure of the named fields. Raises Misuse or Untrue if the openings do not match the statement."""
     if not any(name.startswith("goods/") for name in names):
-        goods_list = None  # nobody is shown more than he asked for
+        goods_list = None  # reveal no more than was requested
     commitments = commitments_in(parse_statement(statement), goods_list)
     chosen = tuple(opening for opening in openings if opening.name in set(names))
     missing = sorted(set(names) - {opening.name for opening in chosen})
@@ -125,7 +128,7 @@ def disclose(
 
 
 def parse_disclosure(raw: bytes) -> Disclosure:
-    """Malformed for anything but the one spelling of a disclosure."""
+    """Parse a disclosure, without verifying it. Raises Malformed unless it is canonical."""
     value = decode(raw, max_bytes=MAX_DISCLOSURE_BYTES)
     formats = {4: FORMAT, 5: FORMAT_WITH_LIST}
     length = len(value) if isinstance(value, list) else 0
@@ -144,7 +147,7 @@ def parse_disclosure(raw: bytes) -> Disclosure:
 
 
 def check_disclosure(policy: bytes, raw: bytes) -> DisclosureReport:
-    """Make the eight checks; of a file that is no disclosure, one that fails with number 0."""
+    """Run the eight checks on a disclosure. A file that cannot be parsed gives one failed check, number 0."""
     report = DisclosureReport()
     try:
         disclosure = parse_disclosure(raw)
@@ -180,4 +183,4 @@ def _content(report: DisclosureReport, disclosure: Disclosure) -> None:
             return
     shown = ", ".join(opening.name for opening in disclosure.openings)
     hidden = len(commitments) - len(disclosure.openings)
-    report.checks.append(Check(8, "fields", Verdict.HOLDS, f"{shown}; {hidden} more stay closed"))
+    report.checks.append(Check(8, "fields", Verdict.HOLDS, f"{shown}; {hidden} more stay hidden"))

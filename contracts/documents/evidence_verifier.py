@@ -1,4 +1,4 @@
-"""Reports a bundle of evidence for `comity verify`. The rules are those of `ledger.evidence.check`."""
+"""Verifies an evidence bundle for `comity verify`, using the checks of `ledger.evidence.check`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from comity.ledger.evidence.check import NOT_CHECKED, check_evidence
 
 
 def evidence_verification(policies: Sequence[bytes], data: bytes) -> Verification:
-    """Check a bundle under one policy, or those of several sides: each names its own log key only."""
+    """Verify an evidence bundle under one or more policies. Each authority's policy names only its own log key."""
     report = check_evidence(policies, data)
     evidence = report.evidence
     facts = {

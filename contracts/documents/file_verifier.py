@@ -1,10 +1,10 @@
-"""The list of all kinds of file that `comity verify` accepts. Each is recognised by its content and checked offline.
+"""Detects and verifies, offline, every kind of file that `comity verify` accepts.
 
-Promises: the bytes decide what a file is, not its name. The name counts only if the bytes are of no known kind, so that
-the message can say what is wrong with a damaged file. Nothing in a file raises an error. Every report says in plain
-words what was checked, in which order, and what such a file cannot tell (`not_checked`).
+A file's content decides its kind. Its name is used only if the content is not recognised, so that the message can say
+what is wrong with a damaged file. Invalid input never raises an exception. Every report says what was checked, in which
+order, and what such a file cannot prove (`not_checked`).
 
-Does not: read files, print, or know the time; the caller supplies all that.
+The caller reads the files, supplies the time and prints the results.
 
 To add a kind, add a row to `KINDS`. Its `check` gets the bytes and a `Context`, and returns a `Verification`. A kind
 imports what it needs only when it is used, so a single proof is verified quickly.
@@ -23,7 +23,7 @@ __all__ = ["KINDS", "Checks", "Context", "Kind", "Verification", "all_not_checke
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """A sort of file. `suffix`: how it is usually called. `max_bytes`: no longer one is looked at."""
+    """A kind of verifiable file: its name, description, usual suffix and size limit, and how to detect and check it."""
 
     name: str
     what: str
@@ -31,16 +31,16 @@ class Kind:
     max_bytes: int
     sniff: Callable[[bytes], bool]
     check: Callable[[bytes, Context], Verification]
-    # Whether the statement that it is about is a file of its own.
+    # True if the statement that it proves must be supplied as a separate file.
     needs_statement: bool = False
 
 
 # How zip and gzip files begin.
-_PACKED = (b"PK\x03\x04", b"\x1f\x8b")
+_COMPRESSED = (b"PK\x03\x04", b"\x1f\x8b")
 
 
 def kind_of(data: bytes, name: str = "") -> Kind | None:
-    """The kind of a file by its bytes; where they are of none, by its name; None where that says nothing either."""
+    """Detect a file's kind by its content, or else by its name. Return None if neither is recognised."""
     for kind in KINDS:
         if kind.sniff(data):
             return kind
@@ -48,12 +48,23 @@ def kind_of(data: bytes, name: str = "") -> Kind | None:
 
 
 def verify_file(data: bytes, name: str, context: Context) -> Verification:
-    """Check a file, whatever it is."""
+    """Verify a proof, receipt, status proof, crossing pass, crossing certificate or evidence bundle, offline.
+
+    An invalid or unrecognised file gives failed checks, never an exception.
+
+    Args:
+        data: The file's bytes, which decide its kind.
+        name: The file's name. Its suffix is used only if the content is not recognised. May be empty.
+        context: The trusted policy, the current time, and any other input, such as the statement of a proof.
+
+    Returns:
+        The checks and the facts in the file. Trust the facts only if `holds` is true.
+    """
     kind = kind_of(data, name)
     checks = Checks()
     if kind is None:
         known = ", ".join(f"{each.what} ({each.suffix})" for each in KINDS)
-        packed = "a packed file, unpack it first; " if data.startswith(_PACKED) else ""
+        packed = "a compressed file, unpack it first; " if data.startswith(_COMPRESSED) else ""
         checks.fails("kind", f"nothing that can be verified: {packed}expected one of {known}")
         return Verification("unknown", checks.made)
     if len(data) > kind.max_bytes:
@@ -63,18 +74,18 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
 
 
 def all_not_checked(verifications: Sequence[Verification]) -> list[str]:
-    """What none of these could tell, each thing once."""
+    """Return everything that these verifications could not check, without duplicates."""
     return list(dict.fromkeys(line for each in verifications for line in each.not_checked))
 
 
 # --- C2SP tlog-proof -------------------------------------------------------------------------------------------------
 
 _TLOG_PROOF = b"c2sp.org/tlog-proof@"
-_MAX_PROOF_BYTES = 353_621  # `ledger.tlog.proof.MAX_PROOF_BYTES`, held equal by a test
+_MAX_PROOF_BYTES = 353_621  # a test keeps this equal to `ledger.tlog.proof.MAX_PROOF_BYTES`
 
 
 def _is_tlog_proof(data: bytes) -> bool:
-    """Also one that an editor has saved with a mark or as UTF-16: it is to be told so."""
+    """Detect a tlog-proof, even with a byte order mark or in UTF-16, so that the error can explain the problem."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
         data = data[2 : 2 + 2 * len(_TLOG_PROOF)].replace(b"\x00", b"")
     return data.removeprefix(b"\xef\xbb\xbf").startswith(_TLOG_PROOF)
@@ -85,7 +96,7 @@ def _check_tlog_proof(data: bytes, context: Context) -> Verification:
 
     if context.statement is None:
         checks = Checks()
-        checks.fails("statement", "a proof is about a statement, which is a file of its own: name it")
+        checks.fails("statement", "a proof needs its statement, which is a separate file: name it")
         return Verification("tlog-proof", checks.made, NOT_CHECKED)
     report = check_proof(context.policy, data, context.statement)
     statement = report.statement
@@ -108,13 +119,13 @@ def _check_tlog_proof(data: bytes, context: Context) -> Verification:
 
 # --- formats of this project, or of others with a profile of this project's ------------------------------------------
 
-# How the open header begins, after the protected one: with a map of one label, 394 for receipts, 396 for a proof.
-_RECEIPTS_WITH_IT = b"\xa1\x19\x01\x8a"
-_PROOF_WITH_IT = b"\xa1\x19\x01\x8c"
+# The start of the unprotected header: a map with one label, 394 for receipts or 396 for a proof.
+_RECEIPTS_HEADER = b"\xa1\x19\x01\x8a"
+_PROOF_HEADER = b"\xa1\x19\x01\x8c"
 _STATUS_PROOF = b"\x87\x70comity.status.v1"
 _PASS = b"\xd8\x62\x84"
-# The limits of `ledger.tlog.receipt`, `ledger.state.status_proof`, `contracts.documents.crossing_pass` and
-# `ledger.evidence.bundle`, held equal by tests.
+# Tests keep these equal to the limits of `ledger.tlog.receipt`, `ledger.state.status_proof`,
+# `contracts.documents.crossing_pass` and `ledger.evidence.bundle`.
 _MAX_TRANSPARENT_BYTES = 98_368
 _MAX_RECEIPT_BYTES = 4_096
 _MAX_STATUS_PROOF_BYTES = 539_824
@@ -124,8 +135,8 @@ _EVIDENCE_WITHIN_BYTES = 8 * 1024
 _MAX_EVIDENCE_BYTES = 1_048_576
 
 
-def _open_header(data: bytes) -> bytes:
-    """The first four bytes after the protected header of a COSE_Sign1; nothing of what is none."""
+def _unprotected_header_start(data: bytes) -> bytes:
+    """Return the first four bytes after the protected header of a COSE_Sign1, or empty bytes for other data."""
     for start, width in ((b"\xd2\x84\x58", 1), (b"\xd2\x84\x59", 2)):
         if data.startswith(start):
             end = 3 + width + int.from_bytes(data[3 : 3 + width], "big")
@@ -173,7 +184,7 @@ def _check_evidence(data: bytes, context: Context) -> Verification:
 
 # --- crossing certificate ------------------------------------------------------------------------------------------
 
-# `contracts.documents.certificate.START` and `MAX_CERTIFICATE_BYTES`, held equal by a test.
+# A test keeps these equal to `contracts.documents.certificate.START` and `MAX_CERTIFICATE_BYTES`.
 _CROSSING = b"\x86\x72comity.crossing.v1"
 _ABRIDGED_CROSSING = b"\x87\x72comity.crossing.v2"
 _MAX_CROSSING_BYTES = 4 * 1024 * 1024
@@ -204,7 +215,7 @@ KINDS: tuple[Kind, ...] = (
         "a statement with its COSE receipts, RFC 9943",
         ".cose",
         _MAX_TRANSPARENT_BYTES,
-        lambda data: _open_header(data) == _RECEIPTS_WITH_IT,
+        lambda data: _unprotected_header_start(data) == _RECEIPTS_HEADER,
         _check_transparent,
     ),
     Kind(
@@ -212,7 +223,7 @@ KINDS: tuple[Kind, ...] = (
         "the COSE receipt of one validator, RFC 9942",
         ".receipt",
         _MAX_RECEIPT_BYTES,
-        lambda data: _open_header(data) == _PROOF_WITH_IT,
+        lambda data: _unprotected_header_start(data) == _PROOF_HEADER,
         _check_receipt,
         needs_statement=True,
     ),

@@ -1,12 +1,10 @@
-"""A crossing pass as the text of a QR code: base45 (RFC 9285), in the alphanumeric mode of the code.
+"""Encodes a crossing pass as the text of a QR code: base45 (RFC 9285), for the code's alphanumeric mode.
 
-Many readers give a program only text. A phone's browser gives nothing for bytes that are no UTF-8, and a scanner at a
-counter types. In this mode, the text needs hardly more room than the bytes.
+Many readers deliver only text: a phone's browser returns nothing for bytes that are not UTF-8, and a scanner at a
+counter acts as a keyboard. In alphanumeric mode, the text needs hardly more room than the bytes.
 
-Promises: each pass has one text. A line break, a byte order mark or small letters (Caps Lock) do no harm. If the
-keyboard was set to Russian, the error `WrongKeyboard` says what to do, so that nobody suspects the truck.
-
-Does not: verify anything.
+Each pass has one text. Line breaks, a byte order mark and lower case (Caps Lock) are tolerated. If the keyboard layout
+was Russian, `WrongKeyboard` says what to do, so that nobody suspects the truck. Nothing is verified here.
 """
 
 from __future__ import annotations
@@ -17,19 +15,19 @@ from comity.ledger.errors import Malformed
 from comity.ledger.parsing.text import NotUnderstood, text_of
 
 ALPHABET: Final = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:"
-# What a version 40 code holds in this mode, at the lowest level of error correction.
+# The capacity of a version 40 QR code in this mode, at the lowest level of error correction.
 MAX_CODE_CHARS: Final = 4_296
-# How every such text begins: as every pass does, with the bytes d8 62.
+# The base45 form of the bytes d8 62, with which every pass begins.
 CODE_START: Final = b":FR"
 _START = CODE_START.decode()
-_START_IN_RUSSIAN = "ЖАК"  # the same keys
-# The text of a code may begin with a byte order mark, or with a Cyrillic letter in UTF-8: with another byte it is none.
+_START_IN_RUSSIAN = "ЖАК"  # the same keys in the Russian layout
+# The possible first bytes of a scanned text: a colon, a byte order mark, or a Cyrillic letter in UTF-8.
 _FIRST_BYTES = (b":", b"\xef", b"\xff", b"\xfe", b"\xd0")
 _VALUES = {letter: value for value, letter in enumerate(ALPHABET)}
 
 
 def code_of(data: bytes) -> str:
-    """Return the text of a pass, for a code."""
+    """Encode a pass as base45 text for a QR code."""
     letters = []
     for at in range(0, len(data), 2):
         pair = data[at : at + 2]
@@ -41,11 +39,11 @@ def code_of(data: bytes) -> str:
 
 
 class WrongKeyboard(Malformed):
-    """The text of a code as a scanner types it where the keyboard is set to another language."""
+    """A QR code was scanned while the keyboard layout was Russian, so its text is garbled."""
 
 
 def scanned_text(data: bytes) -> str | None:
-    """The text of a code as it was scanned, if the bytes are one; None for anything else."""
+    """Return the normalised text of a scanned pass, or None if the bytes are something else."""
     if data[:1] not in _FIRST_BYTES:
         return None
     try:
@@ -57,7 +55,7 @@ def scanned_text(data: bytes) -> str | None:
 
 
 def check_keyboard(data: bytes) -> None:
-    """Raise WrongKeyboard for the text of a code whose letters are not those of the code."""
+    """Raise WrongKeyboard if the bytes are a pass that was scanned with a Russian keyboard layout."""
     text = scanned_text(data)
     if text is not None and text.startswith(_START_IN_RUSSIAN):
         raise WrongKeyboard(
@@ -66,13 +64,15 @@ def check_keyboard(data: bytes) -> None:
 
 
 def pass_of(data: bytes) -> bytes:
-    """Return the pass that the text of a code stands for, and anything else as it is. Malformed if it is damaged."""
+    """Decode the text of a scanned QR code to a pass; return other data unchanged. Raises Malformed if it is
+    damaged.
+    """
     text = scanned_text(data)
     if text is None:
         return data
     check_keyboard(data)
     if len(text) > MAX_CODE_CHARS or len(text) % 3 == 1 or not _VALUES.keys() >= set(text):
-        raise Malformed("bad_pass", "text of a code is damaged: expected base45, as a code has it, whole")
+        raise Malformed("bad_pass", "text of a code is damaged: expected complete base45")
     raw = bytearray()
     for at in range(0, len(text), 3):
         group = text[at : at + 3]

@@ -1,9 +1,7 @@
 """Reads the facts of a crossing pass from a state. Each validator reads them from its own final state.
 
-Promises: the facts depend only on the state, the checkpoint and the time. So two validators with the same state give
-the same bytes.
-
-Does not: judge whether the movement may pass; `contracts.documents.crossing_pass.objections` does.
+The facts depend only on the state, the checkpoint and the time, so two validators with the same state produce the same
+bytes. `contracts.documents.crossing_pass.objections` decides whether the movement may pass.
 """
 
 from __future__ import annotations
@@ -20,7 +18,7 @@ from comity.contracts.registry.record import decode_participant, participant_key
 def pass_facts(
     get: Callable[[str], bytes | None], mrn: str, *, origin: str, size: int, root: bytes, as_of_s: int
 ) -> PassFacts | None:
-    """What a state says of a movement, as a pass has it; None if there is no such movement.
+    """Return the pass facts of a movement, or None if there is no such movement.
 
     `get` reads the state as of the checkpoint of this size and root.
     """
@@ -29,7 +27,7 @@ def pass_facts(
         return None
     movement = decode_movement(raw)
     plan = movement.plan
-    # A driver shows it on a telephone or on paper, where the vehicle has no computer: then its carrier answers for it.
+    # If the vehicle has no computer, the driver shows the pass on a phone or on paper, and the carrier is responsible.
     bearer = movement.truck or plan.carrier
     return PassFacts(
         origin=origin,
@@ -55,7 +53,7 @@ def pass_facts(
 def _dangerous(
     get: Callable[[str], bytes | None], declarations: tuple[tuple[str, int], ...]
 ) -> tuple[tuple[str, str, str], ...]:
-    """What dangerous goods are declared, in ascending order; of more than a pass names, the first."""
+    """Return the declared dangerous goods in ascending order, at most `MAX_DANGERS`."""
     found: set[tuple[str, str, str]] = set()
     for ucr, _ in declarations:
         raw = get(declaration_key(ucr))
@@ -81,6 +79,6 @@ def _passed(get: Callable[[str], bytes | None], ucr: str, planned: int) -> Passe
     record = decode_declaration(raw)
     recognition = record.recognition
     if record.recognised_under_way():
-        # Corrected since it was planned: it goes on by the version of then, which the recognition carries.
+        # Corrected since planning: the movement continues under the planned version, which the recognition covers.
         return PassedDeclaration(ucr, planned, planned, record.status, RECOGNISED, planned)
     return PassedDeclaration(ucr, planned, record.version, record.status, recognition.state, recognition.version)

@@ -1,10 +1,9 @@
-"""The checks of a transparent statement, a receipt, a status proof and a crossing pass, in order and in plain words.
+"""Verifies transparent statements, receipts, status proofs and crossing passes, and reports each check.
 
-Promises: every check that is possible is made. If an earlier failure makes a check impossible, the result says what is
-missing. Bytes from outside never raise an error here.
+Every check that can run is run. If an earlier failure prevents a check, the result says what is missing. Invalid input
+never raises an exception.
 
-Does not: have rules of its own. It uses those of `ledger.tlog.receipt`, `ledger.state.status_proof` and
-`contracts.documents.crossing_pass`, and reports each separately.
+The rules are those of `ledger.tlog.receipt`, `ledger.state.status_proof` and `contracts.documents.crossing_pass`.
 """
 
 from __future__ import annotations
@@ -52,7 +51,7 @@ from comity.ledger.tlog.receipt import (
 BAD = (Malformed, Untrue)
 OF_RECEIPTS = (
     *OF_A_STATEMENT,
-    "when it came onto the ledger: a receipt has no time; the tlog-proof has the times of both sides",
+    "when it was written to the ledger: a receipt has no time; the tlog-proof has the times of both sides",
     "its number, and the size of the ledger: a receipt signs only the root; a tlog-proof proves both",
 )
 OF_A_STATUS = (
@@ -63,9 +62,9 @@ OF_A_PASS = (
     "what happened since it was signed: a gate without a network learns of a suspension when the pass has expired",
     "whether it was shown before, here or at another gate: keep a list of the passes let through until they expire",
 )
-_VEHICLE_NOT_CHECKED = "that the vehicle before you is the one in the pass: read its plate, and say it with --vehicle"
+_VEHICLE_NOT_CHECKED = "that the vehicle before you is the one in the pass: read its plate, and give it with --vehicle"
 _LOAD_NOT_CHECKED = (
-    "that its containers and seals are those in the pass: read them, and say them with --container, --seal"
+    "that its containers and seals are those in the pass: read them, and give them with --container, --seal"
 )
 _SECONDS = "%Y-%m-%d %H:%M:%SZ"
 _KEY_NOT_CHECKED = "that the truck has its key: a challenge that it signs would show it"
@@ -89,13 +88,13 @@ def _policy(checks: Checks, context: Context) -> Policy | None:
 
 
 def check_transparent(data: bytes, context: Context) -> Verification:
-    """Check a statement by its COSE receipts."""
+    """Verify a statement with its attached COSE receipts."""
     checks = Checks()
     policy = _policy(checks, context)
     transparent = None
     try:
         transparent = parse_transparent(data)
-        checks.holds("statement", _told(transparent.statement))
+        checks.holds("statement", _describe_statement(transparent.statement))
     except Malformed as error:
         without = " (a statement by itself proves nothing: fetch its receipts or its proof)" if _is_bare(data) else ""
         checks.fails("statement", f"{error}{without}")
@@ -105,7 +104,7 @@ def check_transparent(data: bytes, context: Context) -> Verification:
 
 
 def check_receipt(data: bytes, context: Context) -> Verification:
-    """Check a receipt by itself, of a statement that is a file of its own. One is enough only if the policy says so."""
+    """Verify a single receipt for the statement in `context`. One receipt is enough only if the policy allows it."""
     checks = Checks()
     policy = _policy(checks, context)
     receipt = statement = None
@@ -115,11 +114,11 @@ def check_receipt(data: bytes, context: Context) -> Verification:
     except Malformed as error:
         checks.fails("receipt", error)
     if context.statement is None:
-        checks.fails("statement", "a receipt is about a statement, which is a file of its own: name it")
+        checks.fails("statement", "a receipt needs its statement, which is a separate file: name it")
     else:
         try:
             statement = parse_statement(without_open_header(context.statement))
-            checks.holds("statement", _told(statement))
+            checks.holds("statement", _describe_statement(statement))
         except Malformed as error:
             checks.fails("statement", error)
     transparent = None if receipt is None or statement is None else Transparent(statement, (receipt,))
@@ -127,7 +126,7 @@ def check_receipt(data: bytes, context: Context) -> Verification:
     return Verification("receipt", checks.made, OF_RECEIPTS, _transparent_facts(transparent), tree=tree, pin=pin)
 
 
-def _told(statement: Statement) -> str:
+def _describe_statement(statement: Statement) -> str:
     return f"{statement.kind} about {statement.sub}, by {statement.iss}, dated {time_text(statement.iat_s)} by it"
 
 
@@ -159,21 +158,21 @@ def _receipts(
             end.check_statement(transparent.statement.iat_s)
     except BAD as error:
         checks.fails("receipts", error)
-        checks.not_reached("quorum", "receipts that all hold")
+        checks.not_reached("quorum", "valid receipts")
         return None, None
     signed = [name for name in names if name is not None]
     strangers = names.count(None)
-    # A receipt of an unknown key may be of another log, if there are others.
+    # Prefer the origin of a known key: a receipt of an unknown key may be for another log.
     known = (each.origin for each, name in zip(transparent.receipts, names, strict=True) if name is not None)
     origin = next(known, transparent.receipts[0].origin)
     by = ", ".join(signed) or "nobody that the policy knows"
     unknown = f"; {strangers} of unknown keys" if strangers else ""
     checks.holds("receipts", f"by {by}: an entry of {origin}{unknown}")
-    _enough(checks, policy, tuple(signed))
+    _check_quorum(checks, policy, tuple(signed))
     return tree, end
 
 
-def _enough(checks: Checks, policy: Policy, signed: tuple[str, ...]) -> None:
+def _check_quorum(checks: Checks, policy: Policy, signed: tuple[str, ...]) -> None:
     from comity.ledger.tlog.attestation import check_enough
 
     try:
@@ -195,16 +194,16 @@ def _transparent_facts(transparent: Transparent | None) -> dict[str, Any]:
             "subject": statement.sub,
             "iat_s": statement.iat_s,
         },
-        # Not index and size: nobody signed them.
+        # Index and size are left out, because they are not signed.
         "receipts": [{"signer": each.signer, "origin": each.origin} for each in transparent.receipts],
     }
 
 
 # --- status proof ----------------------------------------------------------------------------------------------------
 
-# What people call the records of each prefix.
-_SORTS = {"declaration": "declaration", "escort": "movement", "registry": "participant"}
-# What their names are. Only of such a name is it proven that there is no record.
+# The display name of the records under each key prefix.
+_RECORD_KINDS = {"declaration": "declaration", "escort": "movement", "registry": "participant"}
+# The parser of each prefix's record names. Absence can be proven only for a valid name.
 _NAMES: dict[str, Callable[[str], object]] = {
     "declaration": parse_ucr,
     "escort": parse_mrn,
@@ -213,7 +212,7 @@ _NAMES: dict[str, Callable[[str], object]] = {
 
 
 def check_status_proof(data: bytes, context: Context) -> Verification:
-    """Check what the state said of one record."""
+    """Verify a status proof: the value, or the absence, of one record in the state."""
     checks = Checks()
     policy = _policy(checks, context)
     proof = None
@@ -225,7 +224,7 @@ def check_status_proof(data: bytes, context: Context) -> Verification:
         checks.holds("format", f"{said} under {proof.key}")
     except Malformed as error:
         checks.fails("format", error)
-    result = _weighed(checks, policy, proof)
+    result = _check_checkpoint(checks, policy, proof)
     _block(checks, proof)
     _record_proven(checks, proof)
     facts: dict[str, Any] = {}
@@ -242,20 +241,21 @@ def check_status_proof(data: bytes, context: Context) -> Verification:
     found = Verification("status-proof", checks.made, OF_A_STATUS, facts)
     if result is not None:
         found.tree, found.pin = result.checkpoint, result.pin
-    return _summed_up(found, _status_summary(proof, facts) if found.holds else "")
+    return _with_summary(found, _status_summary(proof, facts) if found.holds else "")
 
 
-def _summed_up(found: Verification, summary: str) -> Verification:
-    """With a sentence only if it holds: what does not would be said by whoever made the file."""
+def _with_summary(found: Verification, summary: str) -> Verification:
+    """Add the summary only if verification passed; otherwise the file's author would control it."""
     found.summary = summary if found.holds else ""
     return found
 
 
 def _check_key(proof: StatusProof) -> None:
-    """Malformed for a key that only looks like one: any text has a place in the state map, and most places are empty.
+    """Raise Malformed for a key that only looks like a record's key.
 
-    So who has the proof of one record finds a text that looks like the name of another, has a place beside it, and is
-    nowhere on record: that there is none under such a key says nothing of the record that it looks like.
+    Any text has a position in the state map, and most positions are empty. From the proof of one record, an attacker
+    could find a nearby, absent key that looks like another record's name, and present it as proof that this record is
+    absent.
     """
     if not (proof.key.isascii() and proof.key.isprintable()):
         raise Malformed("bad_status_proof", f"key must be printable ASCII: got {ascii(proof.key)[:80]}")
@@ -263,14 +263,17 @@ def _check_key(proof: StatusProof) -> None:
         return
     prefix, _, name = proof.key.partition("/")
     if prefix not in _NAMES:
-        raise Malformed("bad_status_proof", f"key of no record must be of {', '.join(_NAMES)}: got {proof.key[:80]}")
+        raise Malformed(
+            "bad_status_proof",
+            f"key of an absent record must begin with one of {', '.join(_NAMES)}: got {proof.key[:80]}",
+        )
     try:
         _NAMES[prefix](name)
     except IdentifierError as error:
-        raise Malformed("bad_status_proof", f"key is of no record that there can be: {error}") from error
+        raise Malformed("bad_status_proof", f"key is not a valid record name: {error}") from error
 
 
-def _weighed(checks: Checks, policy: Policy | None, proof: StatusProof | None) -> QuorumResult | None:
+def _check_checkpoint(checks: Checks, policy: Policy | None, proof: StatusProof | None) -> QuorumResult | None:
     if policy is None or proof is None:
         checks.not_reached("checkpoint", "a policy and a status proof")
         return None
@@ -316,15 +319,19 @@ def _record_proven(checks: Checks, proof: StatusProof | None) -> None:
 
 def _view(checks: Checks, proof: StatusProof) -> dict[str, Any] | None:
     prefix = proof.key.partition("/")[0]
-    # A record that nobody vouches for could be anything: it is not even read.
-    if proof.value is None or prefix not in _SORTS or any(each.verdict is not Verdict.HOLDS for each in checks.made):
+    # An unverified record is untrusted input, so it is not even decoded.
+    if (
+        proof.value is None
+        or prefix not in _RECORD_KINDS
+        or any(each.verdict is not Verdict.HOLDS for each in checks.made)
+    ):
         return None
     from comity.contracts.kernel.working_set import UnreadableRecord
 
     try:
         return _read(prefix, proof.value)
     except (UnreadableRecord, Malformed, ValueError, TypeError, IndexError, KeyError) as error:
-        checks.fails("reading", f"the record is of no form that this program knows: {type(error).__name__}")
+        checks.fails("reading", f"the record has a format that this release cannot read: {type(error).__name__}")
         return None
 
 
@@ -348,7 +355,7 @@ def _status_summary(proof: StatusProof | None, facts: dict[str, Any]) -> str:
     if proof is None:
         return ""
     sort, _, name = proof.key.partition("/")
-    what = f"{_SORTS[sort]} {name}" if sort in _SORTS else proof.key
+    what = f"{_RECORD_KINDS[sort]} {name}" if sort in _RECORD_KINDS else proof.key
     as_of = f"as of {time_text(proof.block.time_ms // 1000)} (block {proof.block.height})"
     record = facts.get("record")
     if proof.value is None:
@@ -362,11 +369,11 @@ def _status_summary(proof: StatusProof | None, facts: dict[str, Any]) -> str:
         )
     if sort == "escort":
         return f"{as_of} {what} is {record['state']}, in the custody of {record['custody']['authority']}"
-    return f"{as_of} {what} of {record['authority']} {_roles_told(proof.value, proof.block.time_ms)}"
+    return f"{as_of} {what} of {record['authority']} {_describe_roles(proof.value, proof.block.time_ms)}"
 
 
-def _roles_told(value: bytes, time_ms: int) -> str:
-    """Who is stopped keeps the roles, and no key with which to use them."""
+def _describe_roles(value: bytes, time_ms: int) -> str:
+    """Describe a participant's roles. A suspended participant keeps its roles, but has no usable key."""
     from comity.contracts.registry.record import decode_participant
 
     participant = decode_participant(value)
@@ -380,7 +387,7 @@ def _roles_told(value: bytes, time_ms: int) -> str:
 
 
 def check_pass(data: bytes, context: Context) -> Verification:
-    """Check whether a pass lets a truck through, here and now."""
+    """Verify a crossing pass against the time, and the vehicle and load observed, in `context`."""
     checks = Checks()
     policy = _policy(checks, context)
     crossing = None
@@ -395,12 +402,12 @@ def check_pass(data: bytes, context: Context) -> Verification:
         for name in ("time", "movement", "goods"):
             checks.not_reached(name, "a pass")
         return Verification("pass", checks.made, OF_A_PASS)
-    not_checked = _pass_says(checks, crossing, context)
+    not_checked = _check_pass_facts(checks, crossing, context)
     found = Verification("pass", checks.made, not_checked, pass_view(crossing))
     if policy is not None:
         found.tree = Checkpoint(crossing.facts.origin, crossing.facts.size, crossing.facts.root)
         found.pin = period_of(policy, [kid for kid, _ in crossing.signatures])[1]
-    return _summed_up(found, _pass_summary(crossing))
+    return _with_summary(found, _pass_summary(crossing))
 
 
 def _pass_signatures(checks: Checks, crossing: CrossingPass | None, policy: Policy | None) -> None:
@@ -418,8 +425,8 @@ def _pass_signatures(checks: Checks, crossing: CrossingPass | None, policy: Poli
     )
 
 
-def _pass_says(checks: Checks, crossing: CrossingPass, context: Context) -> tuple[str, ...]:
-    """What the pass says, held against what is asked and seen; returns what was not checked."""
+def _check_pass_facts(checks: Checks, crossing: CrossingPass, context: Context) -> tuple[str, ...]:
+    """Check the pass's facts against the time and the gate's observations. Return what was not checked."""
     facts = crossing.facts
     try:
         check_time(facts, context.at_s)
@@ -448,17 +455,17 @@ def _pass_says(checks: Checks, crossing: CrossingPass, context: Context) -> tupl
     if context.vehicle is None:
         not_checked.append(_VEHICLE_NOT_CHECKED)
     else:
-        _seen(checks, "vehicle", (facts.vehicle,), (context.vehicle,))
+        _check_observed(checks, "vehicle", (facts.vehicle,), (context.vehicle,))
     if context.containers is None or context.seals is None:
         not_checked.append(_LOAD_NOT_CHECKED)
     if context.containers is not None:
-        _seen(checks, "containers", facts.containers, context.containers)
+        _check_observed(checks, "containers", facts.containers, context.containers)
     if context.seals is not None:
-        _seen(checks, "seals", facts.seals, context.seals)
+        _check_observed(checks, "seals", facts.seals, context.seals)
     return (*not_checked, _KEY_NOT_CHECKED)
 
 
-def _seen(checks: Checks, what: str, said: tuple[str, ...], seen: tuple[str, ...]) -> None:
+def _check_observed(checks: Checks, what: str, said: tuple[str, ...], seen: tuple[str, ...]) -> None:
     try:
         check_seen(what, said, seen)
         checks.holds(what, f"as seen: {', '.join(sorted(seen)) or 'none'}")
@@ -467,7 +474,7 @@ def _seen(checks: Checks, what: str, said: tuple[str, ...], seen: tuple[str, ...
 
 
 def pass_view(crossing: CrossingPass) -> dict[str, Any]:
-    """A pass as plain data."""
+    """Return a pass as JSON-compatible data."""
     facts = crossing.facts
     return {
         "origin": facts.origin,
@@ -514,7 +521,7 @@ def _pass_summary(crossing: CrossingPass) -> str:
 
 
 def dangers_text(facts: PassFacts) -> str:
-    """`UN 1203 (3, II)`: as the plates on the vehicle have it, and the transport document."""
+    """Format the dangerous goods as on placards and transport documents, such as `UN 1203 (3, II)`."""
     named = []
     for number, *more in facts.dangerous:
         known = ", ".join(part for part in more if part)

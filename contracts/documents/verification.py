@@ -1,4 +1,4 @@
-"""What every check of a file takes and gives, whatever the file is (`contracts.documents.file_verifier`)."""
+"""The input and result types shared by all file verifiers (`contracts.documents.file_verifier`)."""
 
 from __future__ import annotations
 
@@ -13,44 +13,60 @@ from comity.ledger.tlog.proof_check import Check, Verdict
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """What the files are held against: the policy, and what the caller sees or wants to know."""
+    """What a file is verified against: the trusted policy, the time, and what the caller has observed.
+
+    Attributes:
+        policy: The bytes of a trust file or policy file, from a trusted source.
+        at_s: The current time in Unix seconds, for files that expire, such as passes.
+        statement: The statement's bytes, for a proof or receipt that does not contain them.
+        vehicle: The plate that the gate read, to compare with a pass. None skips the comparison.
+        containers: The container numbers that the gate read. None skips the comparison.
+        seals: The seal numbers that the gate read. None skips the comparison.
+        present: True if the file was fetched just now. Retired keys are then accepted only for their last checkpoint.
+        is_prefix: Returns whether a tree is a prefix of a pinned one, using the log's tiles. None if they are
+        unavailable.
+    """
 
     policy: bytes
-    # When it is, Unix seconds: for what is valid for a time.
     at_s: int
-    # What a proof that does not carry its statement is about.
     statement: bytes | None = None
-    # What a gate sees for itself, to be compared with what a pass says; None where it was not looked at.
     vehicle: str | None = None
     containers: tuple[str, ...] | None = None
     seals: tuple[str, ...] | None = None
-    # With a trust file. `present`: the file was fetched just now, so retired keys count only for their last checkpoint.
     present: bool = False
-    # Whether a tree is a prefix of a pinned one, by the log's tiles; None where they are not at hand.
     is_prefix: Callable[[Checkpoint, Pin], bool] | None = None
 
 
 @dataclass(slots=True)
 class Verification:
-    """The checks of one file. `facts` are what it says, as plain data: believe them only if it `holds`."""
+    """The result of verifying one file. `holds` is the overall verdict.
+
+    Attributes:
+        kind: The detected kind of file, such as `tlog-proof`, `pass` or `crossing`; `unknown` if none was recognised.
+        checks: Every check, in order, with its verdict.
+        not_checked: What this file cannot prove, in sentences for people.
+        facts: The file's content as JSON-compatible data. Trust it only if `holds` is true.
+        summary: The content in one sentence; may be empty.
+        tree: The checkpoint that the file's signers signed, if known.
+        pin: The end of the signers' period, if their keys are retired.
+    """
 
     kind: str
     checks: list[Check] = field(default_factory=list)
     not_checked: tuple[str, ...] = ()
     facts: dict[str, Any] = field(default_factory=dict)
-    # In one sentence, for people; empty where the checks say it all.
     summary: str = ""
-    # The tree that its signers vouched for, and where their period ended if they are retired.
     tree: Checkpoint | None = None
     pin: Pin | None = None
 
     @property
     def holds(self) -> bool:
+        """True if there is at least one check, and every check passed."""
         return bool(self.checks) and all(check.verdict is Verdict.HOLDS for check in self.checks)
 
 
 class Checks:
-    """Checks in the making: numbered as they come, and each after a failed one that it needs is `not reached`."""
+    """Builds a list of checks, numbering them in the order in which they are added."""
 
     def __init__(self) -> None:
         self.made: list[Check] = []

@@ -1,12 +1,12 @@
-"""The signature algorithms that a participant's key may have, by COSE algorithm id, one module each.
+"""Participants' public and private keys, and their signature algorithms: one module for each COSE algorithm id.
 
-Promises: a `PublicKey` is a COSE_Key (RFC 9052 section 7) of the required members alone in deterministic encoding,
-checked to be a good key; its `kid` is the SHA-256 thumbprint of RFC 9679, so a kid names one key for ever. A key that
-is handed in has one spelling, and so one kid. A stored one may have `true` in place of 1, and so another kid.
+Guarantees: a `PublicKey` is a validated COSE_Key (RFC 9052 section 7) with only the required members, in deterministic
+encoding. Its `kid` is the SHA-256 thumbprint of RFC 9679, so a kid always identifies the same key. A newly submitted
+key must be canonical, and so has one kid. A stored key may have `true` in place of 1, and so a second kid.
 
-Does not: load keys from files or tokens; `ledger.keys` does.
+`ledger.keys` loads keys from files and hardware tokens.
 
-Adding an algorithm (ML-DSA, SM2, GOST R 34.10) is adding a module with the same functions and a line to `_MODULES`.
+To add an algorithm, add a module with the same functions and list it in `_MODULES`.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def name_of(alg: int) -> str:
 
 
 def check_signature_spelling(alg: int, signature: bytes) -> None:
-    """Raise Malformed unless the bytes are the one spelling of some signature of this algorithm."""
+    """Raise Malformed unless the bytes are a canonically encoded signature of this algorithm."""
     _module(alg).check_signature_spelling(signature)
 
 
@@ -54,7 +54,7 @@ def _module(alg: int) -> _Algorithm:
 
 
 class Signer(Protocol):
-    """What signs: the key itself, or what reaches it."""
+    """The signing interface of a private key, whether it is in memory or in hardware."""
 
     @property
     def material(self) -> bytes: ...
@@ -68,7 +68,7 @@ class _SignerClass(Protocol):
 
 
 class _Algorithm(Protocol):
-    """What each module of an algorithm offers."""
+    """The interface that each algorithm's module implements."""
 
     @property
     def ALG(self) -> int: ...
@@ -85,52 +85,62 @@ class _Algorithm(Protocol):
 
 @dataclass(frozen=True)
 class PublicKey:
-    """A participant's public key: which algorithm, and the canonical COSE_Key."""
+    """A participant's public key, Ed25519 or P-256. Get one from `PrivateKey.public` or `from_canonical_cose_key`.
+
+    Attributes:
+        alg: The COSE algorithm id: -8 for Ed25519, -7 for ES256.
+        cose_key: The key encoded as a COSE_Key, as it is enrolled.
+        material: The raw key: 32 bytes for Ed25519, x || y for P-256.
+    """
 
     alg: int
     cose_key: bytes
-    material: bytes  # what the algorithm's module calls the key: 32 bytes of Ed25519, x || y of P-256
+    material: bytes
 
     @classmethod
     def from_cose_key(cls, cose_key: bytes) -> PublicKey:
-        """Return a key that is stored; Malformed unless the bytes are the COSE_Key of a good key.
+        """Parse a stored COSE_Key. Raises Malformed unless it is a valid key.
 
-        As lenient as releases that took `true` for 1: what they stored and decided has to stay.
+        Accepts `true` in place of 1, as earlier releases did: the keys that they stored must stay readable.
         """
         return _parse_cose_key(bytes(cose_key))
 
     @classmethod
     def from_canonical_cose_key(cls, cose_key: bytes) -> PublicKey:
-        """Return a key that is handed in; Malformed unless the bytes are its one spelling.
+        """Parse a newly submitted COSE_Key. Raises Malformed unless it is a valid key in canonical encoding.
 
-        In another, a key that was revoked could come back under a second kid.
+        With another encoding, a revoked key could be enrolled again under a second kid.
         """
         key = cls.from_cose_key(cose_key)
         if cls.from_material(key.alg, key.material).cose_key != key.cose_key:
-            raise Malformed("bad_key", "cose key is not in its one spelling: expected 1 where it has true")
+            raise Malformed("bad_key", "cose key is not in its canonical form: expected 1 where it has true")
         return key
 
     @classmethod
     def from_material(cls, alg: int, material: bytes) -> PublicKey:
-        """Return the key of an algorithm whose raw key is known; Malformed unless it is a good one."""
+        """Build a key from a COSE algorithm id and raw key bytes. Raises Malformed if the key is invalid."""
         module = _module(alg)
         module.check_key(material)
         return cls(alg, cbor.encode(module.cose_members(material)), material)
 
     @cached_property
     def kid(self) -> bytes:
-        """The RFC 9679 thumbprint, 32 bytes: as `cose_key` holds the required members alone, it is simply its hash."""
+        """The key id: the RFC 9679 thumbprint, 32 bytes. It is the hash of `cose_key`, which has only required
+        members.
+        """
         return sha256(self.cose_key).digest()
 
     @property
     def kids(self) -> tuple[bytes, bytes]:
-        """Every thumbprint that `from_cose_key` gives to this same key: of its one spelling, and with `true` for 1."""
+        """Both thumbprints that this key can have: of its canonical encoding, and of the one with `true` in place
+        of 1.
+        """
         members = _module(self.alg).cose_members(self.material)
         loose = {label: True if value == 1 else value for label, value in members.items()}
         return sha256(cbor.encode(members)).digest(), sha256(cbor.encode(loose)).digest()
 
     def verify(self, message: bytes, signature: bytes) -> None:
-        """Raise Untrue("bad_signature") unless the signature of the message is this key's."""
+        """Verify a signature of a message. Raises Untrue with the code `bad_signature` if it is invalid."""
         _module(self.alg).verify(self.material, message, signature)
 
 
@@ -143,11 +153,18 @@ def _parse_cose_key(cose_key: bytes) -> PublicKey:
         material = _module(alg).parse_members(members)
         if material is not None:
             return PublicKey(alg, cose_key, material)
-    raise Malformed("unknown_algorithm", "cose key is of no registered algorithm")
+    raise Malformed("unknown_algorithm", "cose key uses an unsupported algorithm")
 
 
 class PrivateKey:
-    """A private key. It signs; it shows its secret only to `to_pem`, and never if it is in hardware."""
+    """A participant's private key, Ed25519 or P-256, in memory or in a hardware token.
+
+    Get one from `private_key`, `from_pem` or `generate`. Only `to_pem` exposes the secret, and never for a hardware
+    key.
+
+    Attributes:
+        public: The matching public key.
+    """
 
     __slots__ = ("public", "signer")
 
@@ -157,25 +174,30 @@ class PrivateKey:
 
     @classmethod
     def generate(cls, alg: int = EDDSA) -> PrivateKey:
-        """Make a new key of an algorithm."""
+        """Generate a new key. `alg` is a COSE algorithm id: -8 for Ed25519 (the default) or -7 for ES256.
+
+        Raises Misuse for any other algorithm.
+        """
         return cls(alg, _module(alg).Signer.generate())
 
     @classmethod
     def from_pem(cls, pem: bytes) -> PrivateKey:
-        """Read a key from unencrypted PKCS #8; Malformed if it is none of a registered algorithm."""
+        """Read a key from unencrypted PKCS #8 in PEM. Raises Malformed unless it is an Ed25519 or P-256 key."""
         key = pkcs8.parse_private_key(pem)
         for alg in _MODULES:
             signer = _module(alg).Signer.from_cryptography(key)
             if signer is not None:
                 return cls(alg, signer)
-        raise Malformed("unknown_algorithm", "pem holds a key of no registered algorithm")
+        raise Malformed("unknown_algorithm", "pem contains a key of an unsupported algorithm")
 
     def to_pem(self) -> bytes:
-        """Return the key as unencrypted PKCS #8; whoever stores it guards it. Misuse if it is in hardware."""
+        """Return the key as unencrypted PKCS #8; the caller must protect it. Raises Misuse if it is in hardware."""
         return self.signer.to_pem()
 
     def sign(self, message: bytes) -> bytes:
-        """Return the signature of a message in the algorithm's one spelling."""
+        """Return the canonical signature of a message, 64 bytes. Raises KeyUnavailable if the key's token is
+        unavailable.
+        """
         return self.signer.sign(message)
 
     def __repr__(self) -> str:

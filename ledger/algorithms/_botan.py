@@ -21,7 +21,9 @@ _NAMES = ("botan-3", "botan-2")
 
 @cache
 def load() -> Botan | None:
-    """Return the installed library, or None. Misuse if COMITY_BOTAN_LIBRARY names something that cannot be loaded."""
+    """Return the installed library, or None. Raises Misuse if COMITY_BOTAN_LIBRARY names something that cannot be
+    loaded.
+    """
     path = os.environ.get(LIBRARY_VARIABLE) or next(filter(None, map(ctypes.util.find_library, _NAMES)), None)
     try:
         return None if path is None else Botan(ctypes.CDLL(path))

@@ -1,15 +1,14 @@
-"""EdDSA over Ed25519 (RFC 8032, COSE algorithm -8, RFC 9053 section 2.2), by libsodium through PyNaCl.
+"""EdDSA over Ed25519 (RFC 8032, COSE algorithm -8, RFC 9053 section 2.2), using libsodium through PyNaCl.
 
-Promises: `verify` releases the interpreter lock while libsodium works, so that a pool of threads uses every core. A
-public key is refused unless it is the canonical spelling of a point of the prime-order subgroup: a point of small
-order would let one signature hold for many messages. libsodium itself refuses a signature whose S is not reduced, so
-that no third party can turn a signature into another one of the same message.
+Guarantees: `verify` releases the interpreter lock while libsodium works, so a thread pool uses every core. A public key
+is refused unless it is the canonical encoding of a point of the prime-order subgroup: a point of small order would make
+one signature valid for many messages. libsodium itself refuses a signature whose S is not reduced, so no third party
+can turn a signature into another one for the same message.
 
-What is a good key, and a good signature, depends on the version of libsodium where somebody chose a key or a signature
-with a part of small order. Two validators that differ in it split the ledger. So before anything is verified, the
-library has to give the answers that all give (`require_fit`).
+Versions of libsodium disagree about keys and signatures with a small-order component, and two validators that disagree
+would fork the ledger. So the library must pass a self-test (`require_fit`) before anything is verified.
 
-Does not: the pre-hashed or context variants; Ed448.
+The pre-hashed and context variants and Ed448 are not supported.
 """
 
 from __future__ import annotations
@@ -38,14 +37,14 @@ NAME = "EdDSA"
 KEY_BYTES = 32
 SIGNATURE_BYTES = 64
 MAX_PEM_BYTES = pkcs8.MAX_PEM_BYTES
-_MAX_REMEMBERED_KEYS = 1024
+_KEY_CACHE_SIZE = 1024
 
 _KTY, _CRV, _X = 1, -1, -2
 _OKP, _ED25519 = 1, 6
 
 
-# A key a*B, the point a*B + (0, -1) of twice its order, and two signatures of `comity` by a: a good one, and one with
-# (0, -1) added to its R, which only the cofactored equation takes.
+# Self-test vectors: a key a*B, the point a*B + (0, -1) of twice its order, and two signatures of `comity` by a. One is
+# valid; the other has (0, -1) added to its R, which only the cofactored equation accepts.
 _GOOD_KEY = bytes.fromhex("4dab2d25b19860c777fd21d0ed90bdb297c6d8783d93382c5c4f5d8042debf3b")
 _MIXED_KEY = bytes.fromhex("a054d2da4e679f388802de2f126f424d68392787c26cc7d3a3b0a27fbd2140c4")
 _GOOD_SIGNATURE = bytes.fromhex(
@@ -59,28 +58,30 @@ _MIXED_SIGNATURE = bytes.fromhex(
 
 
 class UnfitLibrary(RuntimeError):
-    """libsodium decides otherwise than that of the other validators: nothing can be concluded with it."""
+    """The installed libsodium accepts different keys or signatures than other validators do, so it must not be used."""
 
 
 @cache
 def require_fit() -> None:
-    """Raise UnfitLibrary unless libsodium takes and refuses what all versions have to. Costs about three signatures,
-    once in a process."""
+    """Raise UnfitLibrary unless libsodium passes the self-test. Runs once per process and costs about three
+    signatures.
+    """
     answers = {
         "a key of the prime-order subgroup": crypto_core_ed25519_is_valid_point(_GOOD_KEY),
         "a key of twice that order": not crypto_core_ed25519_is_valid_point(_MIXED_KEY),
-        "a good signature": _opens(_GOOD_SIGNATURE),
-        "a signature with a part of small order": not _opens(_MIXED_SIGNATURE),
+        "a valid signature": _accepts_test_signature(_GOOD_SIGNATURE),
+        "a signature with a small-order component": not _accepts_test_signature(_MIXED_SIGNATURE),
     }
     wrong = [what for what, right in answers.items() if not right]
     if wrong:
         raise UnfitLibrary(
-            f"PyNaCl {nacl.__version__} with its libsodium is wrong about {' and '.join(wrong)}: other validators "
-            "decide otherwise. Install the version of PyNaCl in requirements/, with the libsodium that it brings"
+            f"PyNaCl {nacl.__version__} with its libsodium is wrong about {' and '.join(wrong)}, so it would "
+            "disagree with other validators. Install the version of PyNaCl in requirements/, with its "
+            "bundled libsodium"
         )
 
 
-def _opens(signature: bytes) -> bool:
+def _accepts_test_signature(signature: bytes) -> bool:
     try:
         crypto_sign_open(signature + b"comity", _GOOD_KEY)
     except BadSignatureError:
@@ -88,9 +89,9 @@ def _opens(signature: bytes) -> bool:
     return True
 
 
-@lru_cache(_MAX_REMEMBERED_KEYS)
-def _is_good_point(x: bytes) -> bool:
-    """Nearly as dear as checking a signature, and a policy names the same few keys each time it is read."""
+@lru_cache(_KEY_CACHE_SIZE)
+def _is_valid_point(x: bytes) -> bool:
+    """Return whether x is a valid point. Cached: the check costs nearly as much as a signature, and keys repeat."""
     return bool(crypto_core_ed25519_is_valid_point(x))
 
 
@@ -98,7 +99,7 @@ def check_key(x: bytes) -> None:
     """Raise Malformed unless x is a canonical point of the prime-order subgroup."""
     if len(x) != KEY_BYTES:
         raise Malformed("bad_key", f"ed25519 key has wrong length: expected {KEY_BYTES} bytes, got {len(x)}")
-    if not _is_good_point(x):
+    if not _is_valid_point(x):
         raise Malformed("bad_key", "ed25519 key is not a canonical point of the prime-order subgroup")
 
 
@@ -108,7 +109,9 @@ def cose_members(x: bytes) -> dict[int, int | bytes]:
 
 
 def parse_members(members: Mapping[str | int, cbor.Value]) -> bytes | None:
-    """Return the key material of a COSE_Key of this algorithm, None if it is not one, Malformed if it is a bad one."""
+    """Return the key material of a COSE_Key, or None if it is for another algorithm. Raises Malformed if it is
+    invalid.
+    """
     if members.get(_KTY) != _OKP or members.get(_CRV) != _ED25519:
         return None
     x = members.get(_X)
@@ -119,7 +122,7 @@ def parse_members(members: Mapping[str | int, cbor.Value]) -> bytes | None:
 
 
 def check_signature_spelling(signature: bytes) -> None:
-    """Raise Malformed unless the signature has the one length it may have; libsodium checks that S is reduced."""
+    """Raise Malformed unless the signature has the right length; libsodium checks that S is reduced."""
     if len(signature) != SIGNATURE_BYTES:
         raise Malformed(
             "bad_signature_spelling",
@@ -128,7 +131,7 @@ def check_signature_spelling(signature: bytes) -> None:
 
 
 def verify(key: bytes, message: bytes, signature: bytes) -> None:
-    """Raise Untrue unless the signature of the message is this key's."""
+    """Raise Untrue unless the signature is valid for this key and message."""
     if len(signature) != SIGNATURE_BYTES:
         raise Untrue("bad_signature", f"ed25519 signature has wrong length: expected 64 bytes, got {len(signature)}")
     require_fit()
@@ -154,10 +157,10 @@ class Signer:
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Signer:
-        """Read a key from unencrypted PKCS #8; Malformed if it is none of Ed25519."""
+        """Read a key from unencrypted PKCS #8. Raises Malformed unless it is an Ed25519 key."""
         signer = cls.from_cryptography(pkcs8.parse_private_key(pem))
         if signer is None:
-            raise Malformed("unknown_algorithm", "pem holds no ed25519 key")
+            raise Malformed("unknown_algorithm", "pem contains no ed25519 key")
         return signer
 
     @classmethod

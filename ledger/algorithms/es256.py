@@ -1,12 +1,12 @@
-"""ES256: ECDSA over P-256 with SHA-256 (COSE algorithm -7, RFC 9053 section 2.1), by OpenSSL through cryptography.
+"""ES256: ECDSA over P-256 with SHA-256 (COSE algorithm -7, RFC 9053 section 2.1), using OpenSSL through cryptography.
 
-It is here because the secure elements and TPMs in vehicles have P-256 and rarely Ed25519.
+It is supported because the secure elements and TPMs in vehicles have P-256 and rarely Ed25519.
 
-Promises: signatures are r || s, 64 bytes, with s in the lower half of the group order. From any ECDSA signature (r,
-s) a stranger can make the equally valid (r, n - s); a statement would then have two spellings and two ids. So there
-is one: a signer whose hardware returns the upper half replaces s by n - s, which needs no key.
+Guarantees: signatures are r || s, 64 bytes, with s in the lower half of the group order. From any ECDSA signature (r,
+s), anybody can make the equally valid (r, n - s); a statement would then have two encodings and two ids. So only low s
+is accepted. A signer whose hardware returns a high s replaces it by n - s, which needs no key.
 
-Does not: DER signatures, compressed points, other curves.
+DER signatures, compressed points and other curves are not supported.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ def cose_members(material: bytes) -> dict[int, int | bytes]:
 
 
 def parse_members(members: Mapping[str | int, cbor.Value]) -> bytes | None:
-    """Return x || y of a COSE_Key of this algorithm, None if it is not one, Malformed if it is a bad one."""
+    """Return x || y of a COSE_Key, or None if it is for another algorithm. Raises Malformed if it is invalid."""
     if members.get(_KTY) != _EC2 or members.get(_CRV) != _P256:
         return None
     x, y = members.get(_X), members.get(_Y)
@@ -84,13 +84,13 @@ def check_signature_spelling(signature: bytes) -> None:
 
 
 def in_lower_half(signature: bytes) -> bytes:
-    """Return r || s in its one spelling, whichever of the two the signer's hardware has made."""
+    """Return the signature r || s in canonical form, with s in the lower half of the group order."""
     r, s = _split(signature)
     return r.to_bytes(COORDINATE_BYTES, "big") + min(s, ORDER - s).to_bytes(COORDINATE_BYTES, "big")
 
 
 def verify(key: bytes, message: bytes, signature: bytes) -> None:
-    """Raise Untrue unless the signature of the message is this key's."""
+    """Raise Untrue unless the signature is valid for this key and message."""
     try:
         check_signature_spelling(signature)
         _load(key).verify(encode_dss_signature(*_split(signature)), message, ec.ECDSA(hashes.SHA256()))

@@ -1,12 +1,12 @@
 """GOST R 34.10-2012 signatures of 512 bits with Streebog (RFC 7091), the algorithm of Kazakhstan and Russia.
 
-The text of the interstate standards GOST 34.10-2018 and 34.11-2018 is the same. The curve is id-tc26-gost-3410-12-512-
-paramSetA (RFC 7836).
+The interstate standards GOST 34.10-2018 and 34.11-2018 have the same text. The curve is
+id-tc26-gost-3410-12-512-paramSetA (RFC 7836).
 
-Promises: signatures that OpenSSL's GOST engine makes verify here, and ours there. Keys and signatures are written as in
-RFC 9215: a key is x || y, each little-endian, 128 bytes; a signature s || r, each big-endian, 128 bytes.
+Signatures interoperate with OpenSSL's GOST engine. Keys and signatures are encoded as in RFC 9215: a key is x || y,
+each little-endian, 128 bytes; a signature is s || r, each big-endian, 128 bytes.
 
-Does not: take part in statements; other curves, nor keys of 256 bits.
+GOST is used for cosignatures only, not for statements. Other curves and 256-bit keys are not supported.
 """
 
 from __future__ import annotations
@@ -69,12 +69,12 @@ def check_key(public_key: bytes) -> None:
 
 
 def _digest(message: bytes, order: int) -> int:
-    """The number e that is signed: section 6.1, steps 1 and 2."""
+    """Return the number e that is signed (section 6.1, steps 1 and 2)."""
     return int.from_bytes(streebog512(message), "little") % order or 1
 
 
 def holds(curve: Curve, point: tuple[int, int], e: int, r: int, s: int) -> bool:
-    """Whether (r, s) is the signature of e by a key: section 6.2 from step 1 on."""
+    """Return whether (r, s) is the signature of e by a key: section 6.2 from step 1 on."""
     q = curve.order
     if not 0 < r < q or not 0 < s < q:
         return False
@@ -84,7 +84,7 @@ def holds(curve: Curve, point: tuple[int, int], e: int, r: int, s: int) -> bool:
 
 
 def signed(curve: Curve, secret: int, e: int, k: int) -> tuple[int, int] | None:
-    """r and s of e: section 6.1 from step 4 on; None where it wants another k."""
+    """Compute the signature (r, s) of e (section 6.1 from step 4). Return None if another k must be chosen."""
     point = curve.multiple(k)
     r = 0 if point is None else point[0] % curve.order
     s = (r * secret + k * e) % curve.order
@@ -92,7 +92,7 @@ def signed(curve: Curve, secret: int, e: int, k: int) -> tuple[int, int] | None:
 
 
 def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
-    """Raise Untrue unless the signature of the message is this key's."""
+    """Raise Untrue unless the signature is valid for this key and message."""
     check_key(public_key)
     s, r = int.from_bytes(signature[:64], "big"), int.from_bytes(signature[64:], "big")
     e = _digest(message, CURVE.order)
@@ -106,12 +106,12 @@ def convert_kazakh_signature(signature: bytes) -> bytes:
 
 
 class Signer:
-    """A private key. Botan does all arithmetic with it; without Botan, plain Python does, with a warning."""
+    """A GOST private key. Botan does the arithmetic; without Botan, plain Python does, with a warning."""
 
     __slots__ = ("_botan", "_secret", "material")
 
     def __init__(self, secret: bytes) -> None:
-        """`secret`: little-endian, as in files."""
+        """Create the key from its secret, which is little-endian as in key files."""
         if not _is_secret(secret):
             raise Misuse("gost secret is out of range: expected 64 bytes, from 1 to q - 1")
         self._secret = secret
@@ -132,7 +132,7 @@ class Signer:
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Signer:
-        """Read PKCS #8 as OpenSSL's GOST engine, Botan or Kazakhstan's national CA write it; else Malformed."""
+        """Read PKCS #8 as written by OpenSSL's GOST engine, Botan or Kazakhstan's national CA. Raises Malformed."""
         from comity.ledger.algorithms import _key_info
 
         info = _key_info.parse(pkcs8.der_of(pem))
@@ -143,7 +143,7 @@ class Signer:
             secret = _key_info.parse_gost(info.private_key, SECRET_BYTES)
             if _is_secret(secret):
                 return cls(secret)
-        raise Malformed("unknown_algorithm", "pem holds no key of gost r 34.10-2012 with 512 bits, parameter set A")
+        raise Malformed("unknown_algorithm", "pem contains no key of gost r 34.10-2012 with 512 bits, parameter set A")
 
     def to_pem(self) -> bytes:
         from comity.ledger.algorithms import _key_info

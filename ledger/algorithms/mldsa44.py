@@ -1,10 +1,9 @@
-"""ML-DSA-44 (FIPS 204), by OpenSSL through pyca/cryptography: what cosignatures of note type 0x06 are made with.
+"""ML-DSA-44 signatures (FIPS 204) for cosignatures of note type 0x06, using OpenSSL through pyca/cryptography.
 
-Promises: signatures that stand when somebody has a quantum computer; keys are 32 bytes of seed, kept as PKCS #8.
-Signing is hedged, as FIPS 204 recommends, so that the same message signed twice gives two signatures, both good.
+The algorithm is designed to resist quantum computers. A private key is a 32-byte seed, stored as PKCS #8. Signing is
+hedged, as FIPS 204 recommends, so signing one message twice gives two different valid signatures.
 
-Does not: take part in statements. It is no COSE algorithm of `ledger.algorithms`: a signature is 38 times as long as
-one of Ed25519, and every statement is kept for ever.
+It is not used for statements: a signature is 38 times as long as an Ed25519 one, and every statement is kept for ever.
 """
 
 from __future__ import annotations
@@ -23,12 +22,12 @@ SEED_BYTES = 32
 PUBLIC_KEY_BYTES = 1312
 SIGNATURE_BYTES = 2420
 MAX_PEM_BYTES = pkcs8.MAX_PEM_BYTES
-# The wheels on PyPI have one that does; what a distribution links against may not.
+# The PyPI wheels bundle an OpenSSL with ML-DSA; a distribution's build may lack it.
 _UNSUPPORTED = "this installation of cryptography has no ml-dsa: expected OpenSSL 3.5 or later, or the wheel from PyPI"
 
 
 def check_key(public_key: bytes) -> None:
-    """Raise Malformed unless the bytes have the one length of a key. Any bytes of that length are one."""
+    """Raise Malformed unless the key has the right length. Any bytes of that length are a valid key."""
     if len(public_key) != PUBLIC_KEY_BYTES:
         raise Malformed(
             "bad_key", f"ml-dsa-44 key has wrong length: expected {PUBLIC_KEY_BYTES} bytes, got {len(public_key)}"
@@ -36,7 +35,7 @@ def check_key(public_key: bytes) -> None:
 
 
 def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
-    """Raise Untrue unless the signature of the message, under the empty context, is this key's."""
+    """Raise Untrue unless the signature is valid for this key and message, with the empty context."""
     if len(signature) != SIGNATURE_BYTES:
         raise Untrue(
             "bad_signature",
@@ -51,7 +50,7 @@ def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
 
 
 class Signer:
-    """A private key."""
+    """An ML-DSA-44 private key."""
 
     __slots__ = ("_key", "material")
 
@@ -70,10 +69,10 @@ class Signer:
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Signer:
-        """Read a key from unencrypted PKCS #8; Malformed if it is none of ML-DSA-44."""
+        """Read a key from unencrypted PKCS #8. Raises Malformed unless it is an ML-DSA-44 key."""
         key = pkcs8.parse_private_key(pem)
         if not isinstance(key, MLDSA44PrivateKey):
-            raise Malformed("unknown_algorithm", "pem holds no ml-dsa-44 key")
+            raise Malformed("unknown_algorithm", "pem contains no ml-dsa-44 key")
         return cls(key.private_bytes_raw())
 
     def to_pem(self) -> bytes:

@@ -1,8 +1,7 @@
-"""Private keys in files: PKCS #8 (RFC 5958) in PEM, unencrypted. Whatever reads such a file reads it here.
+"""Reads and writes private key files: unencrypted PKCS #8 (RFC 5958) in PEM.
 
-`cryptography` reads them, but for algorithms that it does not know: for these there are the bytes.
-
-Does not: say whether the key is of the algorithm that is needed; whoever takes it does.
+`cryptography` parses the keys of the algorithms that it supports; for other algorithms the DER bytes are returned. The
+caller checks that the key has the algorithm that it needs.
 """
 
 from __future__ import annotations
@@ -24,17 +23,17 @@ _BEGIN, _END = b"-----BEGIN PRIVATE KEY-----", b"-----END PRIVATE KEY-----"
 
 
 def parse_private_key(pem: bytes) -> PrivateKeyTypes:
-    """Return the key, as `cryptography` has it; Malformed if there is none, or an encrypted one."""
+    """Return the key as a `cryptography` object. Raises Malformed if the key is missing or encrypted."""
     if len(pem) > MAX_PEM_BYTES:
         raise Malformed("too_large", f"pem is too large: expected at most {MAX_PEM_BYTES} bytes, got {len(pem)}")
     try:
         return serialization.load_pem_private_key(pem, password=None)
     except (ValueError, TypeError, UnsupportedAlgorithm) as error:
-        raise Malformed("bad_key", "pem holds no unencrypted private key") from error
+        raise Malformed("bad_key", "pem contains no unencrypted private key") from error
 
 
 def der_of(pem: bytes) -> bytes:
-    """Return the bytes of the one key in a file; Malformed if there is no such thing. They are not parsed."""
+    """Return the unparsed DER bytes of the single key in a PEM file. Raises Malformed if there is none."""
     if len(pem) > MAX_PEM_BYTES:
         raise Malformed("too_large", f"pem is too large: expected at most {MAX_PEM_BYTES} bytes, got {len(pem)}")
     _, begun, rest = pem.partition(_BEGIN)
@@ -44,12 +43,12 @@ def der_of(pem: bytes) -> bytes:
     except binascii.Error:
         der = b""
     if not begun or not ended or not der:
-        raise Malformed("bad_key", "pem holds no unencrypted private key")
+        raise Malformed("bad_key", "pem contains no unencrypted private key")
     return der
 
 
 def pem_of_der(der: bytes) -> bytes:
-    """Return the file that holds a key."""
+    """Return the PEM file for a DER-encoded key."""
     encoded = b64encode(der)
     lines = [encoded[start : start + _LINE_CHARS] for start in range(0, len(encoded), _LINE_CHARS)]
     return b"\n".join((_BEGIN, *lines, _END, b""))

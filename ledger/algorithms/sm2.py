@@ -1,9 +1,9 @@
 """SM2 signatures with SM3: GB/T 32918.2-2016 on the curve of GB/T 32918.5-2017, the national algorithm of China.
 
-Promises: signatures that OpenSSL 3 makes verify here, and ours there (`distid:1234567812345678`, the identity that
-GM/T 0009 prescribes where none is agreed on). A key is x || y, a signature r || s, big-endian, 64 bytes each.
+Signatures interoperate with OpenSSL 3 (`distid:1234567812345678`, the default identity of GM/T 0009). A key is x || y
+and a signature r || s, big-endian, 64 bytes each.
 
-Does not: take part in statements; encrypt or agree on keys.
+SM2 is used for cosignatures only, not for statements, encryption or key agreement.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ def _number(data: bytes) -> int:
 
 
 def _digest(public_key: bytes, message: bytes) -> int:
-    """The number e that is signed: section 6.1, with the hash ZA of who signs (section 5.5)."""
+    """Return the number e that is signed (section 6.1), including the signer's identity hash ZA (section 5.5)."""
     curve = b"".join(each.to_bytes(32, "big") for each in (CURVE.a, CURVE.b, CURVE.x, CURVE.y))
     za = _sm3((8 * len(IDENTITY)).to_bytes(2, "big") + IDENTITY + curve + public_key)
     return _number(_sm3(za + message))
@@ -68,7 +68,7 @@ def check_key(public_key: bytes) -> None:
 
 
 def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
-    """Raise Untrue unless the signature of the message is this key's."""
+    """Raise Untrue unless the signature is valid for this key and message."""
     check_key(public_key)
     r, s = _number(signature[:32]), _number(signature[32:])
     n = CURVE.order
@@ -80,7 +80,7 @@ def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
 
 
 class Signer:
-    """A private key. GmSSL does all arithmetic with it; without GmSSL, plain Python does, with a warning."""
+    """An SM2 private key. GmSSL does the arithmetic; without GmSSL, plain Python does, with a warning."""
 
     __slots__ = ("_gmssl", "_secret", "material")
 
@@ -105,7 +105,7 @@ class Signer:
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Signer:
-        """Read PKCS #8, with or without the public key in it; Malformed if it is no SM2 key."""
+        """Read PKCS #8, with or without the public key in it. Raises Malformed if it is no SM2 key."""
         from comity.ledger.algorithms import _key_info
 
         info = _key_info.parse(pkcs8.der_of(pem))
@@ -117,7 +117,7 @@ class Signer:
                 if public not in (None, b"\x04" + signer.material, compressed):
                     raise Malformed("bad_key", "the public key in the pem does not belong to its sm2 secret")
                 return signer
-        raise Malformed("unknown_algorithm", "pem holds no sm2 key")
+        raise Malformed("unknown_algorithm", "pem contains no sm2 key")
 
     def to_pem(self) -> bytes:
         from comity.ledger.algorithms import _key_info
@@ -136,7 +136,7 @@ class Signer:
                 return signature
 
     def _sign(self, e: int, k: int) -> bytes | None:
-        """Section 6.1 from step A4 on; None where it wants another k."""
+        """Compute a signature (section 6.1 from step A4). Return None if another k must be chosen."""
         n, point = CURVE.order, CURVE.multiple(k)
         r = (e + (0 if point is None else point[0])) % n
         secret = _number(self._secret)

@@ -1,9 +1,9 @@
-"""Streebog-512, the hash function GOST R 34.11-2012 (RFC 6986), which no library of the light install has.
+"""Streebog-512, the hash function GOST R 34.11-2012 (RFC 6986), which no library of the light install provides.
 
-Promises: the digests of OpenSSL's GOST engine, bytes in the same order. The standard numbers bytes from the right; here
-the first byte of a message is the lowest of a number.
+Digests match those of OpenSSL's GOST engine, in the same byte order. The standard numbers bytes from the right; here
+the first byte of a message is the least significant.
 
-Does not: the variant of 256 bits. Not for much data: a block of 64 bytes takes some tenths of a millisecond.
+The 256-bit variant is not supported. Use it for small inputs only: a 64-byte block takes some tenths of a millisecond.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ _CONSTANTS = bytes.fromhex(
 
 @cache
 def _tables() -> tuple[tuple[int, ...], ...]:
-    """What a byte adds to a word of eight, by its place there and its value: substitution and matrix in one."""
+    """Precompute the substitution and the matrix as one table, indexed by a byte's position in a word and its value."""
     rows = [int.from_bytes(_MATRIX[8 * row : 8 * row + 8], "big") for row in range(64)]
 
     def product(place: int, value: int) -> int:
@@ -67,7 +67,7 @@ def _tables() -> tuple[tuple[int, ...], ...]:
 
 
 def _mixed(state: int) -> int:
-    """The transformations S, P and L, one after the other."""
+    """Apply the transformations S, P and L in that order."""
     data, result = state.to_bytes(BLOCK_BYTES, "little"), 0
     for word in range(8):
         mixed = 0
@@ -78,7 +78,7 @@ def _mixed(state: int) -> int:
 
 
 def _compressed(state: int, length_bits: int, block: int) -> int:
-    """The function g (section 8)."""
+    """Apply the compression function g (section 8)."""
     key = _mixed(state ^ length_bits)
     result = block ^ key
     for start in range(0, len(_CONSTANTS), BLOCK_BYTES):

@@ -1,10 +1,10 @@
-"""Points of elliptic curves y^2 = x^3 + ax + b over a prime field, for the national signatures.
+"""Point arithmetic on elliptic curves y^2 = x^3 + ax + b over a prime field, for the national signature algorithms.
 
 `cryptography` has neither SM2 nor the curves of GOST R 34.10.
 
-Promises: the group law; `multiple` does the same steps for every factor of a curve, and hides which one by a random
-multiple of the order. Does not: run in constant time, for Python's numbers do not. Who can measure this process while
-it signs may learn a key; who verifies has no secret. So `multiple` is only the fallback for machines without a library.
+`multiple` performs the same steps for every scalar, and blinds the scalar with a random multiple of the order. It is
+still not constant-time, because Python's integers are not: an attacker who can time this process while it signs may
+learn the key. So it is only the fallback for machines without a native library. Verification uses no secret.
 """
 
 from __future__ import annotations
@@ -43,11 +43,11 @@ class Curve:
     y: int
 
     def has(self, x: int, y: int) -> bool:
-        """Whether there is such a point, other than the one at infinity."""
+        """Return whether the point is on the curve and is not the point at infinity."""
         return 0 <= x < self.p and 0 <= y < self.p and (y * y - (x * x + self.a) * x - self.b) % self.p == 0
 
     def multiple(self, factor: int) -> Point:
-        """The base point, so many times; for factors that nobody may learn."""
+        """Multiply the base point by a secret scalar."""
         blinded = factor + self.order * (secrets.randbits(_BLINDING_BITS) | 1 << _BLINDING_BITS)
         low, high = _INFINITY, (self.x, self.y, 1)
         for bit in reversed(range(self.order.bit_length() + _BLINDING_BITS + 2)):
@@ -58,7 +58,7 @@ class Curve:
         return self._affine(low)
 
     def combined(self, factor: int, other_factor: int, other: tuple[int, int]) -> Point:
-        """The base point so many times, plus another point so many times; for what everybody may know."""
+        """Return the sum of a multiple of the base point and a multiple of another point. For public scalars only."""
         base, second = (self.x, self.y, 1), (*other, 1)
         added = {1: base, 2: second, 3: self._sum(base, second)}
         result = _INFINITY

@@ -1,6 +1,5 @@
 """Archives: the whole log as a folder of files, which any web server can serve.
 
-Promises: verifies everything before it exports it, and checks what it reads against the checkpoint.
-
-Does not: check what the entries say; `ledger.audit` does.
+Everything is verified before it is exported, and checked against the checkpoint when it is read. `ledger.audit` checks
+the content of the entries.
 """

@@ -1,9 +1,9 @@
-"""Reads the entries of an archive in order, for everything that is computed from the log alone.
+"""Reads the entries of an archive in order, for reports that are computed from the log alone.
 
-Promises: the checkpoint is final under the policy. If the reading ends without an error, its entries are exactly those
-of the checkpoint. Before that, the caller must not conclude anything.
+The checkpoint is verified under the policy. The entries are known to match it only when iteration ends without an
+error; until then, the caller must not rely on them.
 
-Does not: verify statements or execute anything; `ledger.audit.run` does.
+`ledger.audit.run` verifies statements and executes them.
 """
 
 from __future__ import annotations
@@ -22,21 +22,23 @@ from comity.ledger.tlog.tiles import ENTRIES, decode_entry_bundle, tile_path, ti
 
 
 def read_checkpoint(directory: Path | str, policy: Policy) -> Checkpoint:
-    """The checkpoint of an archive. Raises Malformed, Untrue."""
+    """Read an archive's checkpoint and verify it under a policy. Raises Malformed or Untrue."""
     return verify_checkpoint(_read(directory, CHECKPOINT, MAX_NOTE_BYTES), policy)
 
 
 def read_entries(
     directory: Path | str, checkpoint: Checkpoint, progress: Callable[[int, int], None] | None = None
 ) -> Iterator[bytes]:
-    """Every entry up to the checkpoint; Untrue at the end where they are not the checkpoint's, Malformed on the way."""
+    """Yield every entry up to the checkpoint. Raises Malformed for a bad file, and Untrue at the end if the root
+    differs.
+    """
     frontier = Frontier()
-    # Who extends the archive meanwhile takes the partial bundle away: it is read first.
-    whole, rest = divmod(checkpoint.size, TILE_WIDTH)
-    last = _read(directory, tile_path(ENTRIES, whole, rest), MAX_BUNDLE_BYTES) if rest else b""
+    # Read the partial bundle first: a concurrent export removes it when the archive grows.
+    full_bundles, rest = divmod(checkpoint.size, TILE_WIDTH)
+    last = _read(directory, tile_path(ENTRIES, full_bundles, rest), MAX_BUNDLE_BYTES) if rest else b""
     for index in range(-(-checkpoint.size // TILE_WIDTH)):
         width = tile_width(0, index, checkpoint.size)
-        data = last if index == whole else _read(directory, tile_path(ENTRIES, index, width), MAX_BUNDLE_BYTES)
+        data = last if index == full_bundles else _read(directory, tile_path(ENTRIES, index, width), MAX_BUNDLE_BYTES)
         for entry in decode_entry_bundle(data, width):
             frontier.append(leaf_hash(entry))
             yield entry

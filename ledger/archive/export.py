@@ -1,18 +1,18 @@
-"""Writes the archive that an auditor gets: a C2SP tlog-tiles directory with its checkpoint and its policy.
+"""Exports the log as an archive for auditors: a C2SP tlog-tiles directory with its checkpoint and its policy.
 
     checkpoint                       the final checkpoint, a signed note
-    policy                           whom to believe about it, without addresses
+    policy                           the keys that verify it, without URLs
     trust                            the trust file (`ledger.tlog.trust`), if the source had one
-    membership                       the signed changes of the membership since genesis, if there were any
+    membership                       the signed membership changes since genesis, if there were any
     tile/<level>/<number>[.p/<width>]     hashes
     tile/entries/<number>[.p/<width>]     entries
 
-Promises: the directory has the files of one tree, of the checkpoint's size, and no others. Each file is written whole
-under another name and then renamed. The checkpoint comes last, so an interrupted export leaves the earlier archive as
-it was. A second export fetches only what is new. Every hash and entry is verified before its file has its final name,
-and the new tree must continue the old one.
+Guarantees: the directory has the files of one tree, of the checkpoint's size, and no others. Each file is written under
+a temporary name and then renamed. The checkpoint comes last, so an interrupted export leaves the earlier archive as it
+was. A second export fetches only what is new. Every hash and entry is verified before its file gets its final name, and
+the new tree must extend the old one.
 
-Does not: check the signatures of statements or execute anything; `ledger.audit.run` does.
+`ledger.audit.run` verifies the signatures of statements and executes them.
 """
 
 from __future__ import annotations
@@ -46,15 +46,15 @@ Progress = Callable[[int, int], None]
 
 
 class TileSource(Protocol):
-    """Where tiles come from: a `ledger.chain.chain.Chain`, or a gateway's client."""
+    """A source of tiles, such as a `ledger.chain.chain.Chain` or a gateway client."""
 
     def tile(self, path: str) -> bytes:
-        """Return what C2SP tlog-tiles has under ``path``."""
+        """Return the tile or entry bundle at a C2SP tlog-tiles path."""
 
 
 @dataclass(frozen=True, slots=True)
 class ExportReport:
-    """What an export did, in files."""
+    """The checkpoint of an export, and how many files it wrote, kept and removed."""
 
     checkpoint: Checkpoint
     written: int
@@ -63,7 +63,7 @@ class ExportReport:
 
 
 def is_archive(directory: Path | str) -> bool:
-    """Whether anything of an archive is there: one that lacks a part is a bad archive, and not none."""
+    """Return whether a directory has a checkpoint or tiles. An incomplete archive still counts as an archive."""
     return any(os.path.lexists(os.path.join(directory, name)) for name in (CHECKPOINT, TILES))
 
 
@@ -85,7 +85,7 @@ def archive_paths(size: int) -> Iterator[str]:
 
 
 def archive_policy(policy: Policy) -> bytes:
-    """``policy`` as an archive carries it: the same keys and rules, spelled in one way, without addresses."""
+    """Format a policy as an archive stores it: canonical, with the same keys and rules, but without URLs."""
     return format_policy(
         replace(
             policy,
@@ -106,22 +106,23 @@ def export_archive(
     recheck: bool = True,
     trust: bytes = b"",
 ) -> ExportReport:
-    """Make ``directory`` the archive of ``checkpoint_note``, reading from ``source`` what is not there yet.
+    """Create or extend the archive in ``directory`` up to ``checkpoint_note``, fetching missing files from ``source``.
 
-    ``changes``: the signed changes of the membership, one after the other; they name whoever joined after genesis.
-    ``trust``: the trust file to hand out with the archive, unless ``policy`` itself is one.
-    ``recheck``: verify every file that an earlier export left, and fetch those again that are damaged. A
-    mirror that has just done so need not do it again for each new block.
+    ``changes`` are the concatenated signed membership changes, which name the members who joined after genesis.
+    ``trust`` is the trust file to include, unless ``policy`` itself is one. With ``recheck``, every file of an earlier
+    export is verified, and fetched again if it is damaged; a mirror need not repeat that for each new block.
 
-    Raises `Untrue` where the policy does not hold the checkpoint for final, where what the source gives is not of its
-    tree, and where the directory's own checkpoint is not of one history with it (code `history_differs`); `Malformed`
-    where the source answers with what is no such tile; `Misuse` where the directory holds another log or a longer one.
+    Raises:
+        Untrue: The checkpoint is not final under the policy, the source's tiles do not match it, or the directory's
+            checkpoint belongs to a different history (code `history_differs`).
+        Malformed: The source returned an invalid tile.
+        Misuse: The directory contains another log, or a longer one.
     """
     parsed = parse_policy(policy)
     checkpoint = verify_checkpoint(checkpoint_note, parsed)
     root = Path(directory)
-    present = _present(root, checkpoint)
-    root.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)  # it has the data of everybody
+    present = _existing_checkpoint(root, checkpoint)
+    root.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)  # it contains every participant's data
     export = _Export(source, root, checkpoint, 0 if present is None else present.size, recheck, progress)
     export.take_new_hashes()
     if present is not None:
@@ -137,7 +138,7 @@ def export_archive(
         replace_file(root / TRUST, trust, file_mode(root))
     if changes:
         replace_file(root / MEMBERSHIP, changes, file_mode(root))
-    # Last, and so that a power cut leaves this one or the one before: the archive is as large as it says.
+    # Written last and atomically, so that after a power cut the checkpoint never claims more than the archive has.
     replace_file(root / CHECKPOINT, checkpoint_note, file_mode(root))
     return ExportReport(checkpoint, export.written, export.kept, _remove_outgrown(root, checkpoint.size))
 
@@ -167,10 +168,10 @@ def _check_history(root: Path, present: Checkpoint, checkpoint: Checkpoint, had:
 
 
 class _Export:
-    """The files of one checkpoint's tree, from the top down, so that each is vouched for before it is fetched.
+    """Exports the files of one tree from the top down, so that each file can be verified as soon as it is fetched.
 
-    The partial tiles, one a level, come to the checkpoint's root together; a full tile comes to a hash of the tile
-    above it; a bundle's entries hash to the tile below it. Memory: a few tiles.
+    The partial tiles, one per level, together hash to the checkpoint's root; a full tile hashes to an entry of the tile
+    above it; a bundle's entries hash to their tile. Only a few tiles are in memory.
     """
 
     def __init__(
@@ -182,7 +183,7 @@ class _Export:
         recheck: bool,
         progress: Progress | None,
     ) -> None:
-        """``trusted``: so many entries were verified when the files that are there were written."""
+        """``trusted`` is the number of entries that were verified when the existing files were written."""
         self._source = source
         self._root = root
         self._file_mode = file_mode(root)
@@ -190,10 +191,10 @@ class _Export:
         self._expected_root = checkpoint.root
         self._recheck = recheck
         self._progress = progress
-        # The partial tile of each level: its path, what it holds, and whether that came from the directory.
+        # The partial tile of each level: its path, its content, and whether it came from the directory.
         self._edge: dict[int, tuple[str, bytes, bool]] = {}
         self._last: tuple[int, int, bytes] | None = None
-        # Level, the number of full tiles that were verified then, the number of hashes or entries.
+        # For each level: its number, the count of full tiles verified earlier, and the count of hashes or entries.
         self._levels = [
             (level, (trusted >> TILE_HEIGHT * max(level, 0)) // TILE_WIDTH, count)
             for level, count in archive_levels(checkpoint.size)
@@ -202,53 +203,55 @@ class _Export:
         self.written = self.kept = 0
 
     def take_new_hashes(self) -> None:
-        """Take every tile of hashes that the present archive lacks, the highest level's first. The partial ones are not
-        in their places yet: those of another history of the same size would lie where the present archive has its own.
+        """Fetch every hash tile that the archive lacks, highest level first.
+
+        Partial tiles are not written yet: those of a different history of the same size would overwrite the archive's
+        own.
         """
-        self._take_edge()
+        self._load_edge()
         for level, old, count in sorted(self._levels, reverse=True):
-            self._take_hashes(level, old, count // TILE_WIDTH)
+            self._fetch_hashes(level, old, count // TILE_WIDTH)
 
     def take_old_hashes(self) -> None:
-        """Take the others again where they are damaged. The history has to be known to be the same: else they may be
-        those of the other one, and have to stay.
+        """Fetch damaged older hash tiles again. Call only after the history is known to match, or evidence is
+        overwritten.
         """
         if self._recheck:
             for level, old, _ in sorted(self._levels, reverse=True):
-                self._take_hashes(level, 0, old)
+                self._fetch_hashes(level, 0, old)
 
-    def _take_hashes(self, level: int, begin: int, end: int) -> None:
+    def _fetch_hashes(self, level: int, begin: int, end: int) -> None:
         if level != ENTRIES:
             for index in range(begin, end):
-                self._take(level, index, TILE_WIDTH, partial(self._is_of, level + 1, index))
+                self._fetch(level, index, TILE_WIDTH, partial(self._matches_parent, level + 1, index))
 
     def keep_edge(self) -> None:
         for path, data, kept in self._edge.values():
             if not kept:
-                _write_whole(self._root / path, data, self._file_mode)
+                _write_atomically(self._root / path, data, self._file_mode)
             self._count(kept=kept)
 
     def take_entries(self) -> None:
-        """Take every bundle; the hashes are there."""
+        """Fetch every missing entry bundle. The hash tiles must already be in place."""
         for level, old, count in self._levels:
             if level == ENTRIES:
                 for index in range(0 if self._recheck else old, -(-count // TILE_WIDTH)):
                     width = tile_width(level, index, self._size)
-                    self._take(level, index, width, partial(self._hashes_to, index, width))
+                    self._fetch(level, index, width, partial(self._hashes_to, index, width))
 
     def root_at(self, size: int) -> bytes:
-        """The root that this tree had at an earlier size."""
+        """Return the root that this tree had at an earlier size."""
         return root_from_tiles(size, lambda level, index, _: self._tile(level, index))
 
-    def _take_edge(self) -> None:
-        """The partial tiles: those of the directory if they come to the root, else the source's."""
+    def _load_edge(self) -> None:
+        """Load the partial tiles: from the directory if they hash to the root, or else from the source."""
         widths = {}
         for level, _, count in self._levels:
             if level != ENTRIES and count % TILE_WIDTH:
                 path = self._path(level, count // TILE_WIDTH)
                 widths[level] = count % TILE_WIDTH
                 self._edge[level] = path, _read_tile_file(self._root / path), True
-        # A second time for those that are of the right length and of something else.
+        # The second pass replaces tiles that have the right length but the wrong content.
         for again in (False, True):
             for level, width in widths.items():
                 path, data, _ = self._edge[level]
@@ -261,8 +264,8 @@ class _Export:
         found = self._edge_root()
         raise Untrue(
             "tiles_differ",
-            f"the tiles of the tree's right edge come to root {found.hex()}, expected {self._expected_root.hex()} as "
-            "the checkpoint says",
+            f"the tiles of the tree's right edge hash to root {found.hex()}, expected "
+            f"{self._expected_root.hex()} as the checkpoint says",
         )
 
     def _edge_root(self) -> bytes:
@@ -272,14 +275,14 @@ class _Export:
         return tile_path(level, index, tile_width(level, index, self._size))
 
     def _tile(self, level: int, index: int) -> bytes:
-        """A verified tile of this tree: of the edge, or one that is in its place already."""
+        """Return a verified tile of this tree: a partial one, or a full one that is already on disk."""
         if tile_width(level, index, self._size) < TILE_WIDTH:
             return self._edge[level][1]
         if self._last is None or self._last[:2] != (level, index):
             self._last = level, index, _read_tile_file(self._root / tile_path(level, index))
         return self._last[2]
 
-    def _take(self, level: int, index: int, width: int, holds: Callable[[bytes], bool]) -> None:
+    def _fetch(self, level: int, index: int, width: int, holds: Callable[[bytes], bool]) -> None:
         path = tile_path(level, index, width)
         with suppress(Malformed):
             present = _read_tile_file(self._root / path)
@@ -290,12 +293,12 @@ class _Export:
         data = self._source.tile(path)
         _check_shape(path, level, width, data)
         if not holds(data):
-            raise Untrue("tiles_differ", f"{path} is not that of the checkpoint of {self._size} entries")
-        _write_whole(self._root / path, data, self._file_mode)
+            raise Untrue("tiles_differ", f"{path} does not match the checkpoint of {self._size} entries")
+        _write_atomically(self._root / path, data, self._file_mode)
         self._count(kept=False)
 
-    def _is_of(self, level: int, index: int, data: bytes) -> bool:
-        """Whether a full tile comes to the hash that the level above has for it."""
+    def _matches_parent(self, level: int, index: int, data: bytes) -> bool:
+        """Return whether a full tile hashes to its entry in the level above."""
         at = index % TILE_WIDTH * HASH_BYTES
         return perfect_root(data) == self._tile(level, index // TILE_WIDTH)[at : at + HASH_BYTES]
 
@@ -311,10 +314,10 @@ class _Export:
 
 
 def checkpoint_of(root: Path) -> Checkpoint | None:
-    """How far the archive in a folder goes; None if it says nothing of that. Raises Misuse, which names the file.
+    """Return the unverified checkpoint of an archive, or None if it has none. Raises Misuse if it is unreadable.
 
-    After a power cut a file may have its name and its length, and nothing in it. Then everything else is looked
-    through anew, and what holds stays.
+    After a power cut the file may contain only zeros. That counts as no checkpoint: the next export verifies all other
+    files again and keeps the valid ones.
     """
     path = root / CHECKPOINT
     try:
@@ -332,21 +335,21 @@ def checkpoint_of(root: Path) -> Checkpoint | None:
         ) from error
 
 
-def _present(root: Path, checkpoint: Checkpoint) -> Checkpoint | None:
-    """The checkpoint that is there: an archive only ever grows, and of one log."""
+def _existing_checkpoint(root: Path, checkpoint: Checkpoint) -> Checkpoint | None:
+    """Return the archive's existing checkpoint. Raises Misuse if it belongs to another log or a longer one."""
     present = checkpoint_of(root)
     if present is None:
         return None
     if present.origin != checkpoint.origin or present.size > checkpoint.size:
         raise Misuse(
-            f"{root} holds {present.origin} up to {present.size}, expected {checkpoint.origin} "
-            f"up to at most {checkpoint.size}"
+            f"{root} contains {present.origin} up to {present.size}, expected {checkpoint.origin} up to at "
+            f"most {checkpoint.size}"
         )
     return present
 
 
 def _read_tile_file(path: Path) -> bytes:
-    """What is there; nothing, where nothing can be read."""
+    """Return a file's content, or empty bytes if it cannot be read."""
     try:
         return path.read_bytes()
     except OSError:
@@ -361,11 +364,13 @@ def _check_shape(path: str, level: int, width: int, data: bytes) -> None:
 
 
 def file_mode(root: Path) -> int:
-    """Who may read the files of an archive: whoever its folder is open to, so that its owner can open it to others."""
+    """Return the permissions for an archive's files. They follow the folder's, so its owner controls who can read
+    it.
+    """
     return root.stat().st_mode & PUBLIC_FILE_MODE
 
 
-def _write_whole(path: Path, data: bytes, mode: int) -> None:
+def _write_atomically(path: Path, data: bytes, mode: int) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     unfinished = path.with_name(f".{path.name}.part")
     unfinished.unlink(missing_ok=True)

@@ -1,10 +1,10 @@
-"""Makes proofs from the files of an archive alone: from a folder, or from any web server that has these files.
+"""Builds inclusion proofs from the files of an archive alone, in a folder or on any web server.
 
-Promises: every proof that it returns verifies under the policy that the caller named, whatever the files say. It reads
-the checkpoint, the tiles on the way, and the one bundle with the statement. If it knows only the id of the statement,
-it searches the tiles of leaf hashes, because the id is the leaf hash.
+Every returned proof verifies under the caller's policy, whatever the files contain. Only the checkpoint, the tiles on
+the path and the statement's bundle are read. A statement is found by searching the leaf hash tiles for its id, which is
+its leaf hash.
 
-Does not: look for a newer checkpoint than the one in the archive.
+Proofs use the archive's checkpoint, even if the log has a newer one.
 """
 
 from __future__ import annotations
@@ -36,11 +36,11 @@ class NoTrustFile(Exception):
     """An archive or a gateway of an earlier release has no trust file."""
 
     def __init__(self) -> None:
-        super().__init__("has no trust file: it is of an earlier release; use an upgraded gateway, or a newer export")
+        super().__init__("has no trust file: it is from an earlier release; use an upgraded gateway, or a newer export")
 
 
 class ArchiveFolder:
-    """The files of a folder. Only plain files are read: no link is followed, no pipe waited for."""
+    """Reads an archive from a local folder. Only regular files are read, never links or pipes."""
 
     def __init__(self, directory: Path | str) -> None:
         self._directory = str(directory)
@@ -64,7 +64,7 @@ class ArchiveFolder:
 
 
 def tile_file_limit(path: str) -> int:
-    """How many bytes a tile or bundle can have at most. Malformed unless it is the path of one."""
+    """Return the maximum size in bytes of the tile or bundle at a path. Raises Malformed for an invalid path."""
     level, _, width = parse_tile_path(path)
     return width * (2 + MAX_ENTRY_BYTES) if level == ENTRIES else width * HASH_BYTES
 
@@ -72,9 +72,9 @@ def tile_file_limit(path: str) -> int:
 def prove_statement(
     source: TileSource, checkpoint_note: bytes, policy: Policy, statement_id: bytes, progress: Progress | None = None
 ) -> tuple[Proof, bytes]:
-    """Return the proof of a statement, verified, and the statement. Untrue if the log does not have it.
+    """Return the verified proof of a statement, and the statement's bytes.
 
-    Raises Malformed and Untrue for files that are not those of the checkpoint.
+    Raises Untrue if the statement is not in the log, and Malformed or Untrue if files do not match the checkpoint.
     """
     checkpoint = verify_checkpoint(checkpoint_note, policy)
     index = _find(source, checkpoint.size, statement_id, progress)
@@ -96,7 +96,7 @@ def prove_statement(
     width = tile_width(ENTRIES, tile, checkpoint.size)
     raw = decode_entry_bundle(source.tile(tile_path(ENTRIES, tile, width)), width)[at]
     if leaf_hash(raw) != statement_id:
-        raise Untrue("archive_differs", f"entry {index} is not the one that its leaf hash is of")
+        raise Untrue("archive_differs", f"entry {index} does not match its leaf hash")
     return proof, raw
 
 
@@ -109,7 +109,7 @@ def _find(source: TileSource, size: int, leaf: bytes, progress: Progress | None)
         if len(hashes) != width * HASH_BYTES:
             raise Malformed("bad_tile", f"tile {tile} of level 0 has wrong length: got {len(hashes)} bytes")
         at = hashes.find(leaf)
-        # A hash can also be found across two others; then look on behind it.
+        # A match can straddle two hashes; if so, keep searching.
         while at != -1 and at % HASH_BYTES:
             at = hashes.find(leaf, at + 1)
         if at != -1:
@@ -120,7 +120,7 @@ def _find(source: TileSource, size: int, leaf: bytes, progress: Progress | None)
 
 
 def root_of_archive(source: TileSource, archive_size: int, size: int) -> bytes:
-    """The root that an archive of ``archive_size`` entries has at an earlier size. Raises LedgerError."""
+    """Return the root that an archive of ``archive_size`` entries had at an earlier size. Raises LedgerError."""
     if not 0 <= size <= archive_size:
         raise Misuse(f"expected a size of at most {archive_size}, got {size}")
     return root_from_tiles(

@@ -1,7 +1,7 @@
 """Updates a trust file from an archive or a gateway's log, and checks checkpoints against the file's pins.
 
-Promises: nothing that the source says is believed. Its steps must continue the file, its checkpoint must be valid under
-the result, and every pin must be a prefix of that checkpoint.
+Guarantees: nothing that the source says is believed. Its steps must continue the file, its checkpoint must be valid
+under the result, and every pin must be a prefix of that checkpoint.
 
 Does not: notice a source that shows an old checkpoint together with the steps of that time.
 """

@@ -1,6 +1,5 @@
-"""The audit of an archive: verifies everything and executes it again, without any server.
+"""Audits an archive: verifies every entry and executes the log again, without any server.
 
-Promises: the same archive always gives the same report, with any number of processes. Each fault names its place.
-
-Does not: trust the archive, or change it.
+The same archive always gives the same report, with any number of processes. Each fault names its entry or file. The
+archive is never trusted or modified.
 """

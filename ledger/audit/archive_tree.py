@@ -1,8 +1,7 @@
-"""Answers single questions about the tree of an archive: one entry, one proof, the root at an earlier size.
+"""Looks up single entries, proofs and earlier roots in the tree of an archive.
 
-Promises: if a file is missing or cannot be read, the error is Malformed and names the file.
-
-Does not: verify anything. The caller compares the answers with a root that somebody signed.
+A missing or unreadable file raises Malformed, which names the file. Nothing is verified here: the caller compares the
+results with a signed root.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
 
 
 class ArchiveTree:
-    """An archive's tiles and bundles, read as they are asked for. Malformed for what is not there or not readable."""
+    """Random access to an archive's entries and proofs. Raises Malformed for a missing or unreadable file."""
 
     def __init__(self, directory: Path | str) -> None:
         self._directory = os.fspath(directory)
@@ -48,11 +47,11 @@ class ArchiveTree:
         entries = cut_bundle(self._read(path, MAX_BUNDLE_BYTES), width)
         raw = None if entries is None else entries[number]
         if raw is None:
-            raise Malformed("bad_entry_bundle", f"{path} cannot be cut into {width} entries")
+            raise Malformed("bad_entry_bundle", f"{path} cannot be split into {width} entries")
         return raw
 
     def find_key(self, kid: bytes) -> bytes | None:
-        """The COSE_Key of this thumbprint, wherever in the archive it is enrolled."""
+        """Return the COSE_Key with this thumbprint from anywhere in the archive, or None."""
         if self._keys is None:
             self._keys = {}
             for bundle in range(-(-self.checkpoint.size // TILE_WIDTH)):
@@ -61,7 +60,7 @@ class ArchiveTree:
         return self._keys.get(kid)
 
     def _tile(self, level: int, index: int, width: int) -> bytes:
-        # The tile is as wide as it is in the archive's own tree, whichever size was asked for.
+        # Tile files have their width in the archive's own tree, whichever size was requested.
         width = max(width, tile_width(level, index, self.checkpoint.size))
         return self._read(tile_path(level, index, width), TILE_WIDTH * HASH_BYTES)
 
@@ -73,7 +72,7 @@ class ArchiveTree:
 
 
 class ServedTree:
-    """The roots of a tree of this size, from whoever serves its tiles. Raises what the source does."""
+    """Computes roots and consistency proofs from a tile source. The source's exceptions pass through."""
 
     def __init__(self, source: TileSource, size: int) -> None:
         self._source = source
@@ -86,9 +85,9 @@ class ServedTree:
         return root_from_tiles(size, self._tile)
 
     def _tile(self, level: int, index: int, width: int) -> bytes:
-        whole = max(width, tile_width(level, index, self._size))
-        path = tile_path(level, index, whole)
+        stored_width = max(width, tile_width(level, index, self._size))
+        path = tile_path(level, index, stored_width)
         data = self._source.tile(path)
-        if len(data) != whole * HASH_BYTES:
-            raise Malformed("bad_tile", f"{path}: expected {whole * HASH_BYTES} bytes, got {len(data)}")
+        if len(data) != stored_width * HASH_BYTES:
+            raise Malformed("bad_tile", f"{path}: expected {stored_width * HASH_BYTES} bytes, got {len(data)}")
         return data

@@ -1,13 +1,11 @@
-"""Checks one bundle of entries at a time, with its tile of leaf hashes: the part of an audit that needs no order.
+"""Checks one bundle of entries and its tile of leaf hashes: the part of an audit that can run in any order.
 
-It reads a bundle, splits it into entries, hashes and parses them, and checks the signature of each statement with the
-key that the statement names. A `kid` is the hash of its key, so this is possible before the audit knows who is
-enrolled. Later, `ledger.audit.replay` only has to find the same `kid` in the registry.
+It reads a bundle, splits it into entries, hashes and parses them, and verifies each statement's signature with the key
+that the statement names. A `kid` is the hash of its key, so this is possible before the audit knows who is enrolled.
+Later, `ledger.audit.replay` only has to find the same `kid` in the registry.
 
-Promises: nothing that an archive contains raises an error here; it becomes a fault in the result. Input and result are
-plain data, so this runs in other processes too.
-
-Does not: say whether a key was enrolled, or compare one bundle with the next.
+Invalid archive content never raises an exception here; it becomes a fault in the result. Input and result are plain
+data, so this can run in other processes.
 """
 
 from __future__ import annotations
@@ -28,12 +26,12 @@ from comity.ledger.tlog.tiles import ENTRIES, tile_path
 
 MAX_BUNDLE_BYTES = TILE_WIDTH * (2 + 0xFFFF)
 
-# Stands for the leaf of an entry that cannot be read and of which there is no tile either.
+# Placeholder for the leaf hash of an unreadable entry whose tile is missing too.
 UNKNOWN_LEAF = bytes(HASH_BYTES)
 
-# In the bytes of every statement whose payload may carry a participant's key.
+# One of these occurs in every statement whose payload may carry a participant's key.
 KEY_MARKERS = (b"comity.registry.", b"comity.governance.")
-# How a statement's signature stands before execution.
+# The result of verifying a statement's signature before execution.
 SIGNATURE_VALID = 1
 SIGNATURE_BAD = 2
 KEY_UNKNOWN = 3
@@ -41,12 +39,13 @@ KEY_UNKNOWN = 3
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """One bundle: its number, how many entries the tree has in it, and where."""
+    """A unit of audit work: one entry bundle, given by archive directory, bundle index and number of entries."""
 
     directory: str
     index: int
     width: int
-    # The tile and the bundle as `read_file` gave them, for who has no such directory; None: they are read there.
+    # The tile and the bundle as `read_file` returned them, for a worker without the directory. None: read them from
+    # disk.
     contents: tuple[bytes | str, bytes | str] | None = None
 
     @property
@@ -54,13 +53,16 @@ class Task:
         return self.index * TILE_WIDTH
 
 
-# A statement with how its signature stands, another kind of entry, or None for what cannot be read.
+# A statement with its signature result, another kind of entry, or None for an unreadable entry.
 Parsed = tuple[Statement, int] | BlockRecord | Genesis | None
 
 
 @dataclass(slots=True)
 class Chunk:
-    """What a bundle holds. ``leaves`` are of the entries, where readable, else of the tile; ``root`` is over them."""
+    """The parsed entries, hashes and faults of one bundle.
+
+    ``leaves`` are the hashes of the entries, or the tile's hashes for unreadable entries; ``root`` is their root.
+    """
 
     index: int
     width: int
@@ -70,7 +72,7 @@ class Chunk:
     tile: bytes | None = None
     # For each statement 64 bits of (cti, issuer), for any other entry 0.
     ctis: list[int] = field(default_factory=list)
-    # Entries whose leaf hash is not that of the tile; entries that cannot be read at all.
+    # Indexes of entries whose leaf hash differs from the tile's, and of unreadable entries.
     differing: list[int] = field(default_factory=list)
     unreadable: list[int] = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
@@ -81,7 +83,7 @@ class Chunk:
 
 
 def subtree_root(leaves: bytes) -> bytes:
-    """Root over leaf hashes that stand end to end."""
+    """Return the Merkle root of concatenated leaf hashes."""
     if len(leaves) == TILE_WIDTH * HASH_BYTES:
         return perfect_root(leaves)
     frontier = Frontier()
@@ -91,9 +93,9 @@ def subtree_root(leaves: bytes) -> bytes:
 
 
 def pack_chunk(chunk: Chunk) -> bytes:
-    """Spell a chunk out for the process that asked for it, which runs the same program: no format that anyone stores.
+    """Serialise a chunk for another process of the same program. The format is never stored.
 
-    Half of the cost of a chunk was handing its statements over as objects; as plain values it is a tenth.
+    Transferring statements as objects took half of a chunk's cost; as plain values it takes a tenth.
     """
     entries: list[object] = []
     for entry in chunk.entries:
@@ -114,7 +116,7 @@ def pack_chunk(chunk: Chunk) -> bytes:
 
 
 def unpack_chunk(packed: bytes) -> Chunk:
-    """Return what `pack_chunk` was given."""
+    """Deserialise a chunk that `pack_chunk` serialised."""
     index, width, leaves, root, tile, (ctis, differing, unreadable), faults, entries = marshal.loads(packed)
     chunk = Chunk(index, width, [], leaves, root, tile, ctis, differing, unreadable)
     chunk.faults = [Fault(Check(check), message, entry, file) for check, message, entry, file in faults]
@@ -135,7 +137,7 @@ def _own_entry(raw: bytes) -> BlockRecord | Genesis:
 
 
 class KnownKeys:
-    """Keys by thumbprint, each parsed once: there may be more than are remembered everywhere else."""
+    """Public keys by thumbprint, each parsed once. An archive may have more keys than the global key cache."""
 
     def __init__(self, cose_keys: Mapping[bytes, bytes]) -> None:
         self._cose_keys = cose_keys
@@ -152,7 +154,7 @@ class KnownKeys:
 
 
 def process(task: Task, keys: KnownKeys, begin: int = 0, end: int = MAX_TREE_SIZE) -> Chunk:
-    """Read, hash, parse and check one bundle. Of entries outside of ``begin`` to ``end`` there is the hash alone."""
+    """Read, hash, parse and check one bundle. Entries outside ``begin`` to ``end`` are only hashed."""
     chunk = Chunk(task.index, task.width)
     chunk.tile = _read_tile(task, chunk)
     entries = _read_entries(task, chunk)
@@ -187,7 +189,7 @@ def _read_tile(task: Task, chunk: Chunk) -> bytes | None:
     if isinstance(data, bytes) and len(data) != task.width * HASH_BYTES:
         data = f"has wrong length: expected {task.width * HASH_BYTES} bytes, got {len(data)}"
     if isinstance(data, str):
-        if data != "is missing":  # what is missing is counted from the list of files
+        if data != "is missing":  # the file check reports missing files
             chunk.faults.append(Fault(Check.FILES, data, file=path))
         return None
     return data
@@ -202,12 +204,12 @@ def _read_entries(task: Task, chunk: Chunk) -> list[bytes | None]:
         return [None] * task.width
     entries = cut_bundle(data, task.width)
     if entries is None:
-        entries = _cut_damaged_bundle(data, task, chunk, path)
+        entries = _split_damaged_bundle(data, task, chunk, path)
     return entries
 
 
 def with_contents(task: Task) -> Task:
-    """The task with what it is about, to be done where the directory is not."""
+    """Return the task with its files' contents attached, for a worker that cannot read the directory."""
     tile = read_file(task.directory, tile_path(0, task.index, task.width), TILE_WIDTH * HASH_BYTES)
     bundle = read_file(task.directory, tile_path(ENTRIES, task.index, task.width), MAX_BUNDLE_BYTES)
     return Task("", task.index, task.width, (tile, bundle))
@@ -226,10 +228,10 @@ def cut_bundle(data: bytes, count: int) -> list[bytes | None] | None:
     return entries if position == len(data) else None
 
 
-def _cut_damaged_bundle(data: bytes, task: Task, chunk: Chunk, path: str) -> list[bytes | None]:
-    """Cut a bundle whose lengths do not add up, by what the leaf hashes say the entries are.
+def _split_damaged_bundle(data: bytes, task: Task, chunk: Chunk, path: str) -> list[bytes | None]:
+    """Split a bundle whose length prefixes are damaged, using the leaf hashes to find the entries.
 
-    A length of which one byte was altered is found by trying the others; past anything worse, nothing can be read.
+    A length with one altered byte is recovered by trying every value; after worse damage, the rest is unreadable.
     """
     entries: list[bytes | None] = []
     position = 0
@@ -244,7 +246,9 @@ def _cut_damaged_bundle(data: bytes, task: Task, chunk: Chunk, path: str) -> lis
             found = _find_length(data[position + 2 :], stated, expected)
             if found is None:
                 entry = task.first + number
-                message = f"bundle cannot be cut into entries {entry} to {task.first + task.width - 1}: lengths differ"
+                message = (
+                    f"bundle cannot be split into entries {entry} to {task.first + task.width - 1}: lengths differ"
+                )
                 chunk.faults.append(Fault(Check.FILES, message, entry=entry, file=path))
                 return entries + [None] * (task.width - number)
             message = f"length of the entry is altered: expected {found} bytes, got {stated}"
@@ -291,22 +295,23 @@ def _parse(chunk: Chunk, index: int, raw: bytes, keys: KnownKeys) -> Parsed:
 
 
 def read_first_entry(task: Task) -> bytes | None:
-    """Return the first entry of a bundle, ahead of its turn and without telling faults."""
+    """Return the first entry of a bundle, without reporting faults."""
     scratch = Chunk(task.index, task.width)
     scratch.tile = _read_tile(task, scratch)
     return _read_entries(task, scratch)[0]
 
 
 def harvest_keys(task: Task) -> dict[bytes, bytes]:
-    """Return every COSE_Key that a statement about keys or the genesis in this bundle carries, by thumbprint.
+    """Return every COSE_Key in this bundle's genesis record and key-related statements, by thumbprint.
 
-    Whether it was rightly enrolled is not asked here. Most bundles hold none and are only searched for the markers.
+    Whether a key was validly enrolled is not checked here. Most bundles have none, and are only searched for the
+    markers.
     """
     keys: dict[bytes, bytes] = {}
     data = read_file(task.directory, tile_path(ENTRIES, task.index, task.width), MAX_BUNDLE_BYTES)
     if isinstance(data, str) or (task.index and not _may_carry_keys(data)):
         return keys
-    # The lengths may be damaged: then the entries are found again with the tile's help, and the faults told elsewhere.
+    # Damaged lengths are recovered with the tile's help; the faults are reported by the main pass.
     scratch = Chunk(task.index, task.width)
     scratch.tile = _read_tile(task, scratch)
     for number, raw in enumerate(_read_entries(task, scratch)):
@@ -332,7 +337,7 @@ def _may_carry_keys(data: bytes) -> bool:
 
 
 def _values(value: object) -> Iterator[object]:
-    """Everything in a payload, however deep: `MAX_CBOR_DEPTH` bounds it."""
+    """Yield every scalar in a payload. `MAX_CBOR_DEPTH` bounds the recursion."""
     if isinstance(value, dict | list):
         for member in value.values() if isinstance(value, dict) else value:
             yield from _values(member)
@@ -344,9 +349,9 @@ def _add_key(keys: dict[bytes, bytes], cose_key: bytes) -> None:
     try:
         keys[PublicKey.from_cose_key(cose_key).kid] = cose_key
     except Malformed:
-        return  # bytes that are no key
+        return  # not a key
 
 
 def cti_number(statement: Statement) -> int:
-    """64 bits that tell (issuer, cti) pairs apart, nearly always."""
+    """Return a 64-bit hash of a statement's issuer and cti, for finding duplicates."""
     return int.from_bytes(sha256(statement.cti + statement.iss.encode()).digest()[:8], "big")

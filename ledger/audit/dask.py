@@ -1,15 +1,15 @@
 """Runs the parallel part of an audit on the machines of a Dask cluster (extra `dask`).
 
-The archive is read here, and each bundle is sent together with its tile. So a worker needs no file of the archive, and
-the report is the same, byte for byte, as without a cluster. If there are kept states of the log
-(`ledger.audit.saved_states`), the cluster also executes its segments. If not, the blocks are executed here, one after
-the other, and a cluster does not make that part faster.
+The archive is read locally, and each bundle is sent together with its tile. So a worker needs no file of the archive,
+and the report is the same, byte for byte, as without a cluster. With saved states (`ledger.audit.saved_states`), the
+cluster also executes the log's segments. Without them, blocks are executed locally and in sequence, and a cluster does
+not make that part faster.
 
-Promises: results come in order, each once. Only a few per worker are under way, so memory does not grow. Work that the
-cluster fails to do is done here. Workers of another release might judge differently, so they are refused by name before
-the audit begins; work that was given to one that joined later is done again here.
+Guarantees: results come in order, each once. Only a few per worker are in flight, so memory is bounded. Work that fails
+on the cluster is done locally. Workers of another release might give different results, so they are refused by name
+before the audit begins; work sent to one that joined later is redone locally.
 
-Does not: check the workers. Whoever runs a worker can forge its results, so use only your own.
+The workers are trusted. Anybody who runs a worker can forge its results, so use only your own.
 """
 
 from __future__ import annotations
@@ -38,10 +38,10 @@ from comity.ledger.audit.segments import (
 PENDING_PER_THREAD = 4
 MAX_PENDING = 256
 CONNECT_TIMEOUT_S = 10
-# A bundle that a worker has not given back after so long is done here.
+# After this time without a result, a bundle is processed locally.
 RESULT_TIMEOUT_S = 300
 MAX_NAMED = 5
-# This package, and the one whose contracts it is handed to execute.
+# The packages whose code determines an audit's result.
 JUDGING = ("ledger", "contracts")
 PENDING_SEGMENTS_PER_THREAD = 2
 MAX_PENDING_SEGMENTS = 64
@@ -52,12 +52,12 @@ _keys: dict[str, KnownKeys] = {}
 
 
 class ClusterUnavailable(Exception):
-    """Nobody answers at the address, nobody works there, or somebody does with another release."""
+    """The Dask cluster cannot be used: its scheduler is unreachable, it has no workers, or they run another release."""
 
 
 @cache
 def program() -> str:
-    """What judges in this process: the SHA-256 of the sources that do, whatever number their release bears."""
+    """Return the SHA-256 of the source code that determines an audit's result, regardless of the version number."""
     digest = sha256()
     ours = Path(ledger.__file__).parent.parent
     for package in JUDGING:
@@ -68,12 +68,12 @@ def program() -> str:
 
 
 def process_remotely(task: Task, digest: str, keys: dict[bytes, bytes], asked_by: str) -> bytes:
-    """In a worker: the keys are parsed once in each. `asked_by`: the program that asks."""
+    """Check one bundle in a worker. `asked_by` is the source digest of the requesting program."""
     return pack_chunk(process(task, _known_keys(digest, keys, asked_by)))
 
 
 def execute_remotely(segment: Segment, replay: Replay, digest: str, keys: dict[bytes, bytes], asked_by: str) -> Outcome:
-    """The same for a whole segment."""
+    """Execute one segment in a worker. `asked_by` is the source digest of the requesting program."""
     return execute_segment(segment, _known_keys(digest, keys, asked_by), replay)
 
 
@@ -88,24 +88,26 @@ def _known_keys(digest: str, keys: dict[bytes, bytes], asked_by: str) -> KnownKe
 
 
 class Cluster:
-    """Hand this to `ledger.audit.run.audit_archive` as `spread`. `client`: a `distributed.Client`."""
+    """Runs audit work on a `distributed.Client`. Pass it to `ledger.audit.run.audit_archive` as `spread`."""
 
     def __init__(self, client: Any) -> None:
         self._client = client
-        # Bundles that were done here because the cluster did not.
+        # The number of bundles and segments processed locally because the cluster failed.
         self.done_here = 0
 
     def __call__(self, tasks: Sequence[Task], keys: dict[bytes, bytes]) -> Iterator[Chunk]:
         """Yield the chunk of every task, in order."""
-        digest, everywhere = self._send(keys)
-        most = min(MAX_PENDING, PENDING_PER_THREAD * self._threads())
+        digest, keys_future = self._send(keys)
+        max_pending = min(MAX_PENDING, PENDING_PER_THREAD * self._threads())
         known = KnownKeys(keys)
         pending: deque[tuple[Task, Any]] = deque()
         try:
             for task in tasks:
-                if len(pending) >= most:
+                if len(pending) >= max_pending:
                     yield self._result(*pending.popleft(), known)
-                future = self._client.submit(process_remotely, carried(task), digest, everywhere, program(), pure=False)
+                future = self._client.submit(
+                    process_remotely, carried(task), digest, keys_future, program(), pure=False
+                )
                 pending.append((task, future))
             while pending:
                 yield self._result(*pending.popleft(), known)
@@ -116,16 +118,16 @@ class Cluster:
     def execute(
         self, segments: Sequence[Segment], keys: dict[bytes, bytes], replay: Replay
     ) -> Generator[Outcome, None, None]:
-        """Yield what becomes of every segment, in order."""
-        digest, everywhere = self._send(keys)
-        most = min(MAX_PENDING_SEGMENTS, PENDING_SEGMENTS_PER_THREAD * self._threads())
+        """Yield the result of every segment, in order."""
+        digest, keys_future = self._send(keys)
+        max_pending = min(MAX_PENDING_SEGMENTS, PENDING_SEGMENTS_PER_THREAD * self._threads())
         known = KnownKeys(keys)
         pending: deque[tuple[Segment, Any]] = deque()
         try:
             for segment in segments:
-                if len(pending) >= most:
+                if len(pending) >= max_pending:
                     yield self._outcome(*pending.popleft(), known, replay)
-                pending.append((segment, self._submit(segment, replay, digest, everywhere)))
+                pending.append((segment, self._submit(segment, replay, digest, keys_future)))
             while pending:
                 yield self._outcome(*pending.popleft(), known, replay)
         finally:
@@ -134,11 +136,11 @@ class Cluster:
                     future.cancel()
 
     def _submit(self, segment: Segment, replay: Replay, digest: str, everywhere: Any) -> Any:
-        """None where its state cannot be read: that is told here."""
-        whole = segment_with_contents(segment)
-        if whole is None:
+        """Submit a segment. Return None if its state cannot be read; local execution then reports the reason."""
+        self_contained = segment_with_contents(segment)
+        if self_contained is None:
             return None
-        return self._client.submit(execute_remotely, whole, replay, digest, everywhere, program(), pure=False)
+        return self._client.submit(execute_remotely, self_contained, replay, digest, everywhere, program(), pure=False)
 
     def _outcome(self, segment: Segment, future: Any, known: KnownKeys, replay: Replay) -> Outcome:
         if future is not None:
@@ -146,13 +148,13 @@ class Cluster:
                 outcome = future.result(timeout=SEGMENT_TIMEOUT_S)
                 if isinstance(outcome, Executed | NotExecuted) and outcome.begin == segment.begin:
                     return outcome
-            except Exception:  # whatever became of the worker says nothing of the archive
+            except Exception:  # a worker's failure is not a fault of the archive
                 future.cancel()
         self.done_here += 1
         return execute_segment(segment, known, replay)
 
     def _send(self, keys: dict[bytes, bytes]) -> tuple[str, Any]:
-        """The keys to every worker, and what they are known by."""
+        """Broadcast the keys to every worker. Return their digest and their future."""
         return sha256(b"".join(sorted(keys))).hexdigest(), self._client.scatter([keys], broadcast=True, hash=False)[0]
 
     def _threads(self) -> int:
@@ -162,8 +164,10 @@ class Cluster:
         try:
             chunk = unpack_chunk(future.result(timeout=RESULT_TIMEOUT_S))
             if (chunk.index, chunk.width) != (task.index, task.width):
-                raise ClusterUnavailable(f"the worker did another bundle: expected {task.index}, got {chunk.index}")
-        except Exception:  # whatever became of the worker says nothing of the archive
+                raise ClusterUnavailable(
+                    f"the worker returned another bundle: expected {task.index}, got {chunk.index}"
+                )
+        except Exception:  # a worker's failure is not a fault of the archive
             future.cancel()
             self.done_here += 1
             return process(task, known)
@@ -171,7 +175,7 @@ class Cluster:
 
 
 def check_workers(client: Any) -> None:
-    """Raises ClusterUnavailable unless everybody at work there runs the program that runs here."""
+    """Raise ClusterUnavailable unless the cluster has workers and all of them run the same code as this process."""
     if not client.nthreads():
         raise ClusterUnavailable("its scheduler has no workers: start some, with this program installed")
     found: dict[str, object] = client.run(program, on_error="return")
@@ -181,15 +185,15 @@ def check_workers(client: Any) -> None:
             f" and {len(others) - MAX_NAMED} more" if len(others) > MAX_NAMED else ""
         )
         raise ClusterUnavailable(
-            f"{len(others)} of {len(found)} workers run another release than this machine ({named}): what they find "
-            "could differ. Install the same release there, and start them again"
+            f"{len(others)} of {len(found)} workers run another release than this machine ({named}): their "
+            "results could differ. Install the same release there, and restart them"
         )
 
 
 @contextmanager
 def on_cluster(address: str) -> Iterator[Cluster]:
-    """The cluster whose scheduler is at this address. Raises ClusterUnavailable."""
-    # Not typed.
+    """Connect to the Dask scheduler at this address and yield the cluster. Raises ClusterUnavailable."""
+    # `distributed` has no type annotations.
     import distributed
 
     connect: Any = distributed.Client

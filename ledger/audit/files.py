@@ -1,8 +1,7 @@
-"""Checks which files an archive has: which tiles a tree of this size needs, and what does not belong there.
+"""Checks an archive's list of files: which tiles of the tree are missing, and which files do not belong.
 
-Promises: several missing files in a row are one fault. `ledger.audit.report` limits how many faults are listed.
-
-Does not: follow links, open tiles other than the first bundle, or compare hashes (`ledger.audit.tree` does).
+Consecutive missing files count as one fault. `ledger.audit.report` limits how many faults are listed. Links are never
+followed. `ledger.audit.tree` compares the hashes.
 """
 
 from __future__ import annotations
@@ -24,15 +23,15 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis, parse_entry
 from comity.ledger.tlog.tiles import ENTRIES, parse_tile_path, tile_path, tile_width
 
-# What macOS and Windows leave in a folder that somebody has opened, or copied to a memory stick.
-_of_file_managers = re.compile(r"\.DS_Store|\._.*|Thumbs\.db|desktop\.ini", re.IGNORECASE).fullmatch
+# Files that macOS and Windows create in a folder that was opened or copied to a memory stick.
+_is_file_manager_file = re.compile(r"\.DS_Store|\._.*|Thumbs\.db|desktop\.ini", re.IGNORECASE).fullmatch
 
-# Partial tiles and bundles by their path: what is in them, or why that cannot be read.
+# Partial tiles and bundles by path: their content, or an error message.
 Edge = Mapping[str, bytes | str]
 
 
 def read_edge(directory: str, size: int) -> dict[str, bytes | str]:
-    """The partial tiles of a tree of this size, one a level: an archive that grows has others a moment later."""
+    """Read the partial tiles of a tree of this size at once, because a growing archive soon replaces them."""
     edge = {}
     for level, count in archive_levels(size):
         if count % TILE_WIDTH:
@@ -42,22 +41,22 @@ def read_edge(directory: str, size: int) -> dict[str, bytes | str]:
 
 
 class FileCheck:
-    """Lists at once; `check` when it is known how large the tree should be."""
+    """Lists an archive's files on creation. Call `check` once the size of the tree is known."""
 
     def __init__(self, directory: str, faults: FaultList) -> None:
         self._directory = directory
         self._faults = faults
-        # The tiles that are there, as level -> index -> widths, and everything that is none.
+        # The tiles found, as level -> index -> widths, and the paths of all other files.
         self._present: dict[int, dict[int, set[int]]] = {}
-        self._strangers: list[str] = []
+        self._unexpected: list[str] = []
         self._list()
 
     def bundles(self) -> list[int]:
-        """The bundles of which the entries or their leaf hashes are there, in order."""
+        """Return the sorted indexes of the bundles whose entries or leaf hashes are present."""
         return sorted({*self._present.get(ENTRIES, {}), *self._present.get(0, {})})
 
     def peek_genesis(self) -> Genesis | None:
-        """Read entry 0 ahead of everything, for the keys that it names; its faults are told when its turn comes."""
+        """Read the genesis record early, for its keys. Its faults are reported later, by the main pass."""
         for width in sorted(self._present.get(ENTRIES, {}).get(0, ()), reverse=True):
             raw = read_first_entry(Task(self._directory, 0, width))
             try:
@@ -69,7 +68,9 @@ class FileCheck:
         return None
 
     def size(self, checkpoint: Checkpoint | None, vouched: bool) -> int:
-        """The size to audit: the checkpoint's, or if nobody vouches for that, what the bundles come to."""
+        """Return the size to audit: the checkpoint's if it is validly signed, or else the size that the bundles
+        imply.
+        """
         if checkpoint is not None and vouched:
             return checkpoint.size
         bundles = self._present.get(ENTRIES, {})
@@ -78,15 +79,15 @@ class FileCheck:
         last = max(bundles)
         found = min(last * TILE_WIDTH + max(bundles[last]), MAX_TREE_SIZE)
         if checkpoint is not None and checkpoint.size != found:
-            message = f"files hold {found} entries, expected {checkpoint.size} as the checkpoint says"
+            message = f"files contain {found} entries, expected {checkpoint.size} as the checkpoint says"
             self._faults.add(Check.FILES, message)
         return found
 
     def check(self, size: int) -> None:
-        """Tell what a tree of this size lacks here, and what is no part of it."""
-        for path in self._strangers:
+        """Report the missing and the unexpected files, for a tree of this size."""
+        for path in self._unexpected:
             message = "does not belong to an archive"
-            if _of_file_managers(os.path.basename(path)):
+            if _is_file_manager_file(os.path.basename(path)):
                 message += ": a file manager has left it here; delete it"
             self._faults.add(Check.NOTHING_ELSE, message, file=path)
         for level, indexes in self._present.items():
@@ -102,10 +103,10 @@ class FileCheck:
                 if tile_width(level, index, size) in widths
             )
             for first, last in _gaps(there, -(-count // TILE_WIDTH)):
-                self._tell_missing(level, first, last, size)
+                self._report_missing(level, first, last, size)
 
     def _list(self) -> None:
-        for parent, directories, names in os.walk(self._directory, onerror=_tell_closed, followlinks=False):
+        for parent, directories, names in os.walk(self._directory, onerror=_raise_if_forbidden, followlinks=False):
             inside = os.path.relpath(parent, self._directory)
             for name in [*names, *(each for each in directories if os.path.islink(os.path.join(parent, each)))]:
                 path = name if inside == "." else f"{inside}/{name}".replace(os.sep, "/")
@@ -113,14 +114,14 @@ class FileCheck:
                     level, index, width = parse_tile_path(path)
                 except (Malformed, UnicodeError):
                     if path not in (CHECKPOINT, POLICY, MEMBERSHIP, TRUST):
-                        self._strangers.append(path)
+                        self._unexpected.append(path)
                     continue
-                whole = os.path.join(parent, name)
-                if not os.access(whole, os.R_OK) and not os.path.islink(whole):
-                    _tell_closed(PermissionError(errno.EACCES, os.strerror(errno.EACCES), whole))
+                full_path = os.path.join(parent, name)
+                if not os.access(full_path, os.R_OK) and not os.path.islink(full_path):
+                    _raise_if_forbidden(PermissionError(errno.EACCES, os.strerror(errno.EACCES), full_path))
                 self._present.setdefault(level, {}).setdefault(index, set()).add(width)
 
-    def _tell_missing(self, level: int, first: int, last: int, size: int) -> None:
+    def _report_missing(self, level: int, first: int, last: int, size: int) -> None:
         path = tile_path(level, first, tile_width(level, first, size))
         message = "is missing"
         if last > first:
@@ -129,8 +130,8 @@ class FileCheck:
         self._faults.add(Check.FILES, message, entry=entry, file=path)
 
 
-def _tell_closed(error: OSError) -> None:
-    """Raises StoreUnavailable for what the auditor may not read: it is there, and nobody is to blame for it."""
+def _raise_if_forbidden(error: OSError) -> None:
+    """Raise StoreUnavailable for a permission error, which is the auditor's problem and not a fault of the archive."""
     if isinstance(error, PermissionError):
         raise StoreUnavailable(f"{error.filename}: {error.strerror}: an audit has to read the whole archive") from error
 

@@ -1,11 +1,9 @@
-"""Files in which an audit keeps results for later: hashed while they are written and read.
+"""Checksummed files in which an audit saves results for later.
 
-Each file ends with the SHA-256 of everything before it, so damage can be told from other errors. Records of the state
-are in the order of the map: length of the key in two bytes, key, length of the value in four bytes, value.
+Each file ends with the SHA-256 of everything before it, so damage can be distinguished from other errors. State records
+are in the order of the map: key length in two bytes, key, value length in four bytes, value.
 
-Promises: a file is there completely, or not at all.
-
-Does not: protect a file. Whoever changes it can also write the right hash.
+Files are written atomically. The checksum does not protect against tampering: an attacker can recompute it.
 """
 
 from __future__ import annotations
@@ -23,10 +21,10 @@ from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BY
 
 
 class HashedFile:
-    """Hashed as it is written or read."""
+    """Wraps a file and hashes everything that is written to it or read from it."""
 
     def __init__(self, file: BinaryIO, path: Path) -> None:
-        """``path``: as messages are to name it."""
+        """``path`` is the name to use in error messages."""
         self._file = file
         self._path = path
         self._hash = sha256()
@@ -38,7 +36,7 @@ class HashedFile:
     def read(self, count: int) -> bytes:
         data = self._file.read(count)
         if len(data) != count:
-            raise Malformed("bad_audit_state", f"{self._path} is cut short")
+            raise Malformed("bad_audit_state", f"{self._path} is truncated")
         self._hash.update(data)
         return data
 
@@ -47,7 +45,7 @@ class HashedFile:
             self.write(len(key).to_bytes(2, "big") + key + len(value).to_bytes(4, "big") + value)
 
     def read_records(self, count: int, at_once: int) -> Iterator[dict[str, bytes]]:
-        """Yield them, so many at a time."""
+        """Read `count` records, and yield them in batches of `at_once`."""
         batch: dict[str, bytes] = {}
         for _ in range(count):
             key, value = self._read_record()
@@ -68,17 +66,17 @@ class HashedFile:
         try:
             return key.decode(), self.read(value_bytes)
         except UnicodeDecodeError as error:
-            raise Malformed("bad_audit_state", "key of a saved record is no utf-8") from error
+            raise Malformed("bad_audit_state", "key of a saved record is not utf-8") from error
 
     def check_end(self) -> None:
-        """Raise Malformed unless the file ends here, with the hash of all before."""
+        """Raise Malformed unless the file ends here, with the hash of everything read so far."""
         if self._file.read(HASH_BYTES + 1) != self._hash.digest():
-            raise Malformed("bad_audit_state", f"{self._path} was damaged: its hash is not that at its end")
+            raise Malformed("bad_audit_state", f"{self._path} was damaged: its checksum does not match")
 
 
 @contextmanager
 def new_file(path: Path) -> Iterator[HashedFile]:
-    """A file that takes its name, in place of what may be there, when the block ends well. Raises OSError."""
+    """Yield a checksummed file that atomically replaces `path` if the block succeeds. Raises OSError."""
     part = path.with_name(f".{path.name}.part")
     try:
         with part.open("wb") as file:

@@ -1,11 +1,10 @@
-"""Combines the segments that were audited in parallel into the result of one whole audit.
+"""Merges the segments that were audited in parallel into the result of one audit.
 
 Each segment must begin with the block record with which the previous one ended, and the first with the genesis record.
-If two segments have read the same bundle, it must have been the same for both. The roots are combined into the tree,
-and the statements are searched for repetitions, as in every audit.
+If two segments read the same bundle, both must have seen the same content. The roots are combined into the tree, and
+the statements are checked for duplicates, as in every audit.
 
-Promises: a combined result has no fault. Otherwise `NotTogether` gives the reason, and says whether the kept states are
-wrong.
+A merged result has no fault. Otherwise `NotTogether` gives the reason, and says whether the saved states are wrong.
 """
 
 from __future__ import annotations
@@ -21,7 +20,10 @@ from comity.ledger.merkle import TILE_WIDTH
 
 
 class NotTogether(Exception):
-    """The entries have to be audited in one go. `of_states`: for what was kept, not for what the archive holds."""
+    """The segments cannot be merged, so the log must be audited sequentially.
+
+    `of_states` is true if the saved states are at fault, and false if the archive is.
+    """
 
     def __init__(self, why: str, *, of_states: bool) -> None:
         super().__init__(why)
@@ -30,9 +32,9 @@ class NotTogether(Exception):
 
 @dataclass(slots=True)
 class Together:
-    """What the segments so far came to."""
+    """Merges the results of consecutive segments, and keeps the totals so far."""
 
-    # The last block record, raw; at first the genesis record.
+    # The last encoded block record; initially the genesis record.
     record: bytes
     end: int = 0
     statements: int = 0
@@ -46,9 +48,9 @@ class Together:
         progress: Callable[[int], None],
         observe: Callable[[Chunk, int], None] | None,
     ) -> None:
-        """Take every segment, in order. `progress` is called with the number of entries that are done."""
+        """Merge every segment's result, in order. `progress` is called with the number of entries done."""
         roots: dict[int, bytes] = {}
-        whole = 0  # bundles of which the tree has the root
+        full_bundles = 0  # full bundles whose root is in the tree
         for outcome in outcomes:
             if not isinstance(outcome, Executed):
                 raise NotTogether(f"entries from {outcome.begin} on: {outcome.why}", of_states=outcome.of_state)
@@ -57,9 +59,9 @@ class Together:
             for index, root in outcome.roots:
                 if roots.get(index, root) != root:
                     raise NotTogether(f"bundle {index} was read twice, and differs", of_states=False)
-                if index == whole < outcome.end // TILE_WIDTH:
+                if index == full_bundles < outcome.end // TILE_WIDTH:
                     tree.add(Chunk(index, TILE_WIDTH, root=root))
-                    whole += 1
+                    full_bundles += 1
             roots = dict(outcome.roots)
             unique.remember_all(outcome.numbers)
             self._show(outcome, observe)

@@ -1,21 +1,21 @@
-"""A part of the state that proves itself: the records that some blocks use, and the hashes of all others.
+"""A self-verifying part of the state: the records that some blocks use, and the hashes of all others.
 
-After a number of blocks was executed, it is known which records they read and wrote. These records as they were before,
-together with the hashes of everything beside them, give the state root that the log recorded there. So anybody can
-execute the same blocks again from this part alone, and needs to trust nobody. One subtree after the other, from the
-top:
+After a run of blocks has been executed, it is known which records they read and wrote. The earlier values of these
+records, together with the hashes of their siblings, give the state root that the log recorded before the run. So
+anybody can execute the same blocks again from this part alone, without trusting its source. Subtrees are encoded from
+the top down:
 
-    0                                       nothing is there
+    0                                       an empty subtree
     1  length of key (2) and value (4)      a record that is used: key, value
-    2  path (32), SHA-256 of value (32)     another record, alone where it stands
-    3  bitmap (2), a subtree for each bit   a page on the way to what is used; which of its places are occupied
-    4  hash (32)                            a page that leads to nothing that is used
+    2  path (32), SHA-256 of value (32)     an unused record that is alone in its subtree
+    3  bitmap (2), a subtree for each bit   a page on the path to a used record; the bitmap marks occupied slots
+    4  hash (32)                            a page with no used record below it
 
-Promises: if a part has the right root, the blocks find in it exactly what the whole state has, or `NotInPart` is
-raised. A hash (4) must be that of a page, not of a single record that belongs one level higher. This is checked where
-it matters: where nothing else is left beside it.
+Guarantees: if a part has the right root, the blocks read from it exactly what the full state has, or `NotInPart` is
+raised. A hash (4) must belong to a page, not to a single record that belongs one level higher. This is checked where it
+matters: when the hash has no sibling left.
 
-Does not: say which root is the right one.
+The caller supplies the trusted root.
 """
 
 from __future__ import annotations
@@ -41,24 +41,24 @@ MAX_HELD_VALUE_HASHES = 64 * 1024
 
 ALL_QUADS = 0xF
 
-# A key's path, the key, and what it had before the run.
+# A key's path, the key, and its value before the run of blocks.
 _Touched = tuple[bytes, bytes, bytes | None]
 
 
 @cache
-def _places(used: int) -> tuple[int, ...]:
+def _used_slots(used: int) -> tuple[int, ...]:
     return tuple(index for index in range(16) if used >> index & 1)
 
 
 class NotInPart(StoreUnavailable):
-    """The blocks ask for what was left out of the part: that says nothing of the blocks."""
+    """Execution needs data that the partial state lacks. This is a fault of the partial state, not of the blocks."""
 
 
 class PartialState:
-    """The state that a part is of, as far as it is there. For one thread; in memory, as large as the part."""
+    """An in-memory state with only the records that a segment needs. Not thread-safe."""
 
     def __init__(self, data: bytes, root: bytes) -> None:
-        """Raise Malformed for what is no part, Untrue for one that does not come to ``root``."""
+        """Parse an encoded part. Raises Malformed if it is invalid, and Untrue if its root is not ``root``."""
         self._pages: dict[bytes, Page | None] = {}
         self._values: dict[bytes, bytes | None] = {}
         try:
@@ -68,7 +68,7 @@ class PartialState:
         if end != len(data):
             raise Malformed("bad_state_part", f"the part of the state has a wrong length: {len(data)} bytes")
         if self._top.hash != root:
-            raise Untrue("state_differs", f"it comes to state root {self._top.hash.hex()}, expected {root.hex()}")
+            raise Untrue("state_differs", f"it hashes to state root {self._top.hash.hex()}, expected {root.hex()}")
 
     @property
     def root(self) -> bytes:
@@ -86,7 +86,7 @@ class PartialState:
         """Set (bytes) and remove (None) keys. An exception leaves the state unusable."""
         if changes:
             values, leaves = altered_leaves(changes)
-            batch = _Watched(self._page, self._check_page)
+            batch = _ObservedBatch(self._page, self._check_page)
             self._top = batch.set(self._top, leaves)
             self._pages.update(batch.pages)
             self._values.update(values)
@@ -114,9 +114,10 @@ class PartialState:
             self._page(page_key)
 
     def _read_subtree(self, data: bytes, at: int, depth: int, place: bytearray) -> tuple[Slot, int]:
-        """Return the subtree that begins ``at``, and where it ends: beyond the data where that is cut short.
+        """Parse the subtree at offset ``at``. Return it and its end offset, which is beyond the data if that is
+        truncated.
 
-        ``place``: the digits that lead here; those from ``depth`` on are zero.
+        ``place`` has the digits of the path to it; those from ``depth`` on are zero.
         """
         kind = data[at]
         at += 1
@@ -143,14 +144,14 @@ class PartialState:
         at += 2
         hashes, paths = [EMPTY] * 16, []
         byte, shift, above = depth >> 1, 0 if depth & 1 else 4, place[depth >> 1]
-        for index in _places(used):
-            if data[at] == HASH:  # most are: no call for those
+        for index in _used_slots(used):
+            if data[at] == HASH:  # the common case, handled inline
                 hash_, path, at = data[at + 1 : at + 33], None, at + 33
             else:
                 place[byte] = above | index << shift
                 (hash_, path), at = self._read_subtree(data, at, depth + 1, place)
-            if hash_ == EMPTY:  # a place that looks used would keep a page from giving way
-                raise Malformed("bad_state_part", f"nothing is in a place that is used, at depth {depth}")
+            if hash_ == EMPTY:  # an empty slot marked as used would stop the page from collapsing
+                raise Malformed("bad_state_part", f"a slot marked as used is empty, at depth {depth}")
             hashes[index] = hash_
             if path is not None:
                 leaf_bits |= 1 << index
@@ -163,8 +164,8 @@ class PartialState:
         return Slot(page.hash(), None), at
 
 
-class _Watched(PageBatch):
-    """Says when a page is left with nothing but another page: a lone record would have moved up."""
+class _ObservedBatch(PageBatch):
+    """A page batch that reports pages left with a single child page, whose content decides whether it collapses."""
 
     def __init__(self, load: Callable[[bytes], Page], lone: Callable[[PageBatch, int, bytes], None]) -> None:
         super().__init__(load, b"")
@@ -179,7 +180,7 @@ class _Watched(PageBatch):
 
 
 class RecordingState(AuditState):
-    """The whole state, which can say what was touched of it since `begin`."""
+    """A full audit state that records which keys were read or written since `begin`."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -187,12 +188,12 @@ class RecordingState(AuditState):
         self.begin()
 
     def begin(self) -> None:
-        """Forget what was touched."""
+        """Start a new recording."""
         self._first = self._top
-        # What was there before it was altered: values by key, pages by place.
+        # The content before the first change: values by key, pages by position.
         self._touched: dict[bytes, bytes | None] = {}
         self._before: dict[bytes, bytes] = {}
-        # Paths that lead to pages which must be there, though no key of theirs was touched.
+        # Paths to pages that must be included, though none of their keys was touched.
         self._lone: set[bytes] = set()
 
     def get(self, key: str) -> bytes | None:
@@ -217,22 +218,22 @@ class RecordingState(AuditState):
         return page
 
     def _batch(self) -> PageBatch:
-        return _Watched(self._page, lambda batch, depth, path: self._lone.add(path))
+        return _ObservedBatch(self._page, lambda batch, depth, path: self._lone.add(path))
 
     def part(self) -> bytes:
-        """The part of the state at `begin` that was touched since."""
+        """Encode the part of the state, as it was at `begin`, that has been touched since."""
         touched = [(sha256(name).digest(), name, value) for name, value in self._touched.items()]
         touched += [(path, b"", None) for path in self._lone]
         touched.sort(key=lambda each: each[0])
         out: list[bytes] = []
-        self._spell(out, self._first, 0, touched)
+        self._encode_subtree(out, self._first, 0, touched)
         return b"".join(out)
 
-    def _spell(self, out: list[bytes], slot: Slot, depth: int, touched: list[_Touched]) -> None:
+    def _encode_subtree(self, out: list[bytes], slot: Slot, depth: int, touched: list[_Touched]) -> None:
         if slot.hash == EMPTY:
             out.append(bytes((NOTHING,)))
         elif slot.leaf_path is not None:
-            self._spell_record(out, slot.leaf_path, touched)
+            self._encode_record(out, slot.leaf_path, touched)
         elif not touched:
             out += (bytes((HASH,)), slot.hash)
         else:
@@ -243,10 +244,10 @@ class RecordingState(AuditState):
             for each in touched:
                 below[digit(each[0], depth)].append(each)
             out += (bytes((PAGE,)), page.used.to_bytes(2, "big"))
-            for index in _places(page.used):
-                self._spell(out, page.slot(index), depth + 1, below[index])
+            for index in _used_slots(page.used):
+                self._encode_subtree(out, page.slot(index), depth + 1, below[index])
 
-    def _spell_record(self, out: list[bytes], path: bytes, touched: list[_Touched]) -> None:
+    def _encode_record(self, out: list[bytes], path: bytes, touched: list[_Touched]) -> None:
         for each, name, value in touched:
             if each == path and value is not None:
                 out += (bytes((RECORD,)), len(name).to_bytes(2, "big"), len(value).to_bytes(4, "big"), name, value)

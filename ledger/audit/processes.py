@@ -1,7 +1,7 @@
 """Runs the parallel part of an audit on several processes of this machine.
 
-Promises: results come in order, each once. Only a few per process are under way, so memory does not grow. If a process
-is killed, its work is done here. `ledger.audit.dask` does the same on a cluster.
+Results come in order, each once. Only a few per process are in flight, so memory is bounded. If a worker is killed, the
+main process does its work. `ledger.audit.dask` does the same on a cluster.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ from comity.ledger.audit.chunks import Chunk, KnownKeys, Task, pack_chunk, proce
 from comity.ledger.audit.replay import Replay
 from comity.ledger.audit.segments import Outcome, Segment, execute_segment
 
-# Fewer bundles than this are done in this process: starting others would take longer.
+# Fewer bundles than this are processed locally, because starting workers would take longer.
 MIN_PARALLEL_BUNDLES = 8
 MAX_PENDING_BUNDLES_PER_JOB = 4
 
 MAX_PENDING_SEGMENTS_PER_JOB = 2
-# So many new objects, and a worker collects garbage. Its records live long, and with Python's 700 it looks at them for
-# a twenty-fifth of its time.
+# The garbage collection threshold of a worker. Its records are long-lived, and with Python's default of 700 it spends
+# 4% of its time collecting.
 WORKER_YOUNG_OBJECTS = 20_000
 
 _worker_keys: list[KnownKeys] = []
@@ -37,7 +37,7 @@ Result = TypeVar("Result")
 
 def _start_worker(keys: dict[bytes, bytes]) -> None:
     gc.set_threshold(WORKER_YOUNG_OBJECTS)
-    # It has no files, and its results are delivered by then. The audit would wait while it frees record after record.
+    # Exit without cleanup: the worker has no files and has delivered its results, and freeing its records is slow.
     atexit.register(os._exit, 0)
     _worker_keys[:] = [KnownKeys(keys)]
 
@@ -51,7 +51,7 @@ def _execute_in_worker(given: tuple[Segment, Replay]) -> Outcome:
 
 
 class Processes:
-    """So many processes of this machine; with one, or little to do, all is done in this one."""
+    """Runs audit work on `jobs` local processes, or in this process if `jobs` is 1 or there is little work."""
 
     def __init__(self, jobs: int) -> None:
         self._jobs = jobs
@@ -71,7 +71,7 @@ class Processes:
     def execute(
         self, segments: Sequence[Segment], keys: dict[bytes, bytes], replay: Replay
     ) -> Generator[Outcome, None, None]:
-        """Yield what becomes of every segment, in order."""
+        """Yield the result of every segment, in order."""
         done = 0
         if self._jobs > 1 and len(segments) > 1:
             given = [(segment, replay) for segment in segments]
@@ -87,8 +87,10 @@ class Processes:
 def _in_pool(
     function: Callable[[Given], Result], given: Sequence[Given], keys: dict[bytes, bytes], jobs: int, most: int
 ) -> Iterator[Result]:
-    """Yield results in order, at most so many on the way. Ends early where a process is killed, for memory perhaps."""
-    # Started anew, not forked: a caller may run threads.
+    """Yield results in order, with at most `most` in flight. Stops early if a worker is killed, as for lack of
+    memory.
+    """
+    # Spawn instead of fork, because the caller may have threads.
     context = multiprocessing.get_context("spawn")
     if os.name == "nt":
         jobs = min(jobs, 61)  # the most that `ProcessPoolExecutor` allows on Windows

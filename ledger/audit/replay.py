@@ -1,12 +1,12 @@
-"""Checks the chain of block records and executes every block again: the part of an audit that needs order.
+"""Checks the chain of block records and executes every block again: the sequential part of an audit.
 
-It computes the state again from the genesis record on, and compares the root after each block with the block record.
+It recomputes the state from the genesis record on, and compares the root after each block with the block record.
 
-Promises: after the first block with another result, and after the first entry that cannot be trusted, later roots must
-differ too. So they are not compared, and the report says from which entry on. Everything that does not depend on the
-state is checked to the end.
+After the first block with a different result, or the first entry that cannot be trusted, later roots must differ too.
+So they are not compared, and the report says from which entry on. Everything that does not depend on the state is
+checked to the end.
 
-Does not: know the contracts; the caller gives it a `Replay`.
+The caller supplies the contracts, as a `Replay`.
 """
 
 from __future__ import annotations
@@ -30,9 +30,9 @@ from comity.ledger.tlog.key_periods import Tenures
 from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
 
 ACCEPTED = 0
-# What says nothing of the archive.
+# Errors of the auditor's machine, which are not faults of the archive.
 OF_THE_MACHINE = (StoreUnavailable, MemoryError)
-# Numbers sorted at a time when looking for repetitions.
+# How many numbers are sorted at a time when searching for duplicates.
 MAX_SORTED_NUMBERS = 1_000_000
 
 CheckSignature = Callable[[Statement, PublicKey], None]
@@ -46,11 +46,11 @@ class StateReader(Protocol):
 
 
 class ReplayedState(StateReader, Protocol):
-    """The state that an audit re-derives: `ledger.audit.state`, or a part of it."""
+    """The state that an audit recomputes: a full `ledger.audit.state`, or a partial one."""
 
     @property
     def root(self) -> bytes:
-        """Its root, as a block record has it."""
+        """The state root, as recorded in block records."""
 
     def apply(self, changes: Mapping[str, bytes | None]) -> None:
         """Set (bytes) and remove (None) keys."""
@@ -61,17 +61,18 @@ class BlockReplay(Protocol):
 
     @property
     def changes(self) -> Mapping[str, bytes | None]:
-        """What the block has written so far."""
+        """The keys that the block has written so far, with their new values."""
 
     def execute(self, statement: Statement, check_signature: CheckSignature) -> tuple[int, str]:
-        """Take one statement and return its outcome, number and name; 0 is accepted.
+        """Execute one statement and return its outcome's number and name; 0 means accepted.
 
-        ``check_signature`` must be called with the key that the registry has for it, and raises `Untrue`.
+        ``check_signature`` must be called with the signer's key from the registry; it raises `Untrue` if the signature
+        is invalid.
         """
 
 
 class Replay(Protocol):
-    """How an audit executes a log again."""
+    """The interface through which an audit executes the contracts."""
 
     def genesis_state(self, genesis: Genesis) -> Mapping[str, bytes]:
         """Return the records with which the state begins."""
@@ -83,11 +84,11 @@ class Replay(Protocol):
         """Return the log keys that each authority has had so far, as the state says, oldest first."""
 
     def decided_changes(self, state: StateReader) -> Sequence[str]:
-        """Return the texts of the changes of the membership that were decided on the log."""
+        """Return the texts of the membership changes that were approved on the log."""
 
 
 class ReplayCheck:
-    """Takes chunks in order; tells what does not follow from what came before."""
+    """Checks the block records and executes their statements, one chunk at a time and in order."""
 
     def __init__(
         self,
@@ -97,9 +98,9 @@ class ReplayCheck:
         state: ReplayedState,
         block_done: Callable[[int], None] | None = None,
     ) -> None:
-        """`joined`: the names of those who may have proposed blocks though they are not in the genesis record.
+        """`joined` names the validators that joined after genesis, and so may also have proposed blocks.
 
-        `block_done` is called with the number of entries up to the end of each block that came out right.
+        `block_done` is called after each block whose root matches, with the number of entries up to its end.
         """
         self._joined = frozenset(joined)
         self._replay = replay
@@ -113,12 +114,12 @@ class ReplayCheck:
         self._height = 0
         self._time_ms = 0
         self._previous: tuple[bytes, ...] = ()
-        # Whether something since the last block record could not be read, so that the next one must be believed.
+        # True if an entry since the last block record was unreadable, so the next record's links cannot be checked.
         self._lost = False
-        # By how much entries are out of place, once that has been told: one too many shifts all that follow.
+        # The offset of entries already reported as misplaced: one extra entry shifts all that follow.
         self._shift = 0
         self.genesis: Genesis | None = None
-        # The last one.
+        # The latest block record.
         self.record: BlockRecord | None = None
         self.statements = 0
         self.blocks = 0
@@ -127,7 +128,7 @@ class ReplayCheck:
         self.not_comparable_because: str | None = None
 
     def resume(self, genesis: Genesis, size: int, record: BlockRecord, statements: int, blocks: int) -> None:
-        """Go on after `size` entries that an earlier audit has executed, of which `record` is the last."""
+        """Resume after `size` entries that an earlier audit executed, of which `record` is the last."""
         self.genesis = genesis
         self._name_validators(genesis)
         self._next = size // TILE_WIDTH * TILE_WIDTH
@@ -138,29 +139,29 @@ class ReplayCheck:
 
     @property
     def pending(self) -> int:
-        """Statements that no block record has followed yet."""
+        """The number of statements since the last block record."""
         return self._pending_count
 
     def add(self, chunk: Chunk, altered: list[int], skip: int = 0) -> None:
-        """`skip`: so many entries of the chunk were executed before."""
+        """Check the next chunk. Its first `skip` entries were executed before; `altered` lists entries not to trust."""
         if chunk.first != self._next:
-            self._lose(self._next, "entries are missing")
+            self._skip_untrusted(self._next, "entries are missing")
         distrusted = {*altered, *chunk.unreadable}
         for number, parsed in enumerate(chunk.entries[skip:] if skip else chunk.entries, skip):
             index = chunk.first + number
             if isinstance(parsed, tuple):
                 statement, signature = parsed
                 if index in distrusted:
-                    self._lose(index, "an entry was altered")
+                    self._skip_untrusted(index, "an entry was altered")
                 else:
-                    self._take(index, statement, signature)
+                    self._add_statement(index, statement, signature)
             elif isinstance(parsed, BlockRecord) and index not in distrusted:
                 leaf = chunk.leaves[number * HASH_BYTES : (number + 1) * HASH_BYTES]
-                self._close(index, parsed, leaf)
+                self._close_block(index, parsed, leaf)
             elif isinstance(parsed, Genesis) and index not in distrusted:
                 self._begin(index, parsed, chunk.leaves[number * HASH_BYTES : (number + 1) * HASH_BYTES])
             else:
-                self._lose(index, "an entry cannot be read" if parsed is None else "an entry was altered")
+                self._skip_untrusted(index, "an entry cannot be read" if parsed is None else "an entry was altered")
         self._next = chunk.first + chunk.width
 
     def finish(self) -> None:
@@ -171,7 +172,7 @@ class ReplayCheck:
                 entry=self._next - self._pending_count,
             )
         if self.genesis is None and not self._lost and self._next:
-            self._faults.add(Check.GENESIS, "entry 0 is no genesis record", entry=0)
+            self._faults.add(Check.GENESIS, "entry 0 is not a genesis record", entry=0)
 
     @property
     def place(self) -> tuple[int, int]:
@@ -179,7 +180,7 @@ class ReplayCheck:
         return self._height, self._time_ms
 
     def log_keys(self) -> Tenures | None:
-        """The log keys of each authority, as the whole log decided them; None where it could not all be executed."""
+        """Return the validity periods of each authority's log keys, or None if the log could not be fully executed."""
         if self.genesis is None or self.not_comparable_from is not None:
             return None
         try:
@@ -191,8 +192,10 @@ class ReplayCheck:
             return None
 
     def further_cosigners(self) -> Agreed | None:
-        """What both authorities have agreed on at the end of the log; None where nothing is known of it."""
-        # A replay that was written for an earlier release may not tell.
+        """Return the extra cosigners that are agreed at the end of the log, or None if there are none or it is
+        unknown.
+        """
+        # A `Replay` written for an earlier release may lack this method.
         read = getattr(self._replay, "further_cosigners", None)
         if read is None or self.genesis is None or self.not_comparable_from is not None:
             return None
@@ -202,11 +205,11 @@ class ReplayCheck:
         except OF_THE_MACHINE:
             raise
         except Exception as error:
-            self._faults.add(Check.OUTCOMES, f"the further cosigners cannot be read: {type(error).__name__}: {error}")
+            self._faults.add(Check.OUTCOMES, f"the extra cosigners cannot be read: {type(error).__name__}: {error}")
             return None
 
     def decided_changes(self) -> frozenset[str] | None:
-        """The texts of the changes of the membership that the log decided; None where it could not be executed."""
+        """Return the texts of the membership changes approved on the log, or None if it could not be fully executed."""
         if self.genesis is None or self.not_comparable_from is not None:
             return None
         try:
@@ -218,11 +221,11 @@ class ReplayCheck:
             return None
 
     def _stop(self, index: int, because: str) -> None:
-        """From here on nothing can be said about the state."""
+        """Stop comparing state roots from this entry on."""
         if self.not_comparable_from is None:
             self.not_comparable_from, self.not_comparable_because = index, because
 
-    def _lose(self, index: int, because: str) -> None:
+    def _skip_untrusted(self, index: int, because: str) -> None:
         self._lost = True
         self._pending.clear()
         self._stop(index, because)
@@ -230,7 +233,7 @@ class ReplayCheck:
     def _begin(self, index: int, genesis: Genesis, leaf: bytes) -> None:
         if index:
             self._faults.add(Check.ENTRIES, "a genesis record may only be entry 0", entry=index)
-            self._lose(index, "a second genesis record")
+            self._skip_untrusted(index, "a second genesis record")
             return
         self.genesis = genesis
         self._previous = (leaf,)
@@ -241,15 +244,17 @@ class ReplayCheck:
         except OF_THE_MACHINE:
             raise
         except Exception as error:
-            self._faults.add(Check.OUTCOMES, f"the state cannot begin: {type(error).__name__}: {error}", entry=0)
-            self._stop(0, "the state cannot begin")
+            self._faults.add(
+                Check.OUTCOMES, f"the genesis state cannot be built: {type(error).__name__}: {error}", entry=0
+            )
+            self._stop(0, "the genesis state cannot be built")
 
     def _name_validators(self, genesis: Genesis) -> None:
         self._validators = frozenset(
             validator.name for authority in genesis.authorities for validator in authority.validators
         ).union(self._joined)
 
-    def _take(self, index: int, statement: Statement, signature: int) -> None:
+    def _add_statement(self, index: int, statement: Statement, signature: int) -> None:
         self.statements += 1
         self._pending_count += 1
         if self._pending_count > MAX_BLOCK_STATEMENTS:
@@ -261,7 +266,7 @@ class ReplayCheck:
         elif self.not_comparable_from is None:
             self._pending.append((index, statement, signature))
 
-    def _close(self, index: int, record: BlockRecord, leaf: bytes) -> None:
+    def _close_block(self, index: int, record: BlockRecord, leaf: bytes) -> None:
         self.blocks += 1
         self._check_record(index, record)
         self.record = record
@@ -290,9 +295,9 @@ class ReplayCheck:
                 expected = " or ".join(each.hex() for each in self._previous) or "a genesis record"
                 fault("hash of the previous record", expected, record.previous.hex())
         if record.time_ms < self._time_ms:
-            fault("block time, which may not go back,", f"at least {self._time_ms} ms", f"{record.time_ms} ms")
+            fault("block time, which must not decrease,", f"at least {self._time_ms} ms", f"{record.time_ms} ms")
         if self._validators is not None and record.proposer not in self._validators:
-            fault("proposer", "a validator of the genesis or of a change", record.proposer)
+            fault("proposer", "a validator of the genesis record or of a membership change", record.proposer)
 
     def _execute(self, index: int, record: BlockRecord) -> None:
         at = index
@@ -303,7 +308,7 @@ class ReplayCheck:
                 code, name = block.execute(statement, check)
                 if code != ACCEPTED:
                     self._faults.add(
-                        Check.OUTCOMES, f"executed again, {statement.kind} is refused: {code} {name}", entry=at
+                        Check.OUTCOMES, f"executed again, {statement.kind} is rejected: {code} {name}", entry=at
                     )
                 elif not check.asked:
                     message = f"{statement.kind} was accepted without its signature being checked"
@@ -319,11 +324,11 @@ class ReplayCheck:
         if self._state.root != record.state_root:
             self._faults.add(
                 Check.STATE_ROOTS,
-                f"block {record.height} comes to state root {self._state.root.hex()}, "
-                f"expected {record.state_root.hex()} as its record says",
+                f"block {record.height} results in state root {self._state.root.hex()}, expected "
+                f"{record.state_root.hex()} as its record says",
                 entry=index,
             )
-            self._stop(index, f"block {record.height} comes to another state")
+            self._stop(index, f"block {record.height} results in a different state")
             return
         self.height_compared = record.height
         if self._block_done is not None:
@@ -331,7 +336,7 @@ class ReplayCheck:
 
 
 class _SignatureCheck:
-    """What a contract calls: the signature was checked ahead, under the key of the statement's ``kid``."""
+    """The signature callback for contracts. It reuses the result of the earlier check with the key of the ``kid``."""
 
     __slots__ = ("_signature", "asked")
 
@@ -350,7 +355,7 @@ class _SignatureCheck:
 
 
 def statement_numbers(chunk: Chunk, skip: int = 0) -> Iterator[tuple[int, int, int]]:
-    """Of each statement the entry, and 64 bits each of its id and of its issuer with cti."""
+    """Yield for each statement its entry index, and 64-bit fingerprints of its id and of its issuer with cti."""
     for number, parsed in enumerate(chunk.entries[skip:] if skip else chunk.entries, skip):
         if isinstance(parsed, tuple):
             leaf = chunk.leaves[number * HASH_BYTES : number * HASH_BYTES + 8]
@@ -358,14 +363,14 @@ def statement_numbers(chunk: Chunk, skip: int = 0) -> Iterator[tuple[int, int, i
 
 
 def id_number(statement: Statement) -> int:
-    """The first 64 bits of its id."""
+    """Return the first 64 bits of a statement's id."""
     return int.from_bytes(statement.id[:8], "big")
 
 
 class UniqueCheck:
-    """Finds statements, and ctis of one issuer, that stand twice, with 24 bytes a statement in temporary files.
+    """Finds duplicate statements and reused ctis, with 24 bytes per statement in temporary files.
 
-    Only 64 bits of each are kept; what looks repeated is read again and compared in full.
+    Only 64-bit fingerprints are kept; suspected duplicates are read again and compared in full.
     """
 
     def __init__(self, directory: str, size: int, faults: FaultList) -> None:
@@ -375,23 +380,23 @@ class UniqueCheck:
         self._indexes = Numbers()
         self._ids = Numbers()
         self._ctis = Numbers()
-        # What looks repeated and is not what was remembered: who repeats an entry that an earlier audit has read may
-        # have altered its first place.
+        # Suspected duplicates that no longer match their fingerprint: an attacker who repeats an entry that an earlier
+        # audit read may have altered the original.
         self._altered: set[int] = set()
 
     def remember(self, index: int, id_number: int, cti: int) -> None:
-        """A statement of entries that were audited before."""
+        """Record one statement's entry index and fingerprints."""
         self._indexes.append(index)
         self._ids.append(id_number)
         self._ctis.append(cti)
 
     def remember_all(self, columns: Sequence[bytes]) -> None:
-        """What `statement_numbers` gave for a run of entries, column by column, in this machine's spelling."""
+        """Record the `statement_numbers` of many statements, given as three columns in native byte order."""
         for numbers, column in zip((self._indexes, self._ids, self._ctis), columns, strict=True):
             numbers.extend(column)
 
     def numbers(self) -> Iterator[tuple[int, int, int]]:
-        """What `remember` takes, of every statement so far."""
+        """Yield the entry index and fingerprints of every statement so far."""
         return zip(self._indexes, self._ids, self._ctis, strict=True)
 
     def add(self, chunk: Chunk, skip: int = 0) -> None:
@@ -402,7 +407,7 @@ class UniqueCheck:
         twice_ids = set()
         for first, again in self._repeated(self._ids, id_number, lambda statement: statement.id):
             twice_ids.add(again)
-            self._faults.add(Check.UNIQUE, f"the statement of entry {first} is here again", entry=again, other=first)
+            self._faults.add(Check.UNIQUE, f"the statement is a duplicate of entry {first}", entry=again, other=first)
         for first, again in self._repeated(self._ctis, cti_number, lambda statement: (statement.iss, statement.cti)):
             if again not in twice_ids:
                 self._faults.add(Check.UNIQUE, f"issuer and cti are those of entry {first}", entry=again, other=first)

@@ -1,8 +1,8 @@
-"""The checks of an audit, by number and name, and the faults that it found.
+"""The numbered checks of an audit, and the report of the faults that it found.
 
-Promises: code, documents and reports use the same numbers. Every fault is reported with its entry or file. Above a
-limit, faults of one check are only counted, so no archive can make the report fill the memory. A check
-is "not reached" until it has run to its end: the absence of faults never makes it hold.
+Code, documents and reports use the same numbers. Every fault is reported with its entry or file. Above a limit, the
+faults of one check are only counted, so no archive can make the report fill the memory. A check is "not reached" until
+it has run to its end: the absence of faults alone never makes it pass.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ MAX_FAULTS_PER_CHECK = 1000
 
 
 class Check(IntEnum):
-    """The checks, in the order of what rests on what."""
+    """The numbered checks of an audit. Later checks build on earlier ones."""
 
     POLICY = 1
     ARCHIVE_POLICY = 2
@@ -73,7 +73,7 @@ _SENTENCES = {
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """One thing that does not hold, and where."""
+    """One failure that an audit found: the check, a message, and the entry or file."""
 
     check: Check
     message: str
@@ -90,7 +90,31 @@ class Fault:
 
 @dataclass(frozen=True, slots=True)
 class AuditReport:
-    """Everything found. ``holds`` only if there is no fault and the whole log was executed again."""
+    """The result of auditing an archive. `holds` is the overall verdict.
+
+    Attributes:
+        origin: The name of the log; None if the checkpoint is unreadable.
+        size: The number of entries in the audited tree.
+        root: The recomputed root hash; None if entries are missing.
+        entries: The number of entries that this audit read.
+        statements: The number of statements, including those of a resumed audit.
+        blocks: The number of blocks, including those of a resumed audit.
+        faults: The failures found, ordered by check and entry.
+        uncounted: The number of faults of each check beyond the 1,000 that are listed.
+        signed: The policy's cosigners that signed the checkpoint, each with its own time in Unix seconds.
+        missing: The policy's cosigners that did not sign.
+        height_compared: The last block whose state root was compared.
+        not_comparable_from: The entry from which state roots could not be compared, or None.
+        not_comparable_because: The reason for that, or None.
+        log_keys: The validity periods of each authority's log keys; empty if the log could not be executed.
+        before: The number of entries that an earlier audit had verified, and this one did not read again.
+        membership: The steps of each membership change in the archive.
+        membership_undecided: The numbers of the changes that are validly signed, but that no proposal on the log
+        approved.
+        remarks: Observations that are not faults and need human judgement, such as implausible cosignature times.
+        further_cosigners: The extra cosigners that are agreed at the end of the log, or None.
+        completed: The checks that ran to their end; None if the report's creator did not record that.
+    """
 
     origin: str | None
     size: int
@@ -99,48 +123,39 @@ class AuditReport:
     statements: int
     blocks: int
     faults: tuple[Fault, ...]
-    # Faults beyond `MAX_FAULTS_PER_CHECK`, counted only.
     uncounted: Mapping[Check, int]
-    # Cosigners of the policy that signed, with their own time in Unix seconds, and those that did not.
     signed: Mapping[str, int]
     missing: tuple[str, ...]
-    # The last block whose state root was compared, and the entry from which on none could be, with the reason.
     height_compared: int
     not_comparable_from: int | None
     not_comparable_because: str | None
-    # Which log key of each authority counted where, as the log itself decided; empty where it could not be executed.
     log_keys: tuple[Tenure, ...] = ()
-    # So many entries an earlier audit has found without fault; they were not read again, and `entries` does not count
-    # them. `statements` and `blocks` do.
     before: int = 0
-    # The steps of each change of the membership that the archive brings.
     membership: tuple[tuple[str, ...], ...] = ()
-    # The numbers of those that no proposal on the log decided: they hold by their signatures alone.
     membership_undecided: tuple[int, ...] = ()
-    # What is no fault, and for a person to judge: times of cosignatures that are hardly true.
     remarks: tuple[str, ...] = ()
-    # The further cosigners that both authorities have agreed on, as the log says at its end.
     further_cosigners: Agreed | None = None
-    # The checks that ran over everything that they cover. None if the report's maker does not say.
     completed: frozenset[Check] | None = None
 
     @property
     def holds(self) -> bool:
+        """True if every check ran to its end without a fault, and the whole log was executed again."""
         all_ran = self.completed is None or len(self.completed) == len(Check)
         return all_ran and not self.faults and self.not_comparable_from is None
 
     def fault_count(self, check: Check) -> int:
+        """Return the number of faults of one check, including those that are only counted."""
         return sum(fault.check is check for fault in self.faults) + self.uncounted.get(check, 0)
 
     def verdict(self, check: Check) -> Verdict:
-        """Return the result of one check. Every form of the report takes it from here."""
+        """Return whether one check passed, failed or was not reached."""
         if self.fault_count(check):
             return Verdict.FAILS
         has_run = self.holds if self.completed is None else check in self.completed
         return Verdict.HOLDS if has_run else Verdict.NOT_REACHED
 
     def as_dict(self) -> dict[str, object]:
-        """The report for JSON."""
+        """Return the report as a JSON-compatible dictionary."""
         return {
             "holds": self.holds,
             "origin": self.origin,
@@ -195,7 +210,7 @@ class AuditReport:
 
 @dataclass(slots=True)
 class FaultList:
-    """Faults as they are found."""
+    """Collects the faults that an audit finds, up to a limit per check."""
 
     faults: list[Fault] = field(default_factory=list)
     uncounted: dict[Check, int] = field(default_factory=dict)
@@ -207,7 +222,7 @@ class FaultList:
         self.completed.update(checks)
 
     def found(self, *checks: Check) -> bool:
-        """Whether any of these checks has a fault."""
+        """Return whether any of these checks has a fault."""
         return any(self._counts.get(check) for check in checks)
 
     def add(
@@ -230,10 +245,10 @@ class FaultList:
         return tuple(sorted(self.faults, key=lambda fault: (fault.check, -1 if fault.entry is None else fault.entry)))
 
     def mark(self) -> FaultList:
-        """What was found so far, for `back_to`."""
+        """Return a snapshot of the list, for `back_to`."""
         return FaultList(list(self.faults), dict(self.uncounted), dict(self._counts), set(self.completed))
 
     def back_to(self, mark: FaultList) -> None:
-        """Forget what was found since."""
+        """Revert the list to a snapshot taken by `mark`."""
         self.faults, self.uncounted, self._counts = list(mark.faults), dict(mark.uncounted), dict(mark._counts)
         self.completed = set(mark.completed)

@@ -1,10 +1,10 @@
-"""The audit of a whole archive, offline. The auditor trusts one thing: a policy file received over a safe channel.
+"""Audits a whole archive, offline. The auditor trusts only a policy file received over a safe channel.
 
-Promises: it reports all faults, not only the first. Each fault names its entry or file and the numbered check of
-`ledger.audit.report`. A changed byte anywhere in the archive is a fault. The audit always ends, whatever the archive
-contains. Its memory does not grow with the log or the state, because large data is in temporary files.
+Guarantees: all faults are reported, not only the first. Each fault names its entry or file and the numbered check of
+`ledger.audit.report`. A changed byte anywhere in the archive is a fault. The audit always terminates, whatever the
+archive contains. Its memory does not grow with the log or the state, because large data is in temporary files.
 
-Does not: use a network, a clock or a server. Know the contracts; the caller gives it a `Replay`. Say whether the
+It uses no network, clock or server, and the caller supplies the contracts as a `Replay`. It cannot show whether the
 checkpoint is the latest, or what was never written to the log.
 """
 
@@ -56,29 +56,29 @@ __all__ = [
 ]
 
 MAX_JOBS = 64
-# So often an audit begins anew where another checkpoint came while it looked at which files there are.
+# How often an audit retries if the checkpoint changes while it lists the archive's files.
 MAX_LOOKS = 10
 
 # Called with the number of entries audited and of all entries.
 Progress = Callable[[int, int], None]
-# Called with each chunk, and how many of its entries an earlier audit has seen.
+# Called with each chunk, and the number of its leading entries that were already seen.
 Observer = Callable[[Chunk, int], None]
-# Yields the chunk of every task, in order; a statement's key is among those given, or nobody enrolled it.
+# Yields the chunk of every task, in order. The keys are all those that the archive enrols, by thumbprint.
 Spread = Callable[[Sequence[Task], dict[bytes, bytes]], Iterator[Chunk]]
 
 
 @runtime_checkable
 class SideBySide(Protocol):
-    """A `Spread` that can execute as well."""
+    """A `Spread` that can also execute segments of the log in parallel."""
 
     def execute(
         self, segments: Sequence[Segment], keys: dict[bytes, bytes], replay: Replay
     ) -> Generator[Outcome, None, None]:
-        """Yield what becomes of every segment, in order."""
+        """Yield the result of every segment, in order."""
 
 
 class NotSaved(OSError):
-    """What the next audit needs could not be written. The report is whole."""
+    """The audit finished, but its state could not be saved for the next one. `report` is complete."""
 
     def __init__(self, report: AuditReport, why: OSError) -> None:
         super().__init__(why.errno, why.strerror or str(why))
@@ -87,7 +87,7 @@ class NotSaved(OSError):
 
 @dataclass(frozen=True, slots=True)
 class Save:
-    """Where to leave what the next audit needs, and which program does."""
+    """Where to save an audit's state for the next audit, and the version of the program that saves it."""
 
     path: Path
     program: str
@@ -106,16 +106,30 @@ def audit_archive(
     observe: Observer | None = None,
     kept: KeptStates | None = None,
 ) -> AuditReport:
-    """Audit the archive in ``directory`` under ``policy``, executing every block with ``replay``.
+    """Verify every file of an archive, execute its log again, and report all faults. Works offline.
 
-    ``jobs`` processes parse, hash and check signatures, or whatever ``spread`` has instead; execution is in this one.
-    With ``kept`` states they execute segments of the log as well, side by side, and the report is the same. Where there
-    are none yet, or no good ones, they are kept for the next audit.
-    ``since`` goes on where an earlier audit ended; whether it goes with this program is for the caller to have asked.
-    ``save`` writes what a later one needs, if there is no fault. ``observe`` is shown every chunk, in order.
+    Args:
+        directory: The archive's folder. It is only read.
+        policy: The bytes of the auditor's trust file or policy file, from a trusted source.
+        replay: The contracts with which blocks are executed.
+        jobs: The number of processes that parse, hash and verify signatures, 1 to 64.
+        progress: Called with the number of entries audited so far and the total.
+        since: A saved audit to resume. The caller must first check it with `check_goes_with`.
+        save: Where to save this audit for a later `since`. Written only if the audit passes.
+        spread: Runs the parallel work in place of the `jobs` local processes, such as on a Dask cluster.
+        observe: Called with every chunk of parsed entries, in order.
+        kept: A folder of saved states, with which segments of the log are also executed in parallel. The report is
+            the same. Missing or invalid states are written for the next audit. Cannot be combined with `since`.
 
-    `Misuse` only if there is no such directory, no such number of jobs, or the archive is shorter than what ``since``
-    has audited; `NotSaved`, which has the report, only if ``save`` cannot be written.
+    Returns:
+        The report. An invalid archive or policy gives faults in the report, not an exception.
+
+    Raises:
+        Misuse: The directory does not exist, `jobs` is out of range, both `since` and `kept` are given, or the saved
+            audit is damaged or covers more entries than the archive has.
+        NotSaved: `save` could not be written. The exception has the complete `report`.
+        StoreUnavailable: The archive is not readable, keeps changing, or there is no room for temporary files.
+        UnfitLibrary: The installed libsodium fails its self-test.
     """
     eddsa.require_fit()
     if not 1 <= jobs <= MAX_JOBS:
@@ -124,16 +138,19 @@ def audit_archive(
         raise Misuse(f"there is no directory {directory}")
     if since is not None and kept is not None:
         raise Misuse(
-            "an audit either continues an earlier one, or executes everything again from kept states, not both"
+            "an audit either continues an earlier one, or executes everything again from saved states, not both"
         )
-    shown = None if observe is None else _Once(observe)
-    how = spread or Processes(jobs)
-    return _Audit(os.fspath(directory), policy, replay, how, progress, shown, since, save, kept).run()
+    observer = None if observe is None else _DeduplicatingObserver(observe)
+    executor = spread or Processes(jobs)
+    return _Audit(os.fspath(directory), policy, replay, executor, progress, observer, since, save, kept).run()
 
 
 @dataclass(frozen=True, slots=True)
-class _Begun:
-    """What an audit goes by. `keys`: those in the partial bundle. `listed`: what the names of the files told."""
+class _ArchiveView:
+    """A consistent view of the archive at the start of an audit.
+
+    `keys` are those in the partial bundle. `listed` are the faults found from the file names alone.
+    """
 
     genesis: Genesis | None
     signers: SignerCheck
@@ -143,8 +160,8 @@ class _Begun:
     listed: frozenset[Fault]
 
 
-class _Once:
-    """Shows every entry once, though the log be gone through twice."""
+class _DeduplicatingObserver:
+    """Wraps an observer so that it sees each entry once, even if the log is read twice."""
 
     def __init__(self, observe: Observer) -> None:
         self._observe = observe
@@ -158,10 +175,10 @@ class _Once:
 
 
 class _Checks:
-    """What takes the entries, in order. Made anew where what they have taken does not count."""
+    """The checks that consume entries in order. Rebuilt if a parallel attempt has to be discarded."""
 
     def __init__(self, audit: _Audit, size: int, joined: tuple[str, ...], covered: int = 0) -> None:
-        """`covered`: so many entries are those of segments whose states are kept."""
+        """`covered` is the number of entries in segments whose states are already saved."""
         self.state = AuditState()
         self.keeper = None
         if audit.kept is not None and audit.kept.writable and enough_for_segments(size - covered):
@@ -173,7 +190,7 @@ class _Checks:
         self.unique = UniqueCheck(audit.directory, size, audit.faults)
 
     def resume(self, genesis: Genesis, together: Together, last: LastState) -> None:
-        """Go on after what was executed side by side, from the whole state that is kept of there."""
+        """Resume after the segments that ran in parallel, from the full state saved at their end."""
         record = BlockRecord.decode(together.record)
         last.finish(record.state_root)
         self.blocks.resume(genesis, together.end, record, together.statements, together.blocks)
@@ -198,24 +215,24 @@ class _Audit:
     edge: Edge = field(default_factory=dict)
 
     def run(self) -> AuditReport:
-        begun = self._begin()
-        genesis, signers, size = begun.genesis, begun.signers, begun.size
+        view = self._begin()
+        genesis, signers, size = view.genesis, view.signers, view.size
         checkpoint = signers.checkpoint
         if not size:
             self.faults.add(Check.GENESIS, "the log has no entry: expected at least the genesis record")
-        tasks = [self._task(index, tile_width(0, index, size)) for index in begun.bundles]
+        tasks = [self._task(index, tile_width(0, index, size)) for index in view.bundles]
         joined = tuple(member.name for member in signers.joined)
         checks = _Checks(self, size, joined)
-        before, keys = 0, dict(begun.keys)
+        before, keys = 0, dict(view.keys)
         if self._continues(genesis, checkpoint, size) and self.since is not None and genesis is not None:
             before = self.since.header.size
             keys |= self._resume(self.since, genesis, checks)
         tasks = [task for task in tasks if task.width and task.index >= before // TILE_WIDTH]
-        keys |= self._harvest(tasks)
+        keys |= self._collect_keys(tasks)
         begin = before
         if self.kept is not None and genesis is not None:
             checks.close()
-            checks, begin = self._side_by_side(self.kept, genesis, size, joined, keys)
+            checks, begin = self._run_segments(self.kept, genesis, size, joined, keys)
             tasks = [task for task in tasks if task.index >= begin // TILE_WIDTH]
         entries = begin - before
         tree, blocks, unique = checks.tree, checks.blocks, checks.unique
@@ -238,7 +255,7 @@ class _Audit:
         signers.finish(blocks.genesis, tenures, blocks.place)
         agreed = blocks.further_cosigners()
         signers.check_agreed(agreed)
-        if checkpoint is not None and root == checkpoint.root:  # else these are not the blocks that were cosigned
+        if checkpoint is not None and root == checkpoint.root:  # otherwise these are not the cosigned blocks
             signers.check_times(blocks.genesis, blocks.place[1], None if self.since is None else self.since.header.note)
         self._complete(checkpoint, root, 0 < size == before + entries, blocks)
         report = AuditReport(
@@ -272,21 +289,21 @@ class _Audit:
             raise NotSaved(report, error) from error
         finally:
             checks.close()
-        if report.faults and begun.listed.issuperset(report.faults) and not self._is_listed_still(report):
-            raise StoreUnavailable(f"{self.directory} was written to while it was audited: audit it again")
+        if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):
+            raise StoreUnavailable(f"{self.directory} was modified during the audit: audit it again")
         return report
 
     def _complete(self, checkpoint: Checkpoint | None, root: bytes | None, all_read: bool, blocks: ReplayCheck) -> None:
         """Record which checks of the log ran to their end. `all_read`: no entry was missing or unreadable."""
         faults = self.faults
-        if checkpoint is not None:  # without it nobody knows how large the tree should be
+        if checkpoint is not None:  # without it the size of the tree is unknown
             faults.complete(Check.FILES, Check.NOTHING_ELSE)
         if not all_read:
             return
         faults.complete(Check.ENTRIES, Check.UNIQUE)
         if not faults.found(Check.FILES):
             faults.complete(Check.TILES)
-        if faults.found(Check.TILES):  # altered entries are passed over
+        if faults.found(Check.TILES):  # altered entries were skipped
             return
         faults.complete(Check.BLOCKS)
         is_executed = blocks.genesis is not None and blocks.not_comparable_from is None and not blocks.pending
@@ -300,10 +317,10 @@ class _Audit:
             if is_executed:
                 faults.complete(Check.LOG_SIGNATURE)
 
-    # --- an archive that grows meanwhile -----------------------------------------------------------------------------
+    # --- an archive that grows during the audit ---
 
-    def _begin(self) -> _Begun:
-        """Read what a mirror replaces when it lets the archive grow, all of one checkpoint."""
+    def _begin(self) -> _ArchiveView:
+        """Read the files that a mirror replaces as the archive grows, and retry until all belong to one checkpoint."""
         for _ in range(MAX_LOOKS):
             mark = self.faults.mark()
             note = read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES)
@@ -311,38 +328,38 @@ class _Audit:
             genesis = files.peek_genesis()
             signers = SignerCheck(self.directory, self.policy, genesis, self.faults)
             size = files.size(signers.checkpoint, signers.vouched)
-            told = len(self.faults.faults)
+            earlier_faults = len(self.faults.faults)
             files.check(size)
-            listed = frozenset(self.faults.faults[told:])
+            listed = frozenset(self.faults.faults[earlier_faults:])
             self.edge = read_edge(self.directory, size)
             last = Task(self.directory, size // TILE_WIDTH, size % TILE_WIDTH)
             keys = harvest_keys(last) if last.width else {}
             if read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES) == note == signers.note:
-                return _Begun(genesis, signers, size, files.bundles(), keys, listed)
+                return _ArchiveView(genesis, signers, size, files.bundles(), keys, listed)
             self.faults.back_to(mark)
-        raise StoreUnavailable(f"{self.directory} is written to all the time: audit it when it is at rest")
+        raise StoreUnavailable(f"{self.directory} keeps changing: audit it while nothing writes to it")
 
     def _task(self, index: int, width: int) -> Task:
-        """A bundle, with its contents where they were read already."""
+        """Return the task for a bundle, with its contents attached if they were already read."""
         paths = tile_path(0, index, width or TILE_WIDTH), tile_path(ENTRIES, index, width or TILE_WIDTH)
         if not self.edge.keys() >= set(paths):
             return Task(self.directory, index, width)
         return Task(self.directory, index, width, (self.edge[paths[0]], self.edge[paths[1]]))
 
-    def _is_listed_still(self, report: AuditReport) -> bool:
-        """Whether any of these files is missing, or one too many, in the archive as it is now."""
+    def _listing_still_faulty(self, report: AuditReport) -> bool:
+        """Return whether any of the reported files is still missing or unexpected in the archive."""
         now = FaultList()
         files = FileCheck(self.directory, now)
         signers = SignerCheck(self.directory, self.policy, files.peek_genesis(), FaultList())
         files.check(files.size(signers.checkpoint, signers.vouched))
         return not {fault.file for fault in report.faults}.isdisjoint(fault.file for fault in now.faults)
 
-    # --- side by side ------------------------------------------------------------------------------------------------
+    # --- parallel execution ---
 
-    def _side_by_side(
+    def _run_segments(
         self, kept: KeptStates, genesis: Genesis, size: int, joined: tuple[str, ...], keys: dict[bytes, bytes]
     ) -> tuple[_Checks, int]:
-        """Execute the segments whose states are kept; return what has taken their entries, and how many those are."""
+        """Execute the segments with saved states in parallel. Return the checks, and the number of entries covered."""
         kept.open(genesis, size)
         if kept.header is not None and isinstance(self.spread, SideBySide):
             mark = self.faults.mark()
@@ -363,7 +380,7 @@ class _Audit:
                 with closing(self.spread.execute(segments, keys, self.replay)) as outcomes:
                     together.take(outcomes, checks.tree, checks.unique, segment_done, self.observe)
                 if self.faults != mark:
-                    raise NotTogether("a tile is not that of the entries below it", of_states=False)
+                    raise NotTogether("a tile does not match the entries below it", of_states=False)
                 checks.resume(genesis, together, last)
                 return checks, together.end
             except NotTogether as error:
@@ -373,13 +390,13 @@ class _Audit:
             finally:
                 last.close()
         if kept.writable and not enough_for_segments(size):
-            kept.tell(f"no states are kept: the log has {size} entries, which one process executes as fast")
+            kept.tell(f"no states are saved: the log has only {size} entries, which one process executes as fast")
         return _Checks(self, size, joined), 0
 
     # --- from one audit to the next ----------------------------------------------------------------------------------
 
     def _continues(self, genesis: Genesis | None, checkpoint: Checkpoint | None, size: int) -> bool:
-        """Whether there is an earlier audit to go on from, and this archive goes on from it: else that is a fault."""
+        """Return whether a saved audit can be resumed. Report a fault if the archive does not extend it."""
         if self.since is None:
             return False
         header = self.since.header
@@ -387,7 +404,7 @@ class _Audit:
             raise Misuse(f"the archive has {size} entries, {header.size} were audited before: expected no fewer")
         try:
             if checkpoint is None or genesis is None:
-                raise Untrue("not_continued", "it has no checkpoint or no genesis record to hold against it")
+                raise Untrue("not_continued", "it has no checkpoint or no genesis record to compare")
             check_continues(header, ArchiveTree(self.directory), size, checkpoint.root)
         except (Malformed, Untrue) as error:
             message = f"the archive does not continue the saved audit, so it is audited from the beginning: {error}"
@@ -396,11 +413,11 @@ class _Audit:
         return True
 
     def _resume(self, since: SavedAudit, genesis: Genesis, checks: _Checks) -> dict[bytes, bytes]:
-        """Take up what an earlier audit has left; returns the keys. Misuse if the file was damaged or does not fit."""
+        """Restore a saved audit and return its keys. Raises Misuse if the file is damaged or inconsistent."""
         header, state = since.header, checks.state
         try:
             record = BlockRecord.decode(header.record)
-            # The record's height and the tree's size, both held against the archive, say how many there were of each.
+            # The record's height and the tree's size were both checked against the archive, and determine the counts.
             if header.blocks != record.height or header.statements + header.blocks + 1 != header.size:
                 raise Misuse("the numbers in the saved audit contradict each other: audit from the beginning")
             keys = header.known_keys()
@@ -408,7 +425,7 @@ class _Audit:
         except Malformed as error:
             raise Misuse(f"{error}: audit from the beginning") from error
         if not state.root == header.state_root == record.state_root:
-            raise Misuse("the saved records do not come to the state root of the last block: audit from the beginning")
+            raise Misuse("the saved records do not hash to the state root of the last block: audit from the beginning")
         checks.blocks.resume(genesis, header.size, record, header.statements, header.blocks)
         checks.tree.resume(resumed_frontier(header))
         return keys
@@ -418,7 +435,7 @@ class _Audit:
     ) -> None:
         blocks, state = checks.blocks, checks.state
         if isinstance(note, str) or report.root is None or blocks.record is None or blocks.genesis is None:
-            return  # a log of nothing but its genesis: there is nothing to save
+            return  # the log has only its genesis record
         header = Header(
             program=save.program,
             policy_sha256=policy_digest(self.policy),
@@ -437,7 +454,7 @@ class _Audit:
         )
         write_saved(save.path, header, checks.unique.numbers(), state.records())
 
-    def _harvest(self, tasks: list[Task]) -> dict[bytes, bytes]:
+    def _collect_keys(self, tasks: list[Task]) -> dict[bytes, bytes]:
         keys: dict[bytes, bytes] = {}
         for task in tasks:
             keys.update(harvest_keys(task))

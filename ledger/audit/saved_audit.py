@@ -1,22 +1,20 @@
-"""Saves what an audit found, so that the next audit of the same log can continue there.
+"""Saves the state of an audit, so that the next audit of the same log can resume from it.
 
-The auditor keeps this file as safely as the policy file, because one statement in it cannot be checked again: that the
+The auditor must keep this file as safely as the policy file, because one claim in it cannot be checked again: that the
 entries before its checkpoint were audited and had no fault. Everything else is compared with the next archive before it
-is used. The checkpoint must be the beginning of the archive's tree (a consistency proof, computed from the tiles). The
-genesis record and the last block record must be in that tree at the places that the file names. The records must give
-the state root of that block record. A file is valid for one program and one policy only, because nobody has checked the
-earlier entries with another release or other rules.
+is used. The checkpoint must be a prefix of the archive's tree (a consistency proof, computed from the tiles). The
+genesis record and the last block record must be in that tree at the indexes that the file names. The records must give
+the state root of that block record. A file is valid for one program and one policy only, because the earlier entries
+were not checked with another release or other rules.
 
     comity audit state 1 LF
     length in four bytes, then that many bytes of deterministic CBOR: the header
-    for each statement, eight bytes each: entry, half of its id's first half, the number of its issuer and cti
+    for each statement, eight bytes each: entry index, the start of its id, the fingerprint of its issuer and cti
     for each record of the state, in the order of the map: length in two bytes, key, length in four bytes, value
-    SHA-256 of all before
+    SHA-256 of everything before
 
-Promises: only an audit without a fault is saved. The file is there completely, or not at all. Damage is reported.
-Memory does not grow with the file.
-
-Does not: protect the file. Whoever changes it can also write the right hash.
+Only an audit without a fault is saved. The file is written atomically and read with bounded memory. Damage is detected,
+but tampering is not: an attacker can recompute the hash.
 """
 
 from __future__ import annotations
@@ -38,7 +36,7 @@ from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash, ve
 from comity.ledger.tlog.policy import policy_digest
 
 MAGIC = b"comity audit state 1\n"
-MAX_SAVED_HEADER_BYTES = 64 * 1024 * 1024  # most of it the keys of participants
+MAX_SAVED_HEADER_BYTES = 64 * 1024 * 1024  # mostly participants' keys
 NUMBERS = 3
 NUMBER_BYTES = 8
 COPIED_NUMBERS = 8192
@@ -47,7 +45,7 @@ RECORDS_AT_ONCE = 4096
 
 @dataclass(frozen=True)
 class Header:
-    """All but the numbers and the records. `upper`: the frontier over the whole bundles' roots."""
+    """The header of a saved audit. `upper` is the Merkle frontier over the roots of the full bundles."""
 
     program: str
     policy_sha256: bytes
@@ -66,7 +64,7 @@ class Header:
 
     @property
     def bundles(self) -> int:
-        """Whole bundles that were audited."""
+        """The number of full bundles that were audited."""
         return self.size // TILE_WIDTH
 
     def encode(self) -> bytes:
@@ -76,7 +74,7 @@ class Header:
     def decode(cls, data: bytes) -> Header:
         value = cbor.decode(data, max_bytes=MAX_SAVED_HEADER_BYTES, max_items=MAX_SAVED_HEADER_BYTES)
         if type(value) is not dict or value.keys() != _TYPES.keys():
-            raise Malformed("bad_audit_state", "header of the saved audit has other members")
+            raise Malformed("bad_audit_state", "header of the saved audit has missing or unknown members")
         members: dict[str, Any] = {str(name): each for name, each in value.items()}
         for name, kind in _TYPES.items():
             if type(members[name]) is not kind:
@@ -88,11 +86,11 @@ class Header:
         header = cls(**members)
         wrong = [name for name in ("root", "genesis", "state_root") if len(members[name]) != HASH_BYTES]
         if wrong or len(header.upper) != header.bundles.bit_count() or min(header.size, header.records) < 1:
-            raise Malformed("bad_audit_state", "header of the saved audit does not fit together")
+            raise Malformed("bad_audit_state", "header of the saved audit is inconsistent")
         return header
 
     def known_keys(self) -> dict[bytes, bytes]:
-        """COSE_Keys by their thumbprints."""
+        """Return the saved COSE_Keys by thumbprint."""
         return {PublicKey.from_cose_key(each).kid: each for each in self.keys}
 
 
@@ -115,7 +113,7 @@ _TYPES: dict[str, type] = {
 
 
 def check_continues(header: Header, tree: ArchiveTree, size: int, root: bytes) -> None:
-    """Raise Untrue or Malformed unless the archive's tree, of this size and root, goes on from the saved audit."""
+    """Raise Untrue or Malformed unless the archive's tree, of this size and root, extends the saved audit's."""
     verify_consistency(header.size, header.root, size, root, tree.consistency_proof(header.size, size))
     last = header.size - 1
     if tree.entry(last) != header.record:
@@ -129,7 +127,7 @@ def check_continues(header: Header, tree: ArchiveTree, size: int, root: bytes) -
 def write_saved(
     path: Path, header: Header, numbers: Iterable[tuple[int, int, int]], records: Iterable[tuple[bytes, bytes]]
 ) -> None:
-    """Write the file whole or not at all. Raises OSError."""
+    """Write a saved audit atomically. Raises OSError."""
     with new_file(path) as out:
         raw = header.encode()
         out.write(MAGIC + len(raw).to_bytes(4, "big") + raw)
@@ -139,10 +137,10 @@ def write_saved(
 
 
 class SavedAudit:
-    """A file that was read as far as its header; the rest comes when it is asked for, in order."""
+    """A saved audit file. The header is read on creation, and the rest by `restore`."""
 
     def __init__(self, path: Path) -> None:
-        """Raises OSError, Malformed."""
+        """Open the file and read its header. Raises OSError or Malformed."""
         self._path = path
         if not stat.S_ISREG(path.stat().st_mode):
             raise Malformed("bad_audit_state", f"{path} is not a plain file")
@@ -151,7 +149,7 @@ class SavedAudit:
 
     def _read_header(self, file: HashedFile) -> Header:
         if file.read(len(MAGIC)) != MAGIC:
-            raise Malformed("bad_audit_state", f"{self._path} is no saved audit")
+            raise Malformed("bad_audit_state", f"{self._path} is not a saved audit")
         length = int.from_bytes(file.read(4), "big")
         if length > MAX_SAVED_HEADER_BYTES:
             raise Malformed(
@@ -173,7 +171,9 @@ class SavedAudit:
         number: Callable[[int, int, int], None],
         records: Callable[[Mapping[str, bytes]], None],
     ) -> None:
-        """Hand out everything; Malformed at the end if the file was damaged, so that nothing is concluded before."""
+        """Pass all fingerprints and records to the callbacks. Do not use them before this returns: damage raises
+        Malformed at the end.
+        """
         with self._path.open("rb") as raw:
             file = HashedFile(raw, self._path)
             self._read_header(file)
@@ -196,5 +196,5 @@ class SavedAudit:
 
 
 def resumed_frontier(header: Header) -> Frontier:
-    """Over the roots of the whole bundles."""
+    """Return the saved Merkle frontier over the roots of the full bundles."""
     return Frontier(header.bundles, header.upper)

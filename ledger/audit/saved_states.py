@@ -1,15 +1,13 @@
-"""Keeps states of a log at some of its blocks, so that the parts between them can be audited in parallel.
+"""Saves the state of a log at some of its blocks, so that the segments between them can be audited in parallel.
 
-    states           which entries are covered, and the whole state after the last of them
-    <entry>.state    what the blocks from this entry on need to be executed (`ledger.audit.partial_state`)
+    states           which entries are covered, and the full state after the last of them
+    <entry>.state    the partial state needed to execute the blocks from this entry on (`ledger.audit.partial_state`)
 
 Nothing in this folder is trusted. Before anything is executed on a state, its root is compared with the root that the
-log records at that place. So anybody may supply the folder; a wrong one only costs time.
+log records at that entry. So anybody may supply the folder; a wrong one only costs time.
 
-Promises: only an audit without a fault leaves states. The file ``states`` is written last and whole, and files that it
-does not name are ignored.
-
-Does not: keep states of more than one log in a folder.
+Only an audit without a fault saves states. The file ``states`` is written last and atomically, and files that it does
+not list are ignored. A folder has the states of one log only.
 """
 
 from __future__ import annotations
@@ -41,33 +39,37 @@ STATES = "states"
 MAX_HEADER_BYTES = 16 * 1024 * 1024
 _is_part = re.compile(r"[0-9]{12}\.state", re.ASCII).fullmatch
 
-# So many entries a segment: 64 segments where that is possible, so that they go round on any number of processes. Each
-# begins with nothing remembered: in one that is too short, every record is decoded for one or two statements.
+# Aim for 64 segments, so that they divide well among any number of processes. Each segment starts with empty caches: in
+# one that is too short, every record is decoded for only one or two statements.
 MIN_SEGMENT_ENTRIES = 8192
 MAX_SEGMENT_ENTRIES = 16_384
 SEGMENTS = 64
 
 
 def segment_ends(begin: int, size: int) -> list[int]:
-    """Where the segments of entries ``begin`` to ``size`` are to end: each goes on to the end of its last block."""
+    """Return the target ends of the segments of entries ``begin`` to ``size``. Each segment extends to the end of its
+    last block.
+    """
     entries = size - begin
     count = max(min(SEGMENTS, entries // MIN_SEGMENT_ENTRIES), -(-entries // MAX_SEGMENT_ENTRIES))
     return [size - entries * left // count for left in reversed(range(count))]
 
 
 def enough_for_segments(entries: int) -> bool:
-    """Whether so many entries are worth states of their own."""
+    """Return whether this many entries are enough to be worth saving states for."""
     return entries >= MIN_SEGMENT_ENTRIES
 
 
 @dataclass(frozen=True, slots=True)
 class Header:
-    """`begins`: the first entry of each segment, 0 at first. `end`: of the last one."""
+    """The index of the saved states. `begins` has each segment's first entry, starting at 0; `end` ends the last
+    one.
+    """
 
     genesis: bytes  # leaf hash of entry 0
     begins: tuple[int, ...]
     end: int
-    records: int  # of the whole state at `end`
+    records: int  # in the full state at `end`
 
     def encode(self) -> bytes:
         return cbor.encode([self.genesis, list(self.begins), self.end, self.records])
@@ -79,22 +81,24 @@ class Header:
                 places = [each for each in (*begins, end) if isinstance(each, int)]
                 if places[0] == 0 and len(places) == len(begins) + 1 > 1 and all(a < b for a, b in pairwise(places)):
                     header = cls(genesis, tuple(map(int, places[:-1])), int(end), int(records))
-                    if header.encode() == data:  # no `false` in place of 0, which is an int to Python
+                    if header.encode() == data:  # refuses `false` in place of 0, which Python treats as an int
                         return header
-        raise Malformed("bad_states", "the header does not say what is kept")
+        raise Malformed("bad_states", "the header of the saved states is invalid")
 
 
 class KeptStates:
-    """The folder. `begin` says whether there is anything to go by; `tell` is called with what is wrong with it."""
+    """A folder of saved states for parallel audits. `open` reads it; `tell` is called with any warnings about it."""
 
     def __init__(self, folder: Path, tell: Callable[[str], None]) -> None:
-        """Raise Misuse where other things are in the folder. It is made when there is something to keep."""
+        """Raises Misuse if the folder contains other files. A missing folder is created when the first state is
+        saved.
+        """
         self.folder = folder
         self.tell = tell
         self.header: Header | None = None
-        # Whether this audit may keep states here.
+        # True if this audit may save states here.
         self.writable = True
-        # Whether it has, and why they could not be kept; the audit itself goes on.
+        # Whether states were saved, and the error if saving failed. The audit continues in either case.
         self.written = False
         self.unwritten: OSError | None = None
         self._new: list[int] = []
@@ -102,34 +106,34 @@ class KeptStates:
             return
         if not folder.is_dir():
             raise Misuse(f"{folder} is not a folder")
-        # What begins with a dot is of a file manager, or of an audit that was cut off.
+        # Hidden files come from a file manager or an interrupted audit.
         names = [each.name for each in folder.iterdir() if not each.name.startswith(".")]
         strangers = [name for name in names if name != STATES and not _is_part(name)]
         if strangers:
-            raise Misuse(f"{folder} holds other things, such as {min(strangers)}: name a folder for states alone")
+            raise Misuse(f"{folder} contains other files, such as {min(strangers)}: name a folder for states alone")
 
     def open(self, genesis: Genesis, size: int) -> None:
-        """Read what is kept, and tell where that is of no use for an archive of this log and size."""
+        """Read the header of the saved states, and warn if they are unusable for an archive of this log and size."""
         path = self.folder / STATES
         if not path.exists():
             return
         try:
-            with self._plain(path).open("rb") as file:
+            with self._regular_file(path).open("rb") as file:
                 header = self._read_header(HashedFile(file, path))
         except (Malformed, OSError) as error:
-            self.tell(f"{error}: the audit continues without the states, and keeps new ones")
+            self.tell(f"{error}: the audit continues without the states, and saves new ones")
             return
         if header.genesis != leaf_hash(genesis.encode()):
             self.writable = False
             self.tell(
-                f"{self.folder} keeps states of another log than this one of {genesis.origin}, and stays as it is: the "
-                "audit continues without them. Name another folder to keep states of this log"
+                f"{self.folder} has states of another log than this one of {genesis.origin}, and stays as it "
+                "is: the audit continues without them. Name another folder to save states of this log"
             )
         elif header.end > size:
             self.writable = False
             self.tell(
-                f"{self.folder} keeps states up to entry {header.end}, and stays as it is: the archive has {size} "
-                "entries, and is audited without them"
+                f"{self.folder} has states up to entry {header.end}, and stays as it is: the archive has "
+                f"{size} entries, and is audited without them"
             )
         else:
             self.header = header
@@ -137,7 +141,7 @@ class KeptStates:
     def segments(
         self, directory: str, size: int, genesis: Genesis, joined: Iterable[str], shown: bool
     ) -> list[Segment]:
-        """What is to be executed of the archive in ``directory``, which has ``size`` entries."""
+        """Return the segments to execute for the archive in ``directory``, which has ``size`` entries."""
         if self.header is None:
             return []
         found = []
@@ -149,19 +153,20 @@ class KeptStates:
         return found
 
     def records(self) -> Generator[dict[str, bytes], None, None]:
-        """The whole state after the last segment, some thousand records at a time. Raises Malformed, OSError."""
+        """Yield the full state after the last segment, in batches of records. Raises Malformed or OSError."""
         path = self.folder / STATES
-        with self._plain(path).open("rb") as raw:
+        with self._regular_file(path).open("rb") as raw:
             file = HashedFile(raw, path)
             yield from file.read_records(self._read_header(file).records, RECORDS_AT_ONCE)
             file.check_end()
 
     def keep(self, begin: int, part: bytes) -> None:
-        """Write the state with which a segment begins; it counts once `finish` has named it."""
+        """Write the partial state at the start of a segment. It is used only after `finish` has listed it."""
         if self.unwritten is not None:
             return
         try:
-            self.folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)  # it has the data of everybody
+            # it contains every participant's data
+            self.folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
             if begin:
                 replace_file(self._path(begin), pack_part(part), PRIVATE_FILE_MODE)
         except OSError as error:
@@ -169,7 +174,7 @@ class KeptStates:
         self._new.append(begin)
 
     def finish(self, genesis: Genesis, end: int, records: int, state: Iterable[tuple[bytes, bytes]]) -> None:
-        """Name what was kept, with the whole state at its end, and remove what that leaves over."""
+        """Write the list of segments and the full state at their end, and remove unlisted files."""
         if self.unwritten is not None:
             return
         begins = (() if self.header is None else self.header.begins) + tuple(self._new)
@@ -186,29 +191,29 @@ class KeptStates:
         self._remove_others()
 
     def distrust(self, error: NotTogether) -> None:
-        """What is kept was of no use. If that was its own fault, new states take its place."""
+        """Warn that the parallel audit failed. If the saved states were at fault, they will be replaced."""
         if error.of_states:
             self.header = None
-            self.tell(f"{self.folder}: {error}: the audit continues without the states, and keeps new ones")
+            self.tell(f"{self.folder}: {error}: the audit continues without the states, and saves new ones")
         else:
             self.writable = False
-            self.tell(f"something does not hold ({error}): the audit goes through the log in one go, to say all of it")
+            self.tell(f"a segment failed ({error}): the log is audited sequentially, to report every fault")
 
     def abandon(self) -> None:
-        """Remove what `finish` has not named."""
+        """Remove the state files that `finish` has not listed."""
         if self._new:
             self._remove_others()
 
     def _remove_others(self) -> None:
         named = () if self.header is None else map(self._path, self.header.begins)
-        with suppress(OSError):  # what is left over takes room, and no more
+        with suppress(OSError):  # leftover files only waste space
             for path in {each for each in self.folder.iterdir() if _is_part(each.name)}.difference(named):
                 path.unlink(missing_ok=True)
 
     def _path(self, begin: int) -> Path:
         return self.folder / f"{begin:012}.state"
 
-    def _plain(self, path: Path) -> Path:
+    def _regular_file(self, path: Path) -> Path:
         if not stat.S_ISREG(path.stat().st_mode):
             raise Malformed("bad_states", f"{path} is not a plain file")
         return path
@@ -216,7 +221,7 @@ class KeptStates:
     def _read_header(self, file: HashedFile) -> Header:
         path = self.folder / STATES
         if file.read(len(MAGIC)) != MAGIC:
-            raise Malformed("bad_states", f"{path} keeps no states, or another release's")
+            raise Malformed("bad_states", f"{path} is not a states file, or is from another release")
         length = int.from_bytes(file.read(4), "big")
         if length > MAX_HEADER_BYTES:
             raise Malformed(
@@ -226,9 +231,9 @@ class KeptStates:
 
 
 class LastState:
-    """Reads the whole state after the last segment into `state`, a share with each segment that is done.
+    """Loads the full state after the last segment into `state`, a share at a time as segments finish.
 
-    All of it at the end would leave every other process idle, however many there are. Raises NotTogether.
+    Loading it all at the end would leave every other process idle. Raises NotTogether.
     """
 
     def __init__(self, kept: KeptStates, header: Header, state: AuditState) -> None:
@@ -238,16 +243,18 @@ class LastState:
         self._records = 0
 
     def keep_pace(self, entries: int) -> None:
-        """So many entries of the segments are done."""
+        """Load the share of the state that corresponds to this many finished entries."""
         while self._records * self._header.end < self._header.records * entries and self._read_some():
             pass
 
     def finish(self, root: bytes) -> None:
-        """Read the rest, and hold all of it against the root that the log records there."""
+        """Load the rest of the state, and compare its root with the one that the log records."""
         while self._read_some():
             pass
         if self._state.root != root:
-            why = f"the whole state after entry {self._header.end - 1} is not that which the log records there"
+            why = (
+                f"the full state after entry {self._header.end - 1} does not match the root that the log records there"
+            )
             raise NotTogether(why, of_states=True)
 
     def close(self) -> None:
@@ -268,7 +275,7 @@ class LastState:
 
 
 class StateKeeper:
-    """Cuts the rest of a log into segments while it is executed in one go, and keeps the state of each."""
+    """Divides the rest of a log into segments during sequential execution, and saves the partial state of each."""
 
     def __init__(self, kept: KeptStates, state: RecordingState, begin: int, size: int) -> None:
         self._kept = kept
@@ -286,7 +293,7 @@ class StateKeeper:
         self._ends = [each for each in self._ends if each > end] or [self._size + 1]
 
     def finish(self, genesis: Genesis, holds: bool) -> None:
-        """After the last block: name what was kept, if the whole log holds."""
+        """Commit the saved states after the last block if the audit passed, or else discard them."""
         if not holds or self._begin != self._size:
             self._kept.abandon()
             return

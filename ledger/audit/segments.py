@@ -1,14 +1,14 @@
-"""Audits a number of whole blocks independently of all others: a segment.
+"""Audits a segment: a run of complete blocks that is executed independently of all others.
 
-A segment begins with a part of the state (`ledger.audit.partial_state`) whose root is the one in the block record
-before it. It ends with the root in its own last record. The next segment begins there, and the first begins with the
-genesis record. So all segments together prove the same as one audit from beginning to end.
+A segment begins with a partial state (`ledger.audit.partial_state`) whose root is the one in the block record before
+it. It ends with the root in its own last record. The next segment begins there, and the first begins with the genesis
+record. So all segments together prove the same as one audit from beginning to end.
 
-Promises: the result is `Executed` only if an ordinary audit finds no fault in these entries. Otherwise it is
-`NotExecuted` with the reason, and an ordinary audit has to say what is wrong. Input and result are plain data, so this
-runs in other processes and on other machines.
+The result is `Executed` only if a sequential audit would find no fault in these entries. Otherwise it is `NotExecuted`
+with the reason, and a sequential audit must find the faults. Input and result are plain data, so this can run in other
+processes and on other machines.
 
-Does not: compare one segment with the next (`ledger.audit.merge` does).
+`ledger.audit.merge` checks that consecutive segments fit together.
 """
 
 from __future__ import annotations
@@ -34,25 +34,26 @@ NO_STATE = bytes((NOTHING,))
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """Entries ``begin`` to ``end``, without the last; a block ends before each of the two. `tasks`: their bundles."""
+    """A run of complete blocks, entries ``begin`` to ``end`` (exclusive). `tasks` are the bundles that contain them."""
 
     begin: int
     end: int
     tasks: tuple[Task, ...]
-    # The part of the state, compressed by `pack_part`, or the file that has it so.
+    # The partial state, compressed by `pack_part`, or the file that contains it.
     part: bytes | Path
     genesis: bytes
-    # Who may have proposed blocks though the genesis record does not name them.
+    # Validators that joined after genesis, and so may also have proposed blocks.
     joined: tuple[str, ...]
-    # Whether somebody wants to see the entries.
+    # True if the parsed entries must be returned for an observer.
     shown: bool
 
 
 @dataclass(frozen=True, slots=True)
 class Executed:
-    """What a segment without a fault leaves to be compared.
+    """The result of a segment without faults, with the values needed to merge it.
 
-    `before`: the entry before its first block, a block record or the genesis record; `record`: its last block record.
+    `before` is the entry before its first block (a block record or the genesis record); `record` is its last block
+    record.
     """
 
     begin: int
@@ -61,16 +62,16 @@ class Executed:
     record: bytes
     statements: int
     blocks: int
-    # Of each bundle that was read, the root over its entries.
+    # The index and Merkle root of each bundle that was read.
     roots: tuple[tuple[int, bytes], ...]
-    # What `UniqueCheck` keeps of each statement: entries, ids, ctis.
+    # The columns for `UniqueCheck`: entry indexes, id fingerprints and cti fingerprints.
     numbers: tuple[bytes, bytes, bytes]
     chunks: tuple[bytes, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class NotExecuted:
-    """`of_state`: what it began with was wrong, or not enough; that says nothing of the archive."""
+    """The result of a segment that failed. `of_state` is true if its saved state was at fault, not the archive."""
 
     begin: int
     why: str
@@ -81,29 +82,31 @@ Outcome = Executed | NotExecuted
 
 
 def first_bundle(begin: int) -> int:
-    """That of the block record before the segment."""
+    """Return the index of the bundle that contains the block record before a segment."""
     return max(0, begin - 1) // TILE_WIDTH
 
 
 def pack_part(part: bytes) -> bytes:
-    """As it is kept and sent: half of it is records of one kind."""
+    """Compress a partial state for storage and transfer. About half of it is similar records."""
     return zlib.compress(part, 1)
 
 
 def unpack_part(packed: bytes) -> bytes:
-    """Return what `pack_part` was given. Raises Malformed."""
+    """Decompress a partial state. Raises Malformed."""
     stream = zlib.decompressobj()
     try:
         part = stream.decompress(packed, MAX_PART_BYTES)
     except zlib.error as error:
         raise Malformed("bad_state_part", f"it cannot be decompressed: {error}") from error
     if not stream.eof or stream.unused_data:
-        raise Malformed("bad_state_part", f"it does not end where it should, or has more than {MAX_PART_BYTES} bytes")
+        raise Malformed(
+            "bad_state_part", f"it is truncated, has trailing data, or has more than {MAX_PART_BYTES} bytes"
+        )
     return part
 
 
 def read_part(segment: Segment) -> bytes | str:
-    """The part of the state, as it is kept, or the reason why there is none."""
+    """Return a segment's compressed partial state, or an error message as text."""
     if isinstance(segment.part, bytes):
         return segment.part
     data = read_file("", str(segment.part), MAX_PART_BYTES)
@@ -111,7 +114,7 @@ def read_part(segment: Segment) -> bytes | str:
 
 
 def segment_with_contents(segment: Segment) -> Segment | None:
-    """The segment with all that it needs, to be executed where there is no file of it; None if it has no state."""
+    """Return the segment with all file contents attached, for a remote worker; None if its state is unreadable."""
     part = read_part(segment)
     if isinstance(part, str):
         return None
@@ -119,13 +122,13 @@ def segment_with_contents(segment: Segment) -> Segment | None:
 
 
 def carried(task: Task) -> Task:
-    """The task with what it is about, which it may have already."""
+    """Return the task with its files' contents attached, reading them only if necessary."""
     return with_contents(task) if task.contents is None else replace(task, directory="")
 
 
 def execute_segment(segment: Segment, keys: KnownKeys, replay: Replay) -> Outcome:
-    """Audit the blocks of a segment. Raises StoreUnavailable for what is this machine's fault."""
-    run = _Run(segment, replay)
+    """Audit the blocks of a segment. Raises StoreUnavailable if this machine's storage fails."""
+    run = _SegmentRun(segment, replay)
     try:
         for task in segment.tasks:
             chunk = process(task, keys, segment.begin - 1, segment.end)
@@ -133,15 +136,15 @@ def execute_segment(segment: Segment, keys: KnownKeys, replay: Replay) -> Outcom
                 return run.fault(f"bundle {chunk.index} has faults")
             run.add(chunk)
         return run.finish()
-    except (_StateAtFault, NotInPart) as error:
+    except (_BadSavedState, NotInPart) as error:
         return NotExecuted(segment.begin, str(error), of_state=True)
 
 
-class _StateAtFault(Exception):
+class _BadSavedState(Exception):
     pass
 
 
-class _Run:
+class _SegmentRun:
     def __init__(self, segment: Segment, replay: Replay) -> None:
         self._segment = segment
         self._replay = replay
@@ -161,8 +164,8 @@ class _Run:
             self._blocks = self._begin(chunk)
         skip = max(0, self._segment.begin - chunk.first)
         if skip >= chunk.width:
-            return  # only the record before the first block was wanted
-        chunk = _cut(chunk, self._segment.end - chunk.first)
+            return  # only the record before the first block was needed
+        chunk = _truncate(chunk, self._segment.end - chunk.first)
         self._blocks.add(chunk, [], skip)
         for numbers in statement_numbers(chunk, skip):
             for column, number in zip(self._numbers, numbers, strict=True):
@@ -175,7 +178,7 @@ class _Run:
         if blocks is None or blocks.genesis is None or blocks.record is None:
             return self.fault("it has no genesis record, or no block")
         if not self._faults.faults and blocks.pending:
-            raise _StateAtFault(f"no block ends before entry {self._segment.end}")
+            raise _BadSavedState(f"no block ends before entry {self._segment.end}")
         if self._faults.faults or blocks.not_comparable_from is not None:
             return self.fault(str(next(iter(self._faults.faults), blocks.not_comparable_because)))
         return Executed(
@@ -191,29 +194,29 @@ class _Run:
         )
 
     def _begin(self, chunk: Chunk) -> ReplayCheck:
-        """Hold the state to the root that the record before the segment has."""
+        """Load the partial state, and verify it against the root in the block record before the segment."""
         segment = self._segment
         if not segment.begin:
             return ReplayCheck(self._replay, self._faults, segment.joined, PartialState(NO_STATE, EMPTY))
         record = chunk.entries[segment.begin - 1 - chunk.first]
         if not isinstance(record, BlockRecord):
-            raise _StateAtFault(f"no block ends before entry {segment.begin}")
+            raise _BadSavedState(f"no block ends before entry {segment.begin}")
         self._before = record.encode()
         part = read_part(segment)
         if isinstance(part, str):
-            raise _StateAtFault(part)
+            raise _BadSavedState(part)
         try:
             state = PartialState(unpack_part(part), record.state_root)
         except LedgerError as error:
-            why = f"what is kept for entry {segment.begin} is not the state that the log records there: {error}"
-            raise _StateAtFault(why) from error
+            why = f"the saved state for entry {segment.begin} is not the state that the log records there: {error}"
+            raise _BadSavedState(why) from error
         blocks = ReplayCheck(self._replay, self._faults, segment.joined, state)
         blocks.resume(Genesis.decode(segment.genesis), segment.begin, record, 0, 0)
         return blocks
 
 
-def _cut(chunk: Chunk, width: int) -> Chunk:
-    """The chunk without the entries that are of the next segment."""
+def _truncate(chunk: Chunk, width: int) -> Chunk:
+    """Return the chunk without the entries that belong to the next segment."""
     if width >= chunk.width:
         return chunk
     leaves = chunk.leaves[: width * HASH_BYTES]

@@ -1,12 +1,11 @@
-"""Checks who vouches for an archive: its policy, every signature line of its checkpoint, and its list of members.
+"""Checks an archive's policy, every signature line of its checkpoint, and its membership changes.
 
-Promises: each line is verified with the keys that the auditor's policy, the genesis record and the signed changes of
-the membership name. Some answers are only in the executed log: which authority a newer log key belongs to, and the
-block times with which the times of cosignatures are compared. These checks wait for `finish` and `check_times`, so no
-line is skipped and none is rejected too early.
+Each line is verified with the keys that the auditor's policy, the genesis record and the signed membership changes
+name. Some facts are known only after the log is executed: which authority a newer log key belongs to, and the block
+times with which cosignature times are compared. Those checks are deferred to `finish` and `check_times`, so no line is
+skipped and none is reported too early.
 
-Does not: read entries; compute the root (`ledger.audit.tree` does); decide what a change of the membership means on the
-log (the contracts tell `ledger.audit.replay`).
+`ledger.audit.tree` recomputes the root, and `ledger.audit.replay` finds the changes that the log approved.
 """
 
 from __future__ import annotations
@@ -39,58 +38,58 @@ from comity.ledger.tlog.note import (
 from comity.ledger.tlog.policy import MAX_POLICY_BYTES, Policy, parse_policy
 from comity.ledger.tlog.signed_changes import MAX_CHAIN_BYTES, split_chain, verify_chain
 
-# No validator cosigns a block that is further ahead of its own clock: `nodes.execution.executor.MAX_AHEAD_MS`, held
-# equal by a test.
+# No validator cosigns a block that is further ahead of its own clock. A test keeps this equal to
+# `nodes.execution.executor.MAX_AHEAD_MS`.
 MAX_AHEAD_MS = 5000
-# A cosignature that is later than this after the last block is remarked on: the other side may have been away so long.
+# A cosignature later than this after the last block gets a remark, not a fault: the other side may have been offline.
 LATE_S = 24 * 60 * 60
 
 
 class SignerCheck:
-    """Reads at once what the archive says of itself, under the auditor's policy; `finish` when the log is executed."""
+    """Checks an archive's signatures under the auditor's policy. Call `finish` after the log has been executed."""
 
     def __init__(self, directory: str, policy: bytes, genesis: Genesis | None, faults: FaultList) -> None:
-        """`genesis`: as it was peeked at, ahead of everything, for the keys that it names."""
+        """`genesis` is the not yet verified entry 0, which is needed for the keys that it names."""
         self._directory = directory
         self._faults = faults
         self._policy = given = self._read_policy(policy)
         faults.complete(Check.POLICY)
-        # Who joined after genesis, by changes that all authorities' registrars signed.
+        # Members that joined after genesis, by changes that all authorities' registrars signed.
         self.joined: list[Member] = []
-        # The steps of each change of the membership, as the registrars signed them.
+        # The steps of each membership change, as the registrars signed them.
         self.changes: tuple[tuple[str, ...], ...] = ()
         self._texts: tuple[str, ...] = ()
-        # Who has cosigned, with its own time, and who of the policy has not.
+        # The policy's cosigners that signed, with their times, and those that did not.
         self.signed: dict[str, int] = {}
         self.missing: tuple[str, ...] = ()
         # Every cosigner's key with the time that it gave, whether or not the policy names it.
         self._times: dict[VerifierKey, int] = {}
         self.remarks: list[str] = []
-        # What only the executed log can tell: whose these lines of the checkpoint are, and these keys of the archive's
-        # policy; and which log keys, of whom, have signed.
-        self._strangers: list[tuple[Note, NoteSignature]] = []
+        # Deferred until the log is executed: signature lines and archive policy keys of unknown owners, and the log
+        # keys that signed.
+        self._unknown_lines: list[tuple[Note, NoteSignature]] = []
         self._archive_logs: list[VerifierKey] = []
         self._logged: set[VerifierKey] = set()
         self._read_membership(genesis)
-        # The checkpoint as it was signed, or why it cannot be read: another may take its place during the audit.
+        # The checkpoint note, or an error message. Read once, because it may be replaced during the audit.
         self.note = read_file(directory, CHECKPOINT, MAX_NOTE_BYTES)
         if given is not None:
             self._policy = policy_of_period(given, directory, self.note, faults)
-        # The checkpoint, if it can be read, and whether its signatures are enough to go by its size.
+        # The checkpoint, if it is readable, and whether its signatures are enough to trust its size.
         self.checkpoint, self.vouched = self._check_checkpoint(genesis)
         self._check_archive_policy()
         self.remarks += check_trust_files(given, directory, genesis, self.checkpoint, faults)
 
     def undecided(self, decided: frozenset[str] | None) -> tuple[int, ...]:
-        """The changes of the membership that the log did not decide, by number; none where nothing is known of it."""
+        """Return the numbers of the membership changes that the log did not approve; none if that is unknown."""
         if decided is None:
             return ()
         return tuple(number for number, text in enumerate(self._texts, 1) if text not in decided)
 
     def finish(self, genesis: Genesis | None, tenures: Tenures | None, place: tuple[int, int]) -> None:
-        """Judge what waited, now that the log has been executed up to this height and block time.
+        """Run the deferred checks, now that the log has been executed up to `place` (height and block time).
 
-        `genesis`: as it stands in the log. `tenures`: None where the log could not be executed.
+        `genesis` is the record as executed. `tenures` is None if the log could not be executed.
         """
         log_keys = LogKeys(self.checkpoint, genesis, tenures, place)
         self._check_log_keys(log_keys)
@@ -99,56 +98,56 @@ class SignerCheck:
             self._faults.complete(Check.GENESIS)
 
     def check_agreed(self, agreed: Agreed | None) -> None:
-        """Remark on a checkpoint that lacks what both authorities have agreed on: it is final all the same."""
+        """Add a remark if the checkpoint lacks agreed extra cosignatures. It is final even without them."""
         data = self.note
         if agreed is None or isinstance(data, str):
             return
         try:
-            demanded = parse_agreed(agreed.text)
+            required = parse_agreed(agreed.text)
             if self._policy is not None:
-                demanded = beside(self._policy, demanded)
-            result = demanded.check(parse_note(data))
+                required = beside(self._policy, required)
+            result = required.check(parse_note(data))
         except (Malformed, Untrue) as error:
-            self.remarks.append(f"a further cosignature that is agreed on does not hold: {error}")
+            self.remarks.append(f"an agreed extra cosignature is invalid: {error}")
             return
         if not result.quorum_met:
             lacking = ", ".join(result.missing)
             self.remarks.append(
-                f"the checkpoint lacks further cosignatures that both authorities have agreed on, of {lacking}: an "
-                "export with the policy that demands them has them"
+                "the checkpoint lacks extra cosignatures that both authorities have agreed on, from "
+                f"{lacking}: export with a policy that requires them"
             )
 
     def check_times(self, genesis: Genesis | None, block_time_ms: int, before: bytes | None) -> None:
-        """Judge when the cosigners say that they signed.
+        """Check the times that the cosigners report.
 
-        `block_time_ms`: of the last block that the checkpoint covers. `before`: the checkpoint note that was audited
-        before, if any. What a validator cannot have signed at that time is a fault; what is only hard to believe, or is
-        said by somebody who does not look at block times, is remarked on.
+        `block_time_ms` is the time of the last block that the checkpoint covers. `before` is the previously audited
+        checkpoint note, if any. A time that is impossible for a validator is a fault. A time that is only implausible,
+        or comes from a cosigner that does not check block times, gets a remark.
         """
         validators = self._validator_keys(genesis)
         earlier = {} if before is None else {(each.name, each.key_id): each for each in parse_note(before).signatures}
         block_s = block_time_ms // 1000
         for key, at_s in self._times.items():
             if not at_s and key.algorithm in SUBTREE_KEYS:
-                continue  # it does not say when
+                continue  # no time given
             dated = f"{key.name} ({key.key_id.hex()}) has dated its cosignature {time_text(at_s)}"
             if at_s < (block_time_ms - MAX_AHEAD_MS) // 1000:
-                message = f"{dated}, before the last block that it covers, which is of {time_text(block_s)}"
+                message = f"{dated}, before the last block that it covers, which is dated {time_text(block_s)}"
                 if key in validators:
                     self._faults.add(Check.SIGNATURE_LINES, message, file=CHECKPOINT)
                 else:
                     self.remarks.append(message)
             elif at_s > block_s + LATE_S:
-                after = f"more than a day after the last block, which is of {time_text(block_s)}"
-                self.remarks.append(f"{dated}, {after}: it signed so late, or its clock was wrong")
+                after = f"more than a day after the last block, which is dated {time_text(block_s)}"
+                self.remarks.append(f"{dated}, {after}: it signed late, or its clock was wrong")
             last = earlier.get((key.name, key.key_id))
             if last is not None and at_s < (last_s := cosignature_timestamp_s(last)):
                 self.remarks.append(
-                    f"{dated}, and that of the checkpoint audited before {time_text(last_s)}: it went back"
+                    f"{dated}, but that of the previously audited checkpoint {time_text(last_s)}: its clock went back"
                 )
 
     def _read_membership(self, genesis: Genesis | None) -> None:
-        """The signed changes that the archive brings, if any: what they do not prove, they do not change."""
+        """Verify the archive's membership changes, if any. Invalid changes are reported and have no effect."""
         if genesis is None or not os.path.lexists(os.path.join(self._directory, MEMBERSHIP)):
             return
         data = read_file(self._directory, MEMBERSHIP, MAX_CHAIN_BYTES)
@@ -160,7 +159,7 @@ class SignerCheck:
             registers = verify_chain(genesis, notes)
             changes = [parse_change(parse_note(note).text) for note in notes]
         except (Malformed, Untrue) as error:
-            self._faults.add(Check.GENESIS, f"changes of the membership do not hold: {error}", file=MEMBERSHIP)
+            self._faults.add(Check.GENESIS, f"membership changes are invalid: {error}", file=MEMBERSHIP)
             return
         first = registers[0].members
         joined = {name: each for register in registers for name, each in register.members.items() if name not in first}
@@ -186,13 +185,13 @@ class SignerCheck:
             self._faults.add(Check.ARCHIVE_POLICY, str(error), file=POLICY)
             return
         if archive_policy(found) != data:
-            self._faults.add(Check.ARCHIVE_POLICY, "is not spelled as an archive's policy is", file=POLICY)
+            self._faults.add(Check.ARCHIVE_POLICY, "is not in the canonical form of an archive's policy", file=POLICY)
         if self._policy is None:
             return
         own = parse_policy(archive_policy(self._policy))
         if replace(found, logs=()) != replace(own, logs=()):
             self._faults.add(Check.ARCHIVE_POLICY, "witnesses, groups or quorum are not the auditor's", file=POLICY)
-        # Each authority hands out its own log key; one log has them all, and says itself whose they are.
+        # Each authority's policy has only its own log key. The executed log shows whose the others are.
         self._faults.complete(Check.ARCHIVE_POLICY)
         known = {log.key for log in own.logs}
         self._archive_logs = [log.key for log in found.logs if log.key not in known]
@@ -203,7 +202,7 @@ class SignerCheck:
             self._faults.add(Check.LOG_SIGNATURE, data, file=CHECKPOINT)
             return None, False
         try:
-            check_unaltered("bad_note", data)  # a mark in front would be read as part of the log's name
+            check_unaltered("bad_note", data)  # a byte order mark would be read as part of the log's name
             note = parse_note(data)
             checkpoint = parse_checkpoint(note.text)
         except Malformed as error:
@@ -242,7 +241,7 @@ class SignerCheck:
             seen.add((line.name, line.key_id))
             candidates = [key for key in keys if key.name == line.name and key.key_id == line.key_id]
             if not candidates:
-                self._strangers.append((note, line))
+                self._unknown_lines.append((note, line))
                 continue
             faults = []
             for key in candidates:
@@ -267,19 +266,19 @@ class SignerCheck:
         return list(keys)
 
     def _validator_keys(self, genesis: Genesis | None) -> dict[VerifierKey, None]:
-        """Of the genesis record, and of who joined later."""
+        """Return the cosigner keys of the genesis validators and of those that joined later."""
         named = [each for side in (() if genesis is None else genesis.authorities) for each in side.validators]
         keys = [(each.name, each.cosigner_key) for each in named]
         keys += [(each.name, each.cosigner_key) for each in self.joined if each.cosigner_key]
         return dict.fromkeys(cosigner_verifier(name, key) for name, key in keys)
 
     def _check_log_keys(self, log_keys: LogKeys) -> None:
-        """Now that the log has been executed: which keys it gave its authorities, and whether they counted here."""
+        """Check the log keys that signed against those that the executed log shows to be valid at the checkpoint."""
         for key in self._archive_logs:
             if key not in log_keys.known:
                 message = f"log key {key.public_key.hex()} is neither the auditor's nor one that the log names"
                 self._faults.add(Check.ARCHIVE_POLICY, message, file=POLICY)
-        for note, line in self._strangers:
+        for note, line in self._unknown_lines:
             who = f"{line.name} ({line.key_id.hex()})"
             candidates = [key for key in log_keys.known if (key.name, key.key_id) == (line.name, line.key_id)]
             if not candidates:
@@ -303,7 +302,7 @@ class SignerCheck:
             return
         checkpoint = self.checkpoint
         if checkpoint is not None and genesis.origin != checkpoint.origin:
-            message = f"genesis is of another log: expected {checkpoint.origin}, got {genesis.origin}"
+            message = f"genesis record belongs to another log: expected {checkpoint.origin}, got {genesis.origin}"
             self._faults.add(Check.GENESIS, message, entry=0)
         if self._policy is None:
             return
@@ -312,20 +311,23 @@ class SignerCheck:
             self._faults.add(Check.GENESIS, message, entry=0)
         validators = self._validator_keys(genesis)
         for witness in self._policy.witnesses:
-            # A third party's witness is named with its URL, and of a validator's keys genesis has the classical one.
+            # Third-party witnesses have a URL, and the genesis record has only a validator's Ed25519 key.
             further = witness.url is not None or witness.key.algorithm != COSIGNATURE_V1
             if witness.key not in validators and not further:
-                message = f"witness {witness.name} of the policy is no validator of the genesis record or of a change"
+                message = (
+                    f"witness {witness.name} of the policy is not a validator of the genesis record or of a "
+                    "membership change"
+                )
                 self._faults.add(Check.GENESIS, message, entry=0)
 
 
 class LogKeys:
-    """Which log keys a log has given its authorities, and which counted where it ends."""
+    """The log keys that the authorities have ever had, and which of them are valid at the end of the log."""
 
     def __init__(
         self, checkpoint: Checkpoint | None, genesis: Genesis | None, tenures: Tenures | None, place: tuple[int, int]
     ) -> None:
-        """`tenures`: None where the log could not be executed; then the genesis record is all there is to go by."""
+        """`tenures` is None if the log could not be executed; then only the genesis record's keys are known."""
         self._place = place
         self._tenures = [each for held in (tenures or {}).values() for each in held]
         named = () if genesis is None else genesis.authorities
@@ -334,17 +336,17 @@ class LogKeys:
         self.known = frozenset(log_verifier(origin, each) for each in raw) if origin else frozenset()
 
     def objection(self, key: VerifierKey) -> str | None:
-        """Why a key's signature under the last checkpoint is worth nothing; None if it counts, or is not known."""
+        """Return why a key was not valid for the last checkpoint, or None if it was valid or is unknown."""
         held = [each for each in self._tenures if each.value == key.public_key]
         if not held or key not in self.known or any(each.counts(*self._place) for each in held):
             return None
         height, time_ms = self._place
-        told = "; ".join(map(str, held))
-        return f"a log key has signed that does not count at height {height}, block time {time_ms} ms: {told}"
+        periods = "; ".join(map(str, held))
+        return f"signed by a log key that is not valid at height {height}, block time {time_ms} ms: {periods}"
 
 
 def _verify_line(key: VerifierKey, text: str, line: NoteSignature) -> int:
-    """Return a cosigner's time, 0 for a log; `Untrue` or `Malformed` if the line is not this key's."""
+    """Verify a signature line. Return the cosigner's time, or 0 for a log. Raises Untrue or Malformed."""
     if key.algorithm != ED25519:
         return verify_cosignature(key, text, line)
     key.verify(text.encode(), line.signature)

@@ -1,13 +1,11 @@
-"""The state during an audit: gives the root after every block, with a limit on memory.
+"""The state map of an audit: gives the root after every block, with bounded memory.
 
-The hashes, and the code that makes them, are those of `ledger.state.statemap`. A validator must have its state on the
-disk after each block; an audit may begin again after a crash. So values and pages that blocks use stay in memory, and
-are changed there. Those that were not used for long go to a temporary file, and come back when they are needed.
+It uses the hashing code of `ledger.state.statemap`. A validator must persist its state after each block, but an audit
+can restart after a crash. So recently used values and pages stay in memory and are changed there. The others spill to a
+temporary file, and are read back when needed.
 
-Promises: `get` returns what the last `apply` wrote under the key. `root` is the root of a `StateMap` with the same
-contents.
-
-Does not: survive the process, or make proofs.
+`get` returns what the last `apply` wrote under the key. `root` is the root of a `StateMap` with the same contents. The
+state does not outlive the process, and cannot produce proofs.
 """
 
 from __future__ import annotations
@@ -25,7 +23,7 @@ from comity.ledger.state.statemap import EMPTY_SLOT, Page, PageBatch, Slot, chec
 from comity.ledger.state.stateproof import EMPTY
 from comity.ledger.store.interface import StoreUnavailable
 
-# How many of each are in memory at most: some 10 and 20 MB with records and pages of usual size.
+# In-memory limits: about 10 MB of values and 20 MB of pages at typical sizes.
 MAX_HELD_VALUES = 16_384
 MAX_HELD_PAGES = 16_384
 SCRATCH_CACHE_KIB = 8 * 1024
@@ -35,7 +33,7 @@ T = TypeVar("T")
 
 
 class Scratch:
-    """Bytes by name in a file that is gone when the process is: SQLite, as every Python has it, without a journal."""
+    """A temporary key-value store on disk: SQLite without a journal, deleted when the process exits."""
 
     def __init__(self) -> None:
         self._database: sqlite3.Connection | None = None
@@ -50,8 +48,8 @@ class Scratch:
         return None if row is None else bytes(row[0])
 
     def put(self, values: Iterable[tuple[bytes, bytes | None]]) -> None:
-        """Keep each (name, value); None forgets the name."""
-        ordered = sorted(values)  # by name: neighbours share a page of the file; no name comes twice
+        """Store each (name, value) pair; a value of None deletes the name."""
+        ordered = sorted(values)  # names are unique, and neighbours share a page of the file
         try:
             database = self._database or self._open()
             database.execute("BEGIN")
@@ -62,7 +60,7 @@ class Scratch:
             raise _unavailable(error) from error
 
     def sorted_by_hash(self, prefix: bytes) -> Iterator[tuple[bytes, bytes]]:
-        """The names that begin so, without that beginning, and their values, in the order of the names' SHA-256."""
+        """Yield the names with this prefix (without it) and their values, ordered by the SHA-256 of the name."""
         if self._database is None:
             return
         after = prefix[:-1] + bytes((prefix[-1] + 1,))
@@ -82,7 +80,7 @@ class Scratch:
             self._database = None
 
     def _open(self) -> sqlite3.Connection:
-        # An empty path is a temporary file of SQLite's own, which goes with the connection.
+        # With an empty path, SQLite uses a temporary file that is deleted when the connection closes.
         database = sqlite3.connect("", isolation_level=None, cached_statements=8)
         database.execute(f"PRAGMA cache_size = -{SCRATCH_CACHE_KIB}")
         database.execute("PRAGMA journal_mode = OFF")
@@ -102,13 +100,13 @@ def _absent(values: Iterable[tuple[bytes, bytes | None]]) -> Iterable[tuple[byte
 
 def _unavailable(error: sqlite3.Error | OSError) -> StoreUnavailable:
     return StoreUnavailable(
-        f"the audit cannot keep its scratch file: {error}; make room for temporary files, "
-        "or name a folder that has some in TMPDIR"
+        f"the audit cannot write its scratch file: {error}; make room for temporary files, or set TMPDIR to a "
+        "folder with free space"
     )
 
 
 class Numbers:
-    """Numbers of 64 bits in the order in which they came; all but the last are in a temporary file without a name."""
+    """An append-only list of 64-bit numbers that spills all but the latest to an anonymous temporary file."""
 
     def __init__(self, held: int = MAX_HELD_NUMBERS) -> None:
         self._held = held
@@ -122,19 +120,19 @@ class Numbers:
     def append(self, number: int) -> None:
         self._last.append(number)
         if len(self._last) >= self._held:
-            self._put_away()
+            self._spill()
 
     def extend(self, column: bytes) -> None:
-        """Numbers end to end, as this machine spells them."""
+        """Append concatenated 64-bit numbers in native byte order."""
         data = memoryview(column).cast("Q")
         while data:
             room = self._held - len(self._last)
             self._last.extend(data[:room])
             data = data[room:]
             if len(self._last) >= self._held:
-                self._put_away()
+                self._spill()
 
-    def _put_away(self) -> None:
+    def _spill(self) -> None:
         try:
             if self._file is None:
                 self._file = cast(BinaryIO, tempfile.TemporaryFile())  # noqa: SIM115, closed by `close`
@@ -147,7 +145,7 @@ class Numbers:
         self._last = array("Q")
 
     def __iter__(self) -> Iterator[int]:
-        """One at a time: not while another iteration goes on."""
+        """Yield the numbers in order. Only one iteration may be active at a time."""
         if self._file is not None:
             self._file.seek(0)
             for _ in range(self._filed // self._held):
@@ -163,7 +161,7 @@ class Numbers:
 
 
 class Held(Generic[T]):
-    """Things by name, the recently used of them in memory: two generations, of which the older is put away whole."""
+    """A mapping that keeps recently used items in memory, in two generations, and spills the older one to disk."""
 
     def __init__(
         self,
@@ -176,11 +174,11 @@ class Held(Generic[T]):
         self._scratch = scratch
         self._prefix = prefix
         self._generation = max(1, most // 2)
-        self._spell = spell
+        self._encode = spell
         self._read = read
         self._young: dict[bytes, T | None] = {}
         self._old: dict[bytes, T | None] = {}
-        self._put_away = 0
+        self._spilled = 0
 
     def get(self, name: bytes) -> T | None:
         young = self._young
@@ -189,38 +187,38 @@ class Held(Generic[T]):
         if name in self._old:
             found = self._old.pop(name)
         else:
-            raw = self._scratch.get(self._prefix + name) if self._put_away else None
+            raw = self._scratch.get(self._prefix + name) if self._spilled else None
             found = None if raw is None else self._read(raw)
         young[name] = found
         return found
 
     def put(self, things: Mapping[bytes, T | None]) -> None:
-        """Take these in; None: there is none."""
+        """Store items; a value of None marks an item as absent."""
         self._young.update(things)
         if len(self._young) < self._generation:
             return
-        # What was used again since is in the younger one too, and is newer there.
-        spelled = [
-            (self._prefix + name, None if thing is None else self._spell(thing))
+        # Skip items that are also in the young generation, whose copy is newer.
+        encoded = [
+            (self._prefix + name, None if thing is None else self._encode(thing))
             for name, thing in self._old.items()
             if name not in self._young
         ]
-        if spelled:
-            self._scratch.put(spelled)
-            self._put_away += len(spelled)
+        if encoded:
+            self._scratch.put(encoded)
+            self._spilled += len(encoded)
         self._old, self._young = self._young, {}
 
     def put_all_away(self) -> None:
-        """Into the scratch file with everything; in memory it stays as well."""
+        """Write every item to the scratch file, and keep it in memory too."""
         held = {**self._old, **self._young}
         self._scratch.put(
-            (self._prefix + name, None if thing is None else self._spell(thing)) for name, thing in held.items()
+            (self._prefix + name, None if thing is None else self._encode(thing)) for name, thing in held.items()
         )
-        self._put_away += len(held)
+        self._spilled += len(held)
 
 
 def altered_leaves(changes: Mapping[str, bytes | None]) -> tuple[dict[bytes, bytes | None], list[tuple[bytes, bytes]]]:
-    """The values by their keys' bytes, and what `PageBatch.set` takes."""
+    """Convert changes to values by encoded key, and to the sorted leaves that `PageBatch.set` takes."""
     values: dict[bytes, bytes | None] = {}
     leaves: list[tuple[bytes, bytes]] = []
     for key, value in changes.items():
@@ -237,7 +235,7 @@ def altered_leaves(changes: Mapping[str, bytes | None]) -> tuple[dict[bytes, byt
 
 
 class AuditState:
-    """See the module. For one thread."""
+    """The state map that an audit recomputes, in bounded memory. Not thread-safe."""
 
     def __init__(self, *, held_values: int = MAX_HELD_VALUES, held_pages: int = MAX_HELD_PAGES) -> None:
         self._scratch = Scratch()
@@ -264,7 +262,7 @@ class AuditState:
         self._values.put(values)
 
     def records(self) -> Iterator[tuple[bytes, bytes]]:
-        """Every key and value, in the order of the map. Nothing may be applied meanwhile."""
+        """Yield every key and value, in the order of the map. Do not call `apply` during the iteration."""
         self._values.put_all_away()
         yield from self._scratch.sorted_by_hash(b"v")
 

@@ -1,11 +1,8 @@
-"""Computes the tree of an archive again from its entries, and compares it with every stored hash.
+"""Recomputes the Merkle tree of an archive from its entries, and compares it with every stored hash.
 
 If an entry and the tile with its leaf hash disagree, the hash one level above shows which of them was changed. The
-computation continues with the right one.
-
-Promises: one changed byte is one fault; it is not reported again on every level above.
-
-Does not: judge what the entries say.
+computation continues with the right one. So one changed byte is one fault, and is not reported again on every level
+above.
 """
 
 from __future__ import annotations
@@ -17,20 +14,20 @@ from comity.ledger.audit.report import Check, FaultList
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier
 from comity.ledger.tlog.tiles import tile_path, tile_width
 
-# A longer run of bundles that are missing with their tiles is not bridged from the level above.
+# The longest run of missing bundles and tiles whose roots are taken from the level above.
 MAX_BRIDGED_BUNDLES = 65_536
 
 
 class TreeCheck:
-    """Takes chunks in order of index; `finish` compares the root."""
+    """Recomputes the Merkle tree from chunks, in order of index. `finish` compares the root."""
 
     def __init__(self, directory: str, size: int, faults: FaultList, edge: Edge | None = None) -> None:
-        """`edge`: the partial tiles, where they were read before."""
+        """`edge` has the partial tiles, if they were already read."""
         self._directory = directory
         self._edge = edge or {}
         self._size = size
         self._faults = faults
-        # Over whole chunks: a tree of their roots is the upper part of the tree of entries.
+        # The tree over the roots of full chunks, which is the upper part of the tree of entries.
         self._upper = Frontier()
         self._upper_counts: dict[int, int] = {}
         self._upper_tiles: dict[int, tuple[int, bytes | None]] = {}
@@ -38,7 +35,7 @@ class TreeCheck:
         self._broken_at: int | None = None
 
     def resume(self, upper: Frontier) -> None:
-        """Go on after the whole bundles over which this frontier is."""
+        """Resume after the full bundles that this frontier covers."""
         self._upper = upper
         level, count = 1, upper.size
         while count:
@@ -47,11 +44,11 @@ class TreeCheck:
 
     @property
     def upper(self) -> tuple[bytes, ...]:
-        """The frontier over the whole bundles so far."""
+        """The frontier over the roots of the full bundles so far."""
         return self._upper.hashes
 
     def add(self, chunk: Chunk) -> list[int]:
-        """Take the next chunk; return the entries in it that were altered, as far as the tree can tell."""
+        """Add the next chunk. Return the indexes of its entries that the tree shows to be altered."""
         self._bridge(chunk.index)
         if chunk.width < TILE_WIDTH:
             self._last = chunk
@@ -62,19 +59,19 @@ class TreeCheck:
             return []
         tile_root = None if chunk.tile is None else subtree_root(chunk.tile)
         if above is not None and above == tile_root:
-            self._tell(chunk, "the entry was altered")
+            self._report_differing(chunk, "the entry was altered")
             self._append_chunk(tile_root)
             return chunk.differing
         if above is not None and above == chunk.root:
-            self._tell(chunk, "the tile was altered")
+            self._report_differing(chunk, "the tile was altered")
             self._append_chunk(chunk.root)
             return []
-        self._tell(chunk, "the entry or the tile was altered")
+        self._report_differing(chunk, "the entry or the tile was altered")
         self._append_chunk(above if above is not None and UNKNOWN_LEAF in _leaves(chunk) else chunk.root)
         return chunk.differing
 
     def finish(self, root: bytes | None, tell: bool = True) -> bytes | None:
-        """Compare the whole with ``root``, that of the checkpoint; return the recomputed root, None if it cannot be."""
+        """Compare the recomputed root with ``root``, the checkpoint's. Return it, or None if entries are missing."""
         self._bridge(-(-self._size // TILE_WIDTH) - (1 if self._last is not None else 0))
         if self._broken_at is not None:
             self._faults.add(
@@ -91,26 +88,28 @@ class TreeCheck:
                 found = self._decide_last(whole, last, found, root)
         if root is not None and found != root and tell:
             self._faults.add(
-                Check.ROOT, f"entries come to root {found.hex()}, expected {root.hex()} as the checkpoint says"
+                Check.ROOT, f"entries hash to root {found.hex()}, expected {root.hex()} as the checkpoint says"
             )
         return found
 
     def _decide_last(self, whole: Frontier, last: Chunk, found: bytes, root: bytes | None) -> bytes:
         if found == root:
-            self._tell(last, "the tile was altered")
+            self._report_differing(last, "the tile was altered")
             return found
         with_tile = found if last.tile is None else _root_with(whole, last.tile)
-        self._tell(last, "the entry was altered" if with_tile == root else "the entry or the tile was altered")
+        self._report_differing(
+            last, "the entry was altered" if with_tile == root else "the entry or the tile was altered"
+        )
         return with_tile if with_tile == root else found
 
-    def _tell(self, chunk: Chunk, judgement: str) -> None:
+    def _report_differing(self, chunk: Chunk, judgement: str) -> None:
         path = tile_path(0, chunk.index, chunk.width)
         for index in chunk.differing:
             message = f"entry does not hash to its leaf in the tile: {judgement}"
             self._faults.add(Check.TILES, message, entry=index, file=path)
 
     def _bridge(self, index: int) -> None:
-        """Fill the place of chunks of which nothing is there with what the level above says."""
+        """Fill in the roots of missing chunks from the level above."""
         missing = index - self._upper.size
         if missing > MAX_BRIDGED_BUNDLES:
             self._break(self._upper.size * TILE_WIDTH)
@@ -137,7 +136,7 @@ class TreeCheck:
                 span = TILE_WIDTH**level
                 self._faults.add(
                     Check.TILES,
-                    f"hash {index % TILE_WIDTH} is not that of entries {index * span} to {(index + 1) * span - 1}",
+                    f"hash {index % TILE_WIDTH} does not match entries {index * span} to {(index + 1) * span - 1}",
                     file=tile_path(level, index // TILE_WIDTH, self._width(level, index // TILE_WIDTH)),
                 )
 
@@ -145,7 +144,7 @@ class TreeCheck:
         return tile_width(level, tile, self._size)
 
     def _stored(self, level: int, index: int) -> bytes | None:
-        """The stored hash at ``index`` of an upper ``level``; None if there is no such tile."""
+        """Return the stored hash at ``index`` of an upper ``level``, or None if its tile is missing."""
         tile, at = divmod(index, TILE_WIDTH)
         known = self._upper_tiles.get(level)
         if known is None or known[0] != tile:

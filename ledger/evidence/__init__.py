@@ -1,6 +1,5 @@
-"""Evidence that somebody signed a contradiction or something impossible, as a file that anybody can check.
+"""Evidence of misbehaviour: files that prove that somebody signed two conflicting histories or an invalid entry.
 
-Promises: a bundle has everything that its check needs, except the policy.
-
-Does not: accuse anybody of something that an honest signer could have done.
+A bundle contains everything needed to verify it, except the policy. It never accuses anybody of something that an
+honest signer could have done.
 """

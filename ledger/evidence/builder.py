@@ -1,9 +1,7 @@
-"""Makes evidence from two signed heads, or from an archive in which an audit found a forbidden entry.
+"""Builds evidence from two conflicting signed heads, or from an archive in which an audit found an invalid entry.
 
-Promises: the result is a bundle in its one form. If nothing is contradicted, nothing is made. The caller checks the
-bundle with `ledger.evidence.check` before passing it on.
-
-Does not: search for faults; the audit does, and names the entries.
+The result is a canonical bundle, or nothing if there is no contradiction. The caller verifies the bundle with
+`ledger.evidence.check` before passing it on. Faults are not searched for here; the audit finds them.
 """
 
 from __future__ import annotations
@@ -23,12 +21,12 @@ from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import BlockRecord, parse_entry
 from comity.ledger.tlog.note import Note, NoteSignature, format_note, parse_note
 
-# From one archive: faults that follow from one another are many, and a judge needs few.
+# Per archive: one fault often causes many others, and a few bundles are enough as proof.
 MAX_BUNDLES = 64
 
 
 class Roots(Protocol):
-    """The roots that a log has had, as far as somebody has its tree."""
+    """A source of a log's earlier roots and consistency proofs."""
 
     def consistency_proof(self, old_size: int, new_size: int) -> list[bytes]: ...
 
@@ -36,7 +34,7 @@ class Roots(Protocol):
 
 
 class Tree(Roots, Protocol):
-    """The tree of a log, as far as somebody has it: a `ledger.chain.chain.Chain`, or an archive."""
+    """A source of a log's entries and proofs, such as a `ledger.chain.chain.Chain` or an archive."""
 
     def inclusion_proof(self, index: int, size: int) -> list[bytes]: ...
 
@@ -44,10 +42,9 @@ class Tree(Roots, Protocol):
 
 
 def conflicting_heads(one: SignedHead, other: SignedHead, tree: Roots | None = None) -> Evidence | None:
-    """Evidence that two heads cannot both be true; None if they can.
+    """Return evidence that two heads conflict, or None if they are consistent. Signatures are not verified.
 
-    `tree` has the larger head's tree, and is needed for heads of two sizes: Misuse without it. Whose signatures the
-    heads carry is not asked.
+    `tree` is the larger head's tree. It is required if the sizes differ; without it, Misuse is raised.
     """
     smaller, larger = sorted((one, other), key=lambda head: (head.checkpoint.size, head.checkpoint.root))
     low, high = smaller.checkpoint, larger.checkpoint
@@ -56,7 +53,7 @@ def conflicting_heads(one: SignedHead, other: SignedHead, tree: Roots | None = N
     if low.size == high.size:
         return None if low.root == high.root else Evidence(Claim.TWO_ROOTS, (smaller, larger))
     if tree is None:
-        raise Misuse(f"heads are of two sizes, {low.size} and {high.size}: the tree of the larger one is needed")
+        raise Misuse(f"heads have two sizes, {low.size} and {high.size}: the tree of the larger one is needed")
     root = tree.root_at(low.size)
     if root == low.root:
         return None
@@ -65,17 +62,17 @@ def conflicting_heads(one: SignedHead, other: SignedHead, tree: Roots | None = N
 
 
 def with_last_record(head: SignedHead, tree: Tree) -> SignedHead:
-    """The head together with the last entry of its tree: the record of the block that it was signed for."""
+    """Return the head with the last entry of its tree attached: the record of the block that it was signed for."""
     index = head.checkpoint.size - 1
     path = tuple(tree.inclusion_proof(index, head.checkpoint.size))
     return SignedHead(head.note, (ShownEntry(index, tree.entry(index), path),))
 
 
 def joined(one: Evidence, other: Evidence) -> Evidence:
-    """Two bundles of the same two heads as one: each head's lines and last record from whichever has them.
+    """Merge two bundles about the same two heads, combining their signatures and last block records.
 
-    So do the two sides of a divergence, each of which knows its own last block, show a third party in what they differ.
-    Raises Misuse for bundles of other heads.
+    Each side of a divergence knows only its own last block; the merged bundle shows a third party how they differ.
+    Raises Misuse if the bundles have different heads.
     """
     places = [[head.checkpoint for head in each.heads] for each in (one, other)]
     if one.claim is not Claim.TWO_ROOTS or other.claim is not Claim.TWO_ROOTS or places[0] != places[1]:
@@ -94,9 +91,9 @@ def joined(one: Evidence, other: Evidence) -> Evidence:
 
 
 def evidence_in_archive(directory: Path | str, policy: bytes, report: AuditReport) -> Iterator[Evidence]:
-    """What the faults of an audit prove to somebody who has neither the archive nor a ledger: bundles that hold.
+    """Yield verified evidence bundles for an audit's faults, which a third party can check without the archive.
 
-    Only what stands in a tree that somebody signed: an archive that was altered afterwards proves nothing.
+    Only faults in a signed tree give evidence: an archive that was altered afterwards proves nothing.
     """
     try:
         tree = ArchiveTree(directory)
@@ -106,41 +103,41 @@ def evidence_in_archive(directory: Path | str, policy: bytes, report: AuditRepor
 
 
 def _bundles(tree: ArchiveTree, policy: bytes, report: AuditReport) -> Iterator[Evidence]:
-    told: set[str] = set()
+    seen: set[str] = set()
     for fault in report.faults:
         if fault.entry is None or fault.entry >= tree.checkpoint.size:
             continue
         try:
             for evidence in _candidates(tree, fault):
-                if check_evidence([policy], evidence.encode()).holds and evidence.id not in told:
-                    told.add(evidence.id)
+                if check_evidence([policy], evidence.encode()).holds and evidence.id not in seen:
+                    seen.add(evidence.id)
                     yield evidence
         except LedgerError:
-            continue  # a file is missing or altered: the report says so, and from it nothing can be shown
+            continue  # a missing or altered file is in the report, and gives no evidence
 
 
 def _candidates(tree: ArchiveTree, fault: Fault) -> Iterator[Evidence]:
     index = fault.entry or 0
     if fault.check is Check.UNIQUE and fault.other is not None:
-        yield _shown(tree, Claim.CTI_TWICE, fault.other, index)
+        yield _with_entries(tree, Claim.CTI_TWICE, fault.other, index)
     elif fault.check is Check.ENTRIES:
-        yield _shown(tree, Claim.SECOND_GENESIS, index)
+        yield _with_entries(tree, Claim.SECOND_GENESIS, index)
     elif fault.check is Check.SIGNATURES:
         statement = parse_entry(tree.entry(index))
         key = tree.find_key(statement.kid) if isinstance(statement, Statement) else None
         if key is not None:
-            yield replace(_shown(tree, Claim.STATEMENT_SIGNATURE, index), key=key)
+            yield replace(_with_entries(tree, Claim.STATEMENT_SIGNATURE, index), key=key)
     elif fault.check is Check.BLOCKS:
         record = parse_entry(tree.entry(index))
         if not isinstance(record, BlockRecord):
             return
-        yield _shown(tree, Claim.BLOCK_END, index)
+        yield _with_entries(tree, Claim.BLOCK_END, index)
         if 0 < record.first <= index:
             for claim in (Claim.BLOCK_PREVIOUS, Claim.BLOCK_HEIGHT, Claim.BLOCK_TIME):
-                yield _shown(tree, claim, record.first - 1, index)
+                yield _with_entries(tree, claim, record.first - 1, index)
 
 
-def _shown(tree: ArchiveTree, claim: Claim, *indexes: int) -> Evidence:
+def _with_entries(tree: ArchiveTree, claim: Claim, *indexes: int) -> Evidence:
     size = tree.checkpoint.size
     entries = tuple(
         ShownEntry(index, tree.entry(index), tuple(tree.inclusion_proof(index, size))) for index in sorted(indexes)

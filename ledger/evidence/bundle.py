@@ -1,13 +1,13 @@
-"""The file format of evidence: signed heads of one log that contradict each other, or that include a forbidden entry.
+"""The file format of evidence: signed heads of one log that contradict each other, or that include an invalid entry.
 
-A bundle of evidence is one file in deterministic CBOR. A third party verifies it with the policies alone, without
-ledger, archive or network. `docs/formats.md` describes the format, docs/design.md#evidence says what can be proven in
-this way.
+An evidence bundle is one file in deterministic CBOR. A third party verifies it with the policies alone, without ledger,
+archive or network. `docs/formats.md` describes the format, and docs/design.md#evidence says what can be proven in this
+way.
 
-Promises: each bundle has exactly one form; `decode` accepts only what `encode` writes. Sizes and counts are limited
-before anything is parsed. The id of a bundle is the SHA-256 of its bytes.
+Each bundle has one canonical encoding; `decode` accepts only what `encode` writes. Sizes and counts are limited before
+anything is parsed. The id of a bundle is the SHA-256 of its bytes.
 
-Does not: say whether the evidence holds; `ledger.evidence.check` does.
+`ledger.evidence.check` verifies the evidence.
 """
 
 from __future__ import annotations
@@ -32,14 +32,14 @@ MEDIA_TYPE = "application/vnd.comity.evidence+cbor"
 SUFFIX = ".evidence"
 MAX_EVIDENCE_BYTES = 1024 * 1024
 MAX_EVIDENCE_ITEMS = 1024
-MAX_SHOWN_ENTRIES = 2  # of one head
+MAX_SHOWN_ENTRIES = 2  # per head
 _TYPE = cbor.encode("type") + cbor.encode(EVIDENCE_TYPE)
-# Only a key and a path, both of limited length, are spelled before the type.
+# Only a key and a path, both of limited length, are encoded before the type.
 _TYPE_WITHIN_BYTES = 8 * 1024
 
 
 class Claim(Enum):
-    """What a bundle shows. The values are in files: they never change."""
+    """The kind of misbehaviour that a bundle proves. The values are stored in files and never change."""
 
     TWO_ROOTS = "two_roots"
     INCONSISTENT_TREES = "inconsistent_trees"
@@ -58,7 +58,7 @@ class Claim(Enum):
 
 _SENTENCES = {
     Claim.TWO_ROOTS: "two roots were signed for one size of the log",
-    Claim.INCONSISTENT_TREES: "the smaller tree that was signed is not the beginning of the larger one",
+    Claim.INCONSISTENT_TREES: "the smaller signed tree is not a prefix of the larger one",
     Claim.BLOCK_END: "a block record is in a place where its block does not end",
     Claim.BLOCK_PREVIOUS: "a block record does not follow the entry before its block",
     Claim.BLOCK_HEIGHT: "the height of a block is not the next one",
@@ -68,7 +68,7 @@ _SENTENCES = {
     Claim.SECOND_GENESIS: "there is a genesis record after the beginning of the log",
 }
 CONFLICTS = frozenset({Claim.TWO_ROOTS, Claim.INCONSISTENT_TREES})
-# How many entries the one head of a bad entry shows.
+# The number of entries that a bundle includes, for each claim about invalid entries.
 SHOWN = {
     Claim.BLOCK_END: 1,
     Claim.BLOCK_PREVIOUS: 2,
@@ -82,7 +82,7 @@ SHOWN = {
 
 @dataclass(frozen=True, slots=True)
 class ShownEntry:
-    """An entry, and the path that leads from it to the root of the head that shows it."""
+    """A log entry included in evidence, with its inclusion proof for the head that contains it."""
 
     index: int
     raw: bytes
@@ -91,23 +91,23 @@ class ShownEntry:
 
 @dataclass(frozen=True)
 class SignedHead:
-    """A checkpoint note as somebody signed it, and entries of its tree."""
+    """A signed checkpoint note, with some entries of its tree."""
 
     note: bytes
     entries: tuple[ShownEntry, ...] = ()
 
     @cached_property
     def checkpoint(self) -> Checkpoint:
-        """As the note states it; whose signature it carries is not asked here. Raises Malformed."""
+        """The checkpoint in the note, without verifying its signatures. Raises Malformed."""
         return parse_checkpoint(parse_note(self.note).text)
 
 
 @dataclass(frozen=True)
 class Evidence:
-    """A claim, and what shows it.
+    """A claim of misbehaviour, with the signed heads and entries that prove it.
 
-    Of `inconsistent_trees`, `path` leads to the root of the larger tree, and shows `prefix_root` to be the root of its
-    beginning. `key`, of a bad signature: the COSE_Key whose thumbprint the statement names.
+    For `inconsistent_trees`, `path` is the consistency proof that `prefix_root` is the root of a prefix of the larger
+    tree. For `statement_signature`, `key` is the COSE_Key whose thumbprint the statement names.
     """
 
     claim: Claim
@@ -122,19 +122,19 @@ class Evidence:
 
     @cached_property
     def id(self) -> str:
-        """In lower-case hexadecimal digits."""
+        """The SHA-256 of the encoded bundle, in lower-case hexadecimal digits."""
         return sha256(self.encode()).hexdigest()
 
     def encode(self) -> bytes:
-        """The bundle. Misuse if it breaks a rule of the format."""
-        raw = self._spell()
+        """Encode the bundle. Raises Misuse if it breaks a rule of the format."""
+        raw = self._encode_unchecked()
         try:
             decode_evidence(raw)
         except Malformed as error:
-            raise Misuse(f"no such evidence can be: {error}") from error
+            raise Misuse(f"cannot build valid evidence: {error}") from error
         return raw
 
-    def _spell(self) -> bytes:
+    def _encode_unchecked(self) -> bytes:
         members: dict[str, cbor.Encodable] = {
             "type": EVIDENCE_TYPE,
             "claim": self.claim.value,
@@ -154,12 +154,12 @@ class Evidence:
 
 
 def is_evidence(data: bytes) -> bool:
-    """Whether the bytes begin as a bundle does: only to tell it from files of other kinds."""
+    """Return whether the bytes look like an evidence bundle. Use this only to detect the kind of file."""
     return data[:1] in (b"\xa3", b"\xa4", b"\xa5") and _TYPE in data[:_TYPE_WITHIN_BYTES]
 
 
 def decode_evidence(data: bytes) -> Evidence:
-    """The bundle that the bytes spell; Malformed if they are none."""
+    """Parse an evidence bundle, without verifying it. Raises Malformed."""
     value = cbor.decode(data, max_bytes=MAX_EVIDENCE_BYTES, max_items=MAX_EVIDENCE_ITEMS)
     members = _members(value, "evidence", {"type", "claim", "heads"}, {"prefix_root", "path", "key"})
     if members["type"] != EVIDENCE_TYPE:
@@ -167,7 +167,7 @@ def decode_evidence(data: bytes) -> Evidence:
     try:
         claim = Claim(members["claim"])
     except ValueError as error:
-        raise _bad(f"no claim of this release: got {members['claim']!r:.80}") from error
+        raise _bad(f"claim is unknown to this release: got {members['claim']!r:.80}") from error
     heads = tuple(_head(each) for each in _array(members["heads"], "heads", 2))
     evidence = Evidence(
         claim,
@@ -181,7 +181,9 @@ def decode_evidence(data: bytes) -> Evidence:
 
 
 def _check_shape(evidence: Evidence, names: Collection[str | int]) -> None:
-    """What a claim needs is there, and nothing that it does not use: so the same claim has one spelling."""
+    """Raise Malformed unless the bundle has exactly the parts that its claim needs, which keeps the encoding
+    canonical.
+    """
     claim, heads = evidence.claim, evidence.heads
     optional = {"prefix_root", "path", "key"} & {str(name) for name in names}
     expected = {
@@ -189,7 +191,7 @@ def _check_shape(evidence: Evidence, names: Collection[str | int]) -> None:
         Claim.STATEMENT_SIGNATURE: {"key"},
     }.get(claim, set())
     if optional != expected:
-        raise _bad(f"{claim.value} is shown by {sorted(expected) or 'its heads'}: got {sorted(optional)}")
+        raise _bad(f"{claim.value} needs {sorted(expected) or 'only its heads'}: got {sorted(optional)}")
     if len(evidence.key) > MAX_COSE_KEY_BYTES:
         raise _bad(f"key is too long: expected at most {MAX_COSE_KEY_BYTES} bytes, got {len(evidence.key)}")
     if len(heads) != (2 if claim in CONFLICTS else 1):
@@ -202,17 +204,17 @@ def _check_shape(evidence: Evidence, names: Collection[str | int]) -> None:
             raise _bad("an entry is not in the tree of its head")
     if claim in SHOWN:
         if len(heads[0].entries) != SHOWN[claim]:
-            raise _bad(f"{claim.value} shows {SHOWN[claim]} entries: got {len(heads[0].entries)}")
+            raise _bad(f"{claim.value} needs {SHOWN[claim]} entries: got {len(heads[0].entries)}")
         return
     for head in heads:
-        # The record of the last block, by which people see what the two differ in.
+        # The last block record shows people how the two histories differ.
         if [each.index for each in head.entries] not in ([], [head.checkpoint.size - 1]):
-            raise _bad(f"{claim.value} shows the last entry of a head, or none")
+            raise _bad(f"{claim.value} may include only the last entry of a head")
     places = [(head.checkpoint.size, head.checkpoint.root) for head in heads]
     if any(size < 1 for size, _ in places):
         raise _bad(f"{claim.value} is about trees with entries: got a head of size 0")
     if sorted(places) != places:
-        raise _bad("heads are not in order: the smaller size first, of one size the smaller root")
+        raise _bad("heads are not in order: expected ascending size, then ascending root")
     if (places[0][0] == places[1][0]) != (claim is Claim.TWO_ROOTS):
         raise _bad(f"{claim.value} has the wrong sizes: got {places[0][0]} and {places[1][0]}")
 
@@ -223,7 +225,7 @@ def _head(value: cbor.Value) -> SignedHead:
     if len(note) > MAX_NOTE_BYTES:
         raise _bad(f"note is too long: expected at most {MAX_NOTE_BYTES} bytes, got {len(note)}")
     head = SignedHead(note, tuple(_entry(each) for each in _array(members["entries"], "entries", MAX_SHOWN_ENTRIES)))
-    _ = head.checkpoint  # Malformed unless it is one
+    _ = head.checkpoint  # raises Malformed if the note is not a checkpoint
     return head
 
 
@@ -247,10 +249,10 @@ def _members(
 ) -> dict[str | int, cbor.Value]:
     if type(value) is not dict:
         raise _bad(f"{what} must be a map: got {type(value).__name__}")
-    strangers = [key for key in value if key not in required and key not in optional]
+    unknown = [key for key in value if key not in required and key not in optional]
     missing = [key for key in required if key not in value]
-    if strangers or missing:
-        raise _bad(f"{what} has other members: missing {sorted(missing)}, not known {strangers!r:.80}")
+    if unknown or missing:
+        raise _bad(f"{what} has the wrong members: missing {sorted(missing)}, not known {unknown!r:.80}")
     return value
 
 

@@ -1,18 +1,17 @@
-"""The checks of `comity evidence verify`, one after the other, each with its number, its name, and what was found.
+"""Runs the six numbered checks of `comity evidence verify`, and reports the result of each.
 
-    1 policies    every policy file is one
-    2 bundle      the file is a bundle of evidence
-    3 signers     each head carries a good signature of a key that the policies name, and no bad one
-    4 one_log     all heads are of one log
-    5 shown       the entries and roots that the bundle shows are those of its heads
-    6 claim       what they show cannot be in any log whose signers did as they promised
+    1 policies    every policy file is well formed
+    2 bundle      the file is a well-formed evidence bundle
+    3 signers     each head has a valid signature of a key that the policies name, and no invalid one
+    4 one_log     all heads belong to one log
+    5 shown       the entries and roots in the bundle belong to its heads
+    6 claim       they cannot occur in a log whose signers followed the protocol
 
-Promises: if all checks hold, somebody signed what an honest validator in good order never signs, and `accused` names
-the keys. No combination of honest signatures ever makes a bundle that holds. Bytes from outside never raise an error
-here.
+Guarantees: if all checks pass, somebody signed what a correct validator never signs, and `accused` names the keys. No
+combination of honest signatures ever makes a valid bundle. Invalid input never raises an exception.
 
-Does not: say which of two histories is right, or how a key came to sign: its owner, a thief, or a broken machine.
-`NOT_CHECKED` tells the reader so. A key that no policy names does not count as a signer.
+The checks do not show which of two histories is right, or who used a key: its owner, a thief, or a broken machine.
+`NOT_CHECKED` says so to the reader. A key that no policy names does not count as a signer.
 """
 
 from __future__ import annotations
@@ -34,8 +33,8 @@ from comity.ledger.tlog.proof_check import Check, Verdict
 LOG_KEY = "log key "
 CHECKS = ("policies", "bundle", "signers", "one_log", "shown", "claim")
 NOT_CHECKED = (
-    "which of two histories is the right one: the archives of both sides say",
-    "how a key came to sign this: its holder, a thief, a broken machine or a wrong program",
+    "which of two histories is the right one: compare the archives of both sides",
+    "who used a key to sign this: its holder, a thief, a broken machine or a faulty program",
     "signatures of keys that the policies do not name; each authority's policy names its own log key only",
     "whether a block leads to the state that its record says: executing an archive again shows it (`comity audit`)",
 )
@@ -43,7 +42,7 @@ NOT_CHECKED = (
 
 @dataclass(frozen=True, slots=True)
 class Signers:
-    """Whose good signatures one head carries, in the words of the policies, and whether they make it final."""
+    """The keys with a valid signature on one head, named as in the policies, and whether they make it final."""
 
     names: Mapping[VerifierKey, str]
     final: bool  # under every policy that names its log
@@ -54,31 +53,32 @@ class Signers:
 
 @dataclass(slots=True)
 class EvidenceReport:
-    """All checks of one bundle, and what they established."""
+    """The results of all checks of one evidence bundle, and who is accused."""
 
     checks: list[Check] = field(default_factory=list)
     evidence: Evidence | None = None
     signers: list[Signers] = field(default_factory=list)
-    # Who contradicts himself, or vouched for the bad entry: one name a key. Empty: nobody signed both heads.
+    # The keys that signed both heads, or the invalid entry, by name. Empty if nobody signed both heads.
     accused: tuple[str, ...] = ()
 
     @property
     def holds(self) -> bool:
+        """True if all six checks passed."""
         return len(self.checks) == len(CHECKS) and all(check.verdict is Verdict.HOLDS for check in self.checks)
 
     @property
     def words(self) -> str:
-        """The whole in one sentence, for people."""
+        """The conclusion in one sentence, for people."""
         if not self.holds or self.evidence is None:
             return "this proves nothing against anybody"
-        return _words(self.evidence, self.signers, self.accused)
+        return _conclusion(self.evidence, self.signers, self.accused)
 
     def add(self, verdict: Verdict, detail: str) -> None:
         self.checks.append(Check(len(self.checks) + 1, CHECKS[len(self.checks)], verdict, detail))
 
 
 def check_evidence(policies: Sequence[bytes], bundle: bytes) -> EvidenceReport:
-    """Make the six checks. Never raises for what the files hold."""
+    """Run the six checks on an evidence bundle. Never raises for invalid files."""
     report = EvidenceReport()
     parsed = _check_policies(report, policies)
     _check_bundle(report, bundle)
@@ -98,7 +98,7 @@ def _check_policies(report: EvidenceReport, policies: Sequence[bytes]) -> list[P
             report.add(Verdict.FAILS, f"policy {number}: {error}")
             return []
     if not parsed:
-        report.add(Verdict.FAILS, "no policy was given: without one nobody is known")
+        report.add(Verdict.FAILS, "no policy was given: without one, no signer can be identified")
         return []
     witnesses = {witness.key for policy in parsed for period in policy.periods() for witness in period.witnesses}
     logs = {log.key for policy in parsed for period in policy.periods() for log in period.logs}
@@ -126,34 +126,35 @@ def _check_signers(report: EvidenceReport, policies: Sequence[Policy]) -> None:
             report.add(Verdict.FAILS, f"head of size {head.checkpoint.size}: {error}")
             return
         if not signers.names:
-            # Whose signature would count if the claim were about the two heads.
+            # Find the signers that would count if the claim were about two conflicting heads.
             outside = _signers_of(head, policies, Claim.TWO_ROOTS)
             why = (
-                f"signed only by {outside}, from outside: who vouches that the log only grew has looked at no entry"
+                f"signed only by {outside}, from outside: third-party witnesses attest that the log only "
+                "grew, and check no entry"
                 if outside.names
                 else "no key of the policies has signed it"
             )
             report.add(Verdict.FAILS, f"head of size {head.checkpoint.size}: {why}")
             return
         report.signers.append(signers)
-    said = "; ".join(
+    details = "; ".join(
         f"size {head.checkpoint.size}, root {head.checkpoint.root.hex()[:16]}…: {signers}"
         + (" (final: as many as the policy demands)" if signers.final else "")
         for head, signers in zip(report.evidence.heads, report.signers, strict=True)
     )
-    report.add(Verdict.HOLDS, said)
+    report.add(Verdict.HOLDS, details)
 
 
 def _signers_of(head: SignedHead, policies: Sequence[Policy], claim: Claim) -> Signers:
-    """Raises Untrue for a bad signature of a key that some policy names: such a note has been tampered with."""
+    """Return a head's signers. Raises Untrue if a known key's signature is invalid, which indicates tampering."""
     note = parse_note(head.note)
     named: dict[VerifierKey, str] = {}
     for policy in (period for each in policies for period in each.periods()):
         result = policy.check(note)
-        for log in policy.logs:  # a note may carry lines of several logs of one name: both authorities'
+        for log in policy.logs:  # a note may have lines of both authorities' log keys, under one name
             if replace(policy, logs=(log,)).check(note).log is not None:
                 named[log.key] = f"{LOG_KEY}{log.key.key_id.hex()} of {log.key.name}"
-        # A third party's witness, which has a URL, vouches that the log only grew, and looks at no entry.
+        # A third-party witness, which has a URL, attests only that the log grew, and checks no entry.
         named |= {
             each.key: each.name
             for each in policy.witnesses
@@ -179,7 +180,7 @@ def _check_log(report: EvidenceReport) -> None:
         return
     origins = {head.checkpoint.origin for head in report.evidence.heads}
     if len(origins) > 1:
-        report.add(Verdict.FAILS, f"heads are of several logs: {', '.join(sorted(origins))}")
+        report.add(Verdict.FAILS, f"heads belong to several logs: {', '.join(sorted(origins))}")
         return
     report.add(Verdict.HOLDS, report.evidence.origin)
 
@@ -207,7 +208,7 @@ def _check_shown(report: EvidenceReport) -> None:
 def _check_claim(report: EvidenceReport) -> None:
     evidence = report.evidence
     if evidence is None or report.checks[-1].verdict is not Verdict.HOLDS:
-        report.add(Verdict.NOT_REACHED, "needs a bundle that shows what is of its heads")
+        report.add(Verdict.NOT_REACHED, "needs a bundle whose entries and roots belong to its heads")
         return
     try:
         detail = _CLAIMS[evidence.claim](evidence)
@@ -215,7 +216,7 @@ def _check_claim(report: EvidenceReport) -> None:
         report.add(Verdict.FAILS, f"cannot be decided by this release: {error}")
         return
     if detail is None:
-        report.add(Verdict.FAILS, f"what is shown is as it should be: not so that {evidence.claim.sentence}")
+        report.add(Verdict.FAILS, f"the bundle shows no violation: it does not prove that {evidence.claim.sentence}")
         return
     report.add(Verdict.HOLDS, detail)
     if report.holds:
@@ -224,7 +225,7 @@ def _check_claim(report: EvidenceReport) -> None:
         report.accused = tuple(sorted(both, key=lambda name: name.startswith(LOG_KEY)))
 
 
-# --- claims: what was found, or None where the entries are as they should be ------------------------------------------
+# --- claims: each returns a description of the violation, or None if there is none ---
 
 
 def _two_roots(evidence: Evidence) -> str | None:
@@ -239,24 +240,26 @@ def _inconsistent_trees(evidence: Evidence) -> str | None:
     if smaller.root == evidence.prefix_root:
         return None
     return (
-        f"the first {smaller.size} entries of the tree of {larger.size} come to {evidence.prefix_root.hex()}, "
+        f"the first {smaller.size} entries of the tree of {larger.size} hash to {evidence.prefix_root.hex()}, "
         f"the head of {smaller.size} says {smaller.root.hex()}{_last_records(evidence)}"
     )
 
 
 def _last_records(evidence: Evidence) -> str:
-    """In what the last blocks differ, where both heads show theirs."""
+    """Describe how the last block records differ, if both heads include theirs."""
     records = [_parsed(entry) for head in evidence.heads for entry in head.entries]
     blocks = [each for each in records if isinstance(each, BlockRecord)]
     if len(blocks) != 2:
         return ""
     one, other = blocks
     names = [name for name in BlockRecord.__slots__ if getattr(one, name) != getattr(other, name)]
-    said = "; ".join(f"{name} {_shown(getattr(one, name))} or {_shown(getattr(other, name))}" for name in names)
-    return f"; block {one.height} says {said}" if one.height == other.height else ""
+    details = "; ".join(
+        f"{name} {_format_value(getattr(one, name))} or {_format_value(getattr(other, name))}" for name in names
+    )
+    return f"; block {one.height} says {details}" if one.height == other.height else ""
 
 
-def _shown(value: Any) -> str:
+def _format_value(value: Any) -> str:
     return value.hex() if isinstance(value, bytes) else str(value)
 
 
@@ -272,7 +275,9 @@ def _block_end(evidence: Evidence) -> str | None:
 
 
 def _before_and_record(evidence: Evidence) -> tuple[ShownEntry, BlockRecord] | None:
-    """The entry before a block, and the record that closes the block; None if the two are not that."""
+    """Return the entry before a block and the record that closes the block, or None if the two entries are not
+    those.
+    """
     before, closing = evidence.heads[0].entries
     record = _parsed(closing)
     if not isinstance(record, BlockRecord):
@@ -304,7 +309,7 @@ def _block_time(evidence: Evidence) -> str | None:
     before = None if found is None else _parsed(found[0])
     if found is None or not isinstance(before, BlockRecord | Genesis) or found[1].time_ms >= before.time_ms:
         return None
-    return f"block {found[1].height} is dated {found[1].time_ms} ms, what it follows {before.time_ms} ms"
+    return f"block {found[1].height} is dated {found[1].time_ms} ms, its predecessor {before.time_ms} ms"
 
 
 def _statement_signature(evidence: Evidence) -> str | None:
@@ -331,7 +336,7 @@ def _cti_twice(evidence: Evidence) -> str | None:
     if (one.iss, one.cti) != (other.iss, other.cti):
         return None
     first, again = (entry.index for entry in evidence.heads[0].entries)
-    return f"entries {first} and {again} are of {one.iss} with cti {one.cti.hex()}"
+    return f"entries {first} and {again} are both by {one.iss} with cti {one.cti.hex()}"
 
 
 def _second_genesis(evidence: Evidence) -> str | None:
@@ -342,7 +347,7 @@ def _second_genesis(evidence: Evidence) -> str | None:
 
 
 def _parsed(entry: ShownEntry) -> Genesis | Statement | BlockRecord | None:
-    """None for what this release cannot read: a later one may, so that it is evidence of nothing."""
+    """Parse an entry, or return None if this release cannot: a later release might, so that proves nothing."""
     try:
         return parse_entry(entry.raw)
     except LedgerError:
@@ -362,7 +367,7 @@ _CLAIMS: dict[Claim, Callable[[Evidence], str | None]] = {
 }
 
 
-def _words(evidence: Evidence, signers: Sequence[Signers], accused: Sequence[str]) -> str:
+def _conclusion(evidence: Evidence, signers: Sequence[Signers], accused: Sequence[str]) -> str:
     who = " and ".join(accused)
     if evidence.claim not in CONFLICTS:
         return f"{who} vouched for a log in which {_lower(evidence.claim.sentence)}"
@@ -371,7 +376,7 @@ def _words(evidence: Evidence, signers: Sequence[Signers], accused: Sequence[str
     if validators:
         return f"{', '.join(validators)} signed both of two histories that cannot both be true (sizes {sizes})"
     if accused:
-        # Not that one of its validators lies: each of two may have signed one history, led apart by somebody else.
+        # This does not prove that a validator lied: two of them may each have been given one history by somebody else.
         return (
             f"{who} has signed both of two histories that contradict each other (sizes {sizes}): "
             "none of the validators that share this key signed both here"

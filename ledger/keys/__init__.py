@@ -1,6 +1,5 @@
-"""Private keys, in a file or in hardware that never gives them out.
+"""Loads private signing keys from files or hardware tokens.
 
-Promises: everything that signs loads its key with `private_key`. So a PKCS #11 URI can be used wherever a file can.
-
-Does not: handle the keys of TLS, CAs and envelopes; those are files.
+Everything that signs loads its key with `private_key`, so a PKCS #11 URI can be used wherever a file can. TLS, CA and
+envelope keys are not handled here; they are always files.
 """

@@ -1,9 +1,9 @@
-"""Loads a private key for signing: from a PEM file, or from a token that a PKCS #11 URI names.
+"""Loads a private signing key from a PEM file, or from the hardware token that a PKCS #11 URI names.
 
     key = private_key("truck.key")
     key = private_key("pkcs11:token=truck;object=device?pin-source=file:/run/pin")
 
-A file may contain such a URI instead of a key. So a key in hardware can have its place in a folder, as other keys have.
+A key file may contain such a URI instead of a key, so a hardware key can be used in a folder of key files.
 """
 
 from __future__ import annotations
@@ -20,19 +20,31 @@ from comity.ledger.parsing.text import pem_of
 if TYPE_CHECKING:
     from comity.ledger.tlog.note import NoteSigner
 
-# Where a key is: a file, or an object in a token.
+# The location of a key: a file, or an object in a hardware token.
 KeyPlace = Path | TokenUri
 
 
 def key_place(text: str, folder: Path | None = None) -> KeyPlace:
-    """What a configuration or a command names: a PKCS #11 URI, else a file, relative to `folder`. Raises Malformed."""
+    """Parse a key location: a PKCS #11 URI, or else a file path relative to `folder`. Raises Malformed."""
     if text.startswith(SCHEME):
         return parse_token_uri(text)
     return Path(text) if folder is None else (folder / text).resolve()
 
 
 def private_key(place: KeyPlace | str) -> PrivateKey:
-    """The key. Raises OSError, Malformed, and KeyUnavailable if its token is away."""
+    """Load a private signing key from a file or a hardware token.
+
+    Args:
+        place: A PKCS #11 URI, or the path of a file that contains an unencrypted PKCS #8 key in PEM or such a URI.
+
+    Returns:
+        The key, Ed25519 or P-256.
+
+    Raises:
+        OSError: The file cannot be read.
+        Malformed: The file or URI is invalid, or does not name a supported key.
+        KeyUnavailable: The hardware token is absent, does not respond or refuses the PIN.
+    """
     if isinstance(place, str):
         place = key_place(place)
     if isinstance(place, TokenUri):
@@ -47,7 +59,7 @@ def private_key(place: KeyPlace | str) -> PrivateKey:
 
 
 def key_of_file(data: bytes) -> PrivateKey:
-    """The key of a file: in it, or where its URI says. Raises as `private_key` does."""
+    """Load a key from the contents of a key file: PEM or a PKCS #11 URI. Raises as `private_key` does."""
     text = pem_of(data)
     if text.startswith(SCHEME.encode()):
         return private_key(text.decode().strip())
@@ -55,7 +67,7 @@ def key_of_file(data: bytes) -> PrivateKey:
 
 
 def file_of_key(key: PrivateKey | NoteSigner) -> bytes:
-    """What a file holds that stands for this key: the key itself, unencrypted, or its URI."""
+    """Return the contents of a key file for this key: unencrypted PEM, or the URI of a hardware key."""
     from comity.ledger.keys.token import TokenSigner
 
     return f"{key.signer.uri}\n".encode() if isinstance(key.signer, TokenSigner) else key.to_pem()

@@ -27,7 +27,9 @@ _FOR_KEY, _FOR_IV, _FOR_MAC = 1, 2, 3
 
 
 def private_key_pem(data: bytes, password: str) -> bytes:
-    """Return the file's one private key as unencrypted PKCS #8. Malformed for a wrong password or a damaged file."""
+    """Return the file's one private key as unencrypted PKCS #8. Raises Malformed for a wrong password or a damaged
+    file.
+    """
     if len(data) > MAX_PKCS12_BYTES:
         raise Malformed("too_large", f"PKCS #12 file: expected at most {MAX_PKCS12_BYTES} bytes, got {len(data)}")
     try:

@@ -1,13 +1,13 @@
-"""Signs with keys in hardware: Ed25519 and P-256 in a PKCS #11 token, through python-pkcs11.
+"""Signs with Ed25519 and P-256 keys in a PKCS #11 hardware token, using python-pkcs11.
 
-Promises: a signature is verified before anybody sees it. If a token is missing, or does not answer within `ANSWER_S`,
-the error is `KeyUnavailable`: nothing was signed, and the same call works again when the token is back. A PIN that the
-token has refused is not tried again, because tokens lock themselves after a few wrong PINs.
+Guarantees: every signature is verified before it is returned. If a token is absent, or does not respond within
+`ANSWER_S`, `KeyUnavailable` is raised: nothing was signed, and the call can be retried. A PIN that the token has
+refused is not tried again, because tokens lock themselves after a few wrong PINs.
 
-Does not: let a private key out, take one in, or know other algorithms.
+Private keys are never exported or imported.
 
-Each library is called from one thread of its own. It may not allow two calls at once, and some wait for ever for a
-token that was removed.
+Each PKCS #11 library is called from one dedicated thread. It may not allow concurrent calls, and some libraries block
+for ever when a token is removed.
 """
 
 from __future__ import annotations
@@ -34,28 +34,28 @@ if TYPE_CHECKING:
 
 ANSWER_S = 5.0
 _KEY_ID_BYTES = 16
-# How the two curves are called in CKA_EC_PARAMS: their object identifiers.
+# The object identifiers of the two curves, as used in CKA_EC_PARAMS.
 _CURVES = {EDDSA: bytes.fromhex("06032b6570"), ES256: bytes.fromhex("06082a8648ce3d030107")}
-# CKA_EC_POINT holds the point in an OCTET STRING; of Ed25519 some tokens give the bare bytes.
+# CKA_EC_POINT wraps the point in an OCTET STRING; for Ed25519 some tokens return the bare bytes.
 _POINTS = {EDDSA: (b"\x04\x20", 32), ES256: (b"\x04\x41\x04", 64)}
 
 T = TypeVar("T")
 
 
 class KeyUnavailable(Exception):
-    """The token is away or does not answer. Nothing was signed, and the same call may be tried again later.
+    """The hardware token is absent or does not respond. Nothing was signed, and the call can be retried.
 
-    No `LedgerError`: it says nothing of what was to be signed, and whoever judges that must not take it for an answer.
+    It is not a `LedgerError`, so that code which validates input cannot mistake it for a verdict on that input.
     """
 
 
 class PinRefused(KeyUnavailable):
-    """The token does not take the PIN. It is asked again only with another one."""
+    """The hardware token refused the PIN. Only a different PIN will be tried again."""
 
 
 @dataclass(frozen=True, slots=True)
 class TokenDescription:
-    """A token as it describes itself, and which algorithms it has."""
+    """A hardware token's identity, and the algorithms for which it can sign and generate keys."""
 
     label: str
     manufacturer: str
@@ -67,12 +67,12 @@ class TokenDescription:
 
 
 class _Library:
-    """A token's library, with the one thread that calls it. What begins with `_`, and `key`, runs in that thread."""
+    """A PKCS #11 library and the one thread that calls it. Use its other methods only inside `call`."""
 
     def __init__(self, path: str) -> None:
         self.path = path
         self._library: Any = None
-        # Grows whenever the library was begun anew: what was got from it before is void.
+        # Incremented whenever the library is initialised, which invalidates all earlier handles.
         self.generation = 0
         self._sessions: dict[int, pkcs11.Session] = {}
         self._refused: dict[str, bytes] = {}
@@ -93,7 +93,7 @@ class _Library:
             self._busy_since_s = None
 
     def call(self, what: Callable[[], T]) -> T:
-        """Let the thread do it. Raises KeyUnavailable if that takes too long, else what `what` raises."""
+        """Run `what` in the library's thread. Raises KeyUnavailable on a timeout, or whatever `what` raises."""
         since_s = self._busy_since_s
         if since_s is None or time.monotonic() - since_s < ANSWER_S:
             answer: Future[T] = Future()
@@ -104,17 +104,17 @@ class _Library:
                 if answer.done():
                     raise
                 answer.cancel()
-        raise KeyUnavailable(f"{self.path}: the token has not answered for {ANSWER_S:.0f} s")
+        raise KeyUnavailable(f"{self.path}: the token has not responded for {ANSWER_S:.0f} s")
 
     def begin(self, *, anew: bool = False) -> None:
-        """Load the library. `anew`: forget all that it said, for it may know no token that has come since."""
+        """Load the library. With `anew`, reinitialise it, so that it detects tokens inserted since."""
         if self._library is not None and not anew and self._library.initialized:
             return
         self.generation += 1
         self._sessions.clear()
         if self._library is None:
             if not Path(self.path).is_file():
-                raise Malformed("no_module", f"{self.path}: there is no such library of a token")
+                raise Malformed("no_module", f"{self.path}: PKCS #11 library not found")
             self._library = _pkcs11().lib(self.path)
             return
         with contextlib.suppress(_pkcs11().PKCS11Error):
@@ -122,26 +122,26 @@ class _Library:
         self._library.initialize()
 
     def tokens(self) -> list[pkcs11.Token]:
-        """Those that are there and have been set up."""
+        """Return the tokens that are present and initialised."""
         self.begin()
         flag = _pkcs11().constants.TokenFlag.TOKEN_INITIALIZED
         return [each for each in self._library.get_tokens() if each.flags & flag]
 
     def token(self, uri: TokenUri) -> pkcs11.Token:
-        """The one that the URI names."""
-        there = self.tokens()
-        found = [each for each in there if _is_named(each, uri)]
+        """Return the single token that matches the URI."""
+        present = self.tokens()
+        found = [each for each in present if _matches_uri(each, uri)]
         if not found:
-            others = ", ".join(sorted(each.label for each in there))
-            raise KeyUnavailable(f"{uri}: the token is not there; {f'there is {others}' if others else 'no other is'}")
-        if len(found) > 1:
-            raise Malformed(
-                "bad_pkcs11_uri", f"{uri}: names {len(found)} tokens: add ;serial= of the one that is meant"
+            others = ", ".join(sorted(each.label for each in present))
+            raise KeyUnavailable(
+                f"{uri}: the token is not present; {f'found {others}' if others else 'no tokens found'}"
             )
+        if len(found) > 1:
+            raise Malformed("bad_pkcs11_uri", f"{uri}: matches {len(found)} tokens: add ;serial= to select one")
         return found[0]
 
     def session(self, uri: TokenUri, *, write: bool = False) -> pkcs11.Session:
-        """An open session with the URI's token, logged in if there is a PIN. A token has one login for all."""
+        """Return an open session with the URI's token, logged in if there is a PIN. All sessions share one login."""
         token = self.token(uri)
         slot = token.slot.slot_id
         known = self._sessions.get(slot)
@@ -152,7 +152,7 @@ class _Library:
                 session = token.open(rw=write, user_pin=pin)
         except _pkcs11().exceptions.UserAlreadyLoggedIn:
             session = token.open(rw=write)
-        self._sessions[slot] = session  # one that can write takes the place of one that cannot
+        self._sessions[slot] = session  # a read-write session replaces a read-only one
         return session
 
     @contextlib.contextmanager
@@ -170,12 +170,12 @@ class _Library:
             yield pin
         except (errors.PinIncorrect, errors.PinInvalid, errors.PinLenRange) as error:
             self._refused[serial] = digest
-            raise PinRefused(f"{uri}: the token does not take the PIN") from error
+            raise PinRefused(f"{uri}: the token refused the PIN") from error
         except (errors.PinLocked, errors.PinExpired) as error:
-            raise PinRefused(f"{uri}: the PIN is locked or has expired: see to it with the token's own tool") from error
+            raise PinRefused(f"{uri}: the PIN is locked or has expired: reset it with the token's own tool") from error
 
     def public_key(self, uri: TokenUri, private: Any) -> Any:
-        """The public key with the private key's CKA_ID: smart cards label the two differently."""
+        """Return the public key with the private key's CKA_ID, because smart cards label the two differently."""
         constants = _pkcs11().constants
         attribute, kind = constants.Attribute, constants.ObjectClass.PUBLIC_KEY
         if key_id := private[attribute.ID]:
@@ -185,7 +185,7 @@ class _Library:
         return self.key(uri, kind)
 
     def key(self, uri: TokenUri, kind: Any) -> Any:
-        """The private (or public) key that the URI names."""
+        """Return the private or public key object that the URI names."""
         constants = _pkcs11().constants
         wanted: dict[Any, Any] = {constants.Attribute.CLASS: kind}
         if uri.object:
@@ -194,11 +194,11 @@ class _Library:
             wanted[constants.Attribute.ID] = uri.id
         found = list(self.session(uri).get_objects(wanted))
         if not found:
-            hint = "" if uri.pin() else f"; without a PIN it shows none: pin-source=, or {PIN_VARIABLE}"
+            hint = "" if uri.pin() else f"; private keys are hidden without a PIN: set pin-source= or {PIN_VARIABLE}"
             what = "private" if kind == constants.ObjectClass.PRIVATE_KEY else "public"
             raise Malformed("no_such_key", f"{uri}: the token has no such {what} key{hint}")
         if len(found) > 1:
-            raise Malformed("bad_pkcs11_uri", f"{uri}: names {len(found)} keys: add ;id= of the one that is meant")
+            raise Malformed("bad_pkcs11_uri", f"{uri}: matches {len(found)} keys: add ;id= to select one")
         return found[0]
 
 
@@ -208,7 +208,7 @@ def _library(path: str) -> _Library:
 
 
 def _pkcs11() -> Any:
-    """python-pkcs11, which the extra `pkcs11` brings. Raises ModuleNotFoundError."""
+    """Import python-pkcs11 (the extra `pkcs11`). Raises ModuleNotFoundError."""
     import pkcs11
     import pkcs11.constants
     import pkcs11.exceptions
@@ -216,7 +216,7 @@ def _pkcs11() -> Any:
     return pkcs11
 
 
-def _is_named(token: pkcs11.Token, uri: TokenUri) -> bool:
+def _matches_uri(token: pkcs11.Token, uri: TokenUri) -> bool:
     serial = token.serial.decode(errors="replace").strip("\0 ")
     return all(
         wanted == got or not (wanted or name in uri.empty)
@@ -230,9 +230,11 @@ def _is_named(token: pkcs11.Token, uri: TokenUri) -> bool:
 
 
 def _call(uri: TokenUri, what: Callable[[_Library], T], *, again: bool = True) -> T:
-    """Do it, and (`again`) once more with the library begun anew if it fails: the token may have been away."""
+    """Run `what` on the URI's library. With `again`, retry once after reinitialising: the token may have been
+    reinserted.
+    """
     library = _library(uri.module())
-    _pkcs11()  # what is not installed is said first
+    _pkcs11()  # report a missing package first
 
     def twice() -> T:
         errors = (_pkcs11().PKCS11Error, KeyUnavailable)
@@ -250,11 +252,11 @@ def _call(uri: TokenUri, what: Callable[[_Library], T], *, again: bool = True) -
         return library.call(twice)
     except _pkcs11().PKCS11Error as error:
         said = ": ".join(filter(None, (type(error).__name__, str(error))))
-        raise KeyUnavailable(f"{uri}: the token does not do what it is asked: {said}") from error
+        raise KeyUnavailable(f"{uri}: the token operation failed: {said}") from error
 
 
 def _always_authenticates(key: Any) -> bool:
-    """Whether a key wants the PIN again for every signature, as the signature keys of smart cards do."""
+    """Return whether a key needs the PIN for every signature, as the signature keys of smart cards do."""
     try:
         return bool(key[_pkcs11().Attribute.ALWAYS_AUTHENTICATE])
     except _pkcs11().exceptions.AttributeTypeInvalid:
@@ -262,9 +264,9 @@ def _always_authenticates(key: Any) -> bool:
 
 
 class TokenSigner:
-    """A private key that stays in its token."""
+    """A signer whose private key stays in a hardware token."""
 
-    __slots__ = ("_asks_pin", "_generation", "_key", "_public", "alg", "material", "uri")
+    __slots__ = ("_generation", "_key", "_needs_pin", "_public", "alg", "material", "uri")
 
     def __init__(self, uri: TokenUri) -> None:
         if not uri.names_a_key:
@@ -272,7 +274,7 @@ class TokenSigner:
         self.uri = uri
         self._generation = -1
         self._key: Any = None
-        self._asks_pin = False
+        self._needs_pin = False
         self.alg, self.material = _call(uri, self._read)
         self._public = PublicKey.from_material(self.alg, self.material)
 
@@ -292,9 +294,9 @@ class TokenSigner:
     def _sign(self, message: bytes, library: _Library) -> bytes:
         if self._generation != library.generation:
             self._key = library.key(self.uri, _pkcs11().ObjectClass.PRIVATE_KEY)
-            self._asks_pin = _always_authenticates(self._key)
+            self._needs_pin = _always_authenticates(self._key)
             self._generation = library.generation
-        if not self._asks_pin:
+        if not self._needs_pin:
             return self._sign_with(message, None)
         with library.pin(self.uri) as pin:
             return self._sign_with(message, pin)
@@ -303,32 +305,32 @@ class TokenSigner:
         mechanisms = _pkcs11().Mechanism
         if self.alg == EDDSA:
             return bytes(self._key.sign(message, mechanism=mechanisms.EDDSA, pin=pin))
-        # The hash is made here: few tokens have a mechanism that makes it too.
+        # Hash here, because few tokens support ECDSA combined with hashing.
         return es256.in_lower_half(self._key.sign(sha256(message).digest(), mechanism=mechanisms.ECDSA, pin=pin))
 
     def sign(self, message: bytes) -> bytes:
-        """Return the signature in its one spelling, checked. Raises KeyUnavailable."""
+        """Return a verified, canonical signature. Raises KeyUnavailable."""
         try:
             signature = _call(self.uri, partial(self._sign, message))
             self._public.verify(message, signature)
         except Malformed as error:
-            raise KeyUnavailable(str(error)) from error  # it was there when this was made
+            raise KeyUnavailable(str(error)) from error  # the key existed when this signer was created
         except Untrue as error:
             raise KeyUnavailable(f"{self.uri}: the token gave a signature that does not verify") from error
         return signature
 
     def to_pem(self) -> bytes:
-        raise Misuse(f"{self.uri}: a key in a token never leaves it")
+        raise Misuse(f"{self.uri}: a key in a hardware token cannot be exported")
 
 
 def token_key(uri: TokenUri) -> PrivateKey:
-    """The key that a URI names. Raises KeyUnavailable; Malformed if there is none that can sign here."""
+    """Load the hardware key that a URI names. Raises KeyUnavailable, or Malformed if there is no usable key."""
     signer = TokenSigner(uri)
     return PrivateKey(signer.alg, signer)
 
 
 def make_token_key(uri: TokenUri, alg: int) -> PrivateKey:
-    """Make a key in a token, that can never be read out of it. Raises KeyUnavailable, Malformed if it is there."""
+    """Generate a non-exportable key in a hardware token. Raises KeyUnavailable, or Malformed if the key exists."""
     if not uri.object:
         raise Malformed("bad_pkcs11_uri", f"{uri}: expected ;object= with the name of the new key")
 
@@ -338,7 +340,7 @@ def make_token_key(uri: TokenUri, alg: int) -> PrivateKey:
         session = library.session(uri, write=True)
         for name, value in ((attribute.LABEL, uri.object), (attribute.ID, uri.id)):
             if value and list(session.get_objects({attribute.CLASS: kinds.PRIVATE_KEY, name: value})):
-                raise Malformed("key_exists", f"{uri}: there is such a key already; nothing is overwritten")
+                raise Malformed("key_exists", f"{uri}: this key already exists; it was not overwritten")
         kind = {EDDSA: module.KeyType.EC_EDWARDS, ES256: module.KeyType.EC}[alg]
         curve = session.create_domain_parameters(kind, {attribute.EC_PARAMS: _CURVES[alg]}, local=True)
         curve.generate_keypair(
@@ -354,7 +356,7 @@ def make_token_key(uri: TokenUri, alg: int) -> PrivateKey:
 
 
 def describe_token(uri: TokenUri) -> TokenDescription:
-    """What the token of a URI is and can do; no PIN is needed. Raises KeyUnavailable, Malformed."""
+    """Return the identity and capabilities of the URI's token. Needs no PIN. Raises KeyUnavailable or Malformed."""
 
     def describe(library: _Library) -> TokenDescription:
         token = library.token(uri)

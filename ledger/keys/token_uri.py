@@ -1,10 +1,9 @@
-"""Reads the name of a key in hardware: a PKCS #11 URI (RFC 7512).
+"""Parses PKCS #11 URIs (RFC 7512), which identify keys in hardware tokens.
 
     pkcs11:token=kz;object=log?module-path=/usr/lib/softhsm/libsofthsm2.so&pin-source=file:/run/pin
 
-Promises: the PIN is never printed. An attribute that has no effect here is refused, not ignored. That includes the
-library's own description and the name of the slot: token, serial, object and id are enough to find a key on any
-machine.
+Guarantees: the PIN is never printed. An unsupported attribute is refused, not ignored. That includes the library's
+description and the slot's name: token, serial, object and id are enough to find a key on any machine.
 
 The PIN is the `pin-value` of the URI, else the contents of its `pin-source`, else COMITY_PKCS11_PIN. Without a
 `module-path`, COMITY_PKCS11_MODULE names the library.
@@ -30,14 +29,14 @@ MAX_PIN_BYTES = 1024
 _PATH = ("token", "serial", "manufacturer", "model", "object", "id", "type", "slot-id")
 _MAY_BE_EMPTY = ("token", "serial", "manufacturer", "model")
 _QUERY = ("module-path", "pin-source", "pin-value")
-# RFC 8089: with an empty host or none. A bare path is taken too.
+# RFC 8089, with an empty or absent host. A bare path is also accepted.
 _is_file = re.compile(r"(?:file:(?://)?)?/(?!/).*", re.DOTALL).fullmatch
 _is_escaped_well = re.compile(r"(?:%[0-9A-Fa-f]{2}|[^%\s])*", re.ASCII).fullmatch
 
 
 @dataclass(frozen=True, slots=True)
 class TokenUri:
-    """A PKCS #11 URI. What is empty, or None, is not said."""
+    """A parsed PKCS #11 URI. Attributes that were not given are empty or None."""
 
     token: str = ""
     serial: str = ""
@@ -53,7 +52,7 @@ class TokenUri:
     empty: frozenset[str] = frozenset()
 
     def __str__(self) -> str:
-        """The URI again, without a PIN that stands in it."""
+        """Format the URI, without its PIN."""
         path = {
             "token": self.token,
             "serial": self.serial,
@@ -71,23 +70,25 @@ class TokenUri:
         if self.slot_id is not None:
             parts.append(f"slot-id={self.slot_id}")
         query = {"module-path": self.module_path, "pin-source": self.pin_source}
-        asked = "&".join(f"{name}={quote(value, safe='/:')}" for name, value in query.items() if value)
-        return SCHEME + ";".join(parts) + ("?" + asked if asked else "")
+        query_text = "&".join(f"{name}={quote(value, safe='/:')}" for name, value in query.items() if value)
+        return SCHEME + ";".join(parts) + ("?" + query_text if query_text else "")
 
     @property
     def names_a_key(self) -> bool:
-        """Whether it says which object, and not only which token."""
+        """True if the URI identifies a key, and not only a token."""
         return bool(self.object or self.id)
 
     def module(self) -> str:
-        """The path of the token's library. Raises Malformed where nobody has said it."""
+        """Return the path of the PKCS #11 library. Raises Malformed if none is configured."""
         path = self.module_path or os.environ.get(MODULE_VARIABLE, "")
         if not path:
             raise Malformed("bad_pkcs11_uri", f"{self}: expected ?module-path=, or the path in {MODULE_VARIABLE}")
         return path
 
     def pin(self) -> str | None:
-        """The PIN, None where there is none. Raises Malformed if its file holds none, OSError if it cannot be read."""
+        """Return the PIN, or None if none is configured. Raises Malformed or OSError if its file is invalid or
+        unreadable.
+        """
         if self.pin_value:
             return self.pin_value
         if not self.pin_source:
@@ -105,7 +106,9 @@ class TokenUri:
 
 
 def parse_token_uri(text: str) -> TokenUri:
-    """Return what the URI names; Malformed unless all of it would be heeded. No message has the PIN."""
+    """Parse a PKCS #11 URI. Raises Malformed if it is invalid or has unsupported attributes. Errors never show the
+    PIN.
+    """
     if len(text) > MAX_URI_CHARS:
         raise _bad(f"too long: expected at most {MAX_URI_CHARS} characters, got {len(text)}")
     if not text.startswith(SCHEME):
@@ -113,7 +116,7 @@ def parse_token_uri(text: str) -> TokenUri:
     path, _, query = text.removeprefix(SCHEME).partition("?")
     found = _attributes(path, ";", _PATH) | _attributes(query, "&", _QUERY)
     if found.pop("type", b"private") != b"private":
-        raise _bad("type: expected private, or nothing: it is to sign")
+        raise _bad("type: expected private, or no type: signing needs a private key")
     slot = found.pop("slot-id", None)
     if slot is not None and not (slot.isdigit() and len(slot) < 20):
         raise _bad("slot-id: expected a number")
@@ -138,16 +141,16 @@ def _attributes(text: str, separator: str, known: tuple[str, ...]) -> dict[str, 
     for part in text.split(separator) if text else ():
         name, equals, value = part.partition("=")
         if name not in known:
-            # What is no name may be half a PIN that holds an `&`.
+            # An invalid name may be part of a PIN that contains `&`, so it is not shown.
             shown = name if equals and re.fullmatch(r"[a-z0-9-]{1,40}", name) else "something else"
             raise _bad(f"expected {', '.join(known)} {'after' if separator == '&' else 'before'} `?`, got {shown}")
         if name in found:
-            raise _bad(f"{name}: is there twice")
+            raise _bad(f"{name}: is given twice")
         if not (value or (equals and name in _MAY_BE_EMPTY)) or not _is_escaped_well(value):
-            raise _bad(f"{name}: expected text, with blanks and signs as %20")
+            raise _bad(f"{name}: expected text, with spaces and special characters percent-encoded (%20)")
         found[name] = unquote_to_bytes(value)
     return found
 
 
 def _bad(why: str) -> Malformed:
-    return Malformed("bad_pkcs11_uri", f"no PKCS #11 URI that can be used: {why}")
+    return Malformed("bad_pkcs11_uri", f"invalid PKCS #11 URI: {why}")

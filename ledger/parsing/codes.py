@@ -1,8 +1,7 @@
-"""Corrects what keyboards, handwriting and spreadsheets do to a code: other alphabets, spaces, lost zeros.
+"""Normalises codes that keyboards, handwriting and spreadsheets have altered: other alphabets, spaces, lost zeros.
 
-Both tables are for `str.translate`. `LOOK_ALIKES` helps a person who reads a Latin letter and types the Cyrillic one
-that looks the same. `RUSSIAN_KEYS` helps a person, or a scanner, whose keys are right while the keyboard is set to
-Russian.
+Both tables are for `str.translate`. `LOOK_ALIKES` maps Cyrillic letters to the Latin letters that look the same.
+`RUSSIAN_KEYS` recovers text that a person or scanner typed while the keyboard layout was Russian.
 """
 
 from __future__ import annotations
@@ -19,48 +18,52 @@ _RUSSIAN = 'ЁЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЭЯЧСМИТЬБЮё
 RUSSIAN_KEYS = str.maketrans(_RUSSIAN, _LATIN)
 
 _DASHES = str.maketrans(dict.fromkeys("‐‑‒–—―−", "-"))
-_MADE_A_NUMBER = re.compile(r"\d+(?:[.,]\d*)?[eE][+-]\d+|\d{5,}[.,]0+", re.ASCII)
-# Codes have two or four digits before the first point: of 0402.10 a spreadsheet makes 402.1, which has four in all.
+_NUMBER_FORMAT = re.compile(r"\d+(?:[.,]\d*)?[eE][+-]\d+|\d{5,}[.,]0+", re.ASCII)
+# Codes have two or four digits before the first point. A spreadsheet turns 0402.10 into 402.1, which still has four
+# digits.
 _ODD_BEGINNING = re.compile(r"\d(?:\d\d)*[.,-].*", re.ASCII)
 # 10.06.30 becomes 10.06.2030. Codes of eight digits have four, two and two between their points.
-_MADE_A_DATE = re.compile(r"(0[1-9]|[12]\d|3[01])[.-](0[1-9]|1[0-2])[.-](19|20)\d\d", re.ASCII)
+_DATE_FORMAT = re.compile(r"(0[1-9]|[12]\d|3[01])[.-](0[1-9]|1[0-2])[.-](19|20)\d\d", re.ASCII)
 _HASH = re.compile(r"[0-9a-f]{64}", re.ASCII)
 _FORMULA = re.compile(r'="([^"]*)"')
 
 
 def made_a_number(text: str) -> bool:
-    """Whether a spreadsheet has counted what was a code: 4.02212E+08, 402211800.0."""
-    return _MADE_A_NUMBER.fullmatch(plainly(text)) is not None
+    """Return whether a spreadsheet has converted a code to a number, such as 4.02212E+08 or 402211800.0."""
+    return _NUMBER_FORMAT.fullmatch(plainly(text)) is not None
 
 
 def plainly(text: str) -> str:
-    """The text without blanks and what cannot be seen, full-width letters and dashes as usual ones."""
+    """Remove spaces and invisible characters, and convert full-width letters and dashes to ASCII."""
     usual = unicodedata.normalize("NFKC", text).translate(_DASHES)
     return "".join(each for each in usual if not each.isspace() and unicodedata.category(each) not in ("Cf", "Cc"))
 
 
 def hash_digits(text: str) -> str:
-    """The 64 small hexadecimal digits of a SHA-256, as PowerShell, certutil or a mail has it; empty if it is none."""
+    """Normalise a SHA-256 from PowerShell, certutil or a mail to 64 lower-case hex digits. Return "" if it is
+    invalid.
+    """
     digits = plainly(text).replace(":", "").lower()
     return digits if _HASH.fullmatch(digits) else ""
 
 
 def code_digits(text: str, widths: Collection[int]) -> str:
-    """The digits of a code that has as many as one of `widths`, with blanks, points or hyphens between or without.
+    """Return the digits of a code, without spaces, points or hyphens. Their number must be one of `widths`.
 
-    Raises NotUnderstood where a spreadsheet has made a number of it: its first digit or its last ones may be lost.
+    Raises NotUnderstood if the code is invalid, or if a spreadsheet has converted it to a number and may have lost
+    digits.
     """
     written = plainly(text).removeprefix("'")
     if formula := _FORMULA.fullmatch(written):
         written = formula[1]
-    advice = "format the column as text before the codes go in"
+    advice = "format the column as text before entering the codes"
     if made_a_number(written):
         raise NotUnderstood(
-            f"a spreadsheet has made a number of the code, and digits may be lost: got {text[:40]!r}; {advice}"
+            f"a spreadsheet has converted the code to a number, and digits may be lost: got {text[:40]!r}; {advice}"
         )
-    if _MADE_A_DATE.fullmatch(written):
-        raise NotUnderstood(f"a spreadsheet has made a date of the code: got {text[:40]!r}; {advice}")
-    lost = "a spreadsheet may have taken away a zero"
+    if _DATE_FORMAT.fullmatch(written):
+        raise NotUnderstood(f"a spreadsheet has converted the code to a date: got {text[:40]!r}; {advice}")
+    lost = "a spreadsheet may have removed a zero"
     if _ODD_BEGINNING.fullmatch(written):
         raise NotUnderstood(f"expected two or four digits before the first point, got {text[:40]!r}; {lost}; {advice}")
     digits = re.sub(r"[.-]", "", written)

@@ -1,7 +1,7 @@
-"""Reads tables as spreadsheets save them: CSV with any separator, a title above the heading, empty rows and columns.
+"""Parses CSV as spreadsheets save it: with any separator, a title above the header row, and empty rows and columns.
 
-It searches for the heading by the names of the columns, and the separator that finds it is the right one. If a table
-has no heading, the order of the columns counts.
+The header row is found by its column names, and the separator that finds it is used. In a table without a header row,
+columns are identified by their order.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from itertools import islice
 from comity.ledger.parsing.text import NotUnderstood, text_of
 
 SEPARATORS = ",;\t|"
-# A heading is not looked for further down.
+# The header row is searched for in this many rows.
 MAX_ROWS_TO_HEADING = 50
-# Excel writes the separator into a line of its own, and takes it from there.
+# Excel can declare the separator in a line of its own.
 _SEPARATOR_LINE = re.compile(r"sep=(.)\n", re.IGNORECASE)
-_BESIDE_LETTERS = re.compile(r"[\W_]+")
+_NOT_ALPHANUMERIC = re.compile(r"[\W_]+")
 
 Row = tuple[int, dict[str, str]]
 
@@ -30,23 +30,23 @@ def table_of(
     needed: Collection[str],
     order: Sequence[str] = (),
 ) -> Iterator[Row]:
-    """The filled rows below the heading: the line on which each ends, and its cells by the names of their columns.
+    """Yield each non-empty data row: the line on which it ends, and its cells by column name.
 
-    `columns` has the headings of each column, in small letters without blanks and signs; a table without those that
-    are `needed` has its columns in this `order`, if there is one. Raises NotUnderstood.
+    `columns` lists the accepted headings of each column, in lower case without spaces or punctuation. If no header row
+    has all `needed` columns, the columns are read in `order`, if that is given. Raises NotUnderstood.
     """
     text = text_of(data)
-    said = _SEPARATOR_LINE.match(text)
+    declared = _SEPARATOR_LINE.match(text)
     separators = SEPARATORS
-    if said:
-        separators, text = said[1], "\n" + text[said.end() :]  # the lines keep their numbers
+    if declared:
+        separators, text = declared[1], "\n" + text[declared.end() :]  # the lines keep their numbers
     for separator in separators:
         heading = _heading(text, separator, columns, needed)
         if heading is not None:
-            yield from _below(text, separator, *heading)
+            yield from _rows_below_header(text, separator, *heading)
             return
     if order:
-        yield from _in_order(text, separators, order)
+        yield from _rows_by_position(text, separators, order)
         return
     wanted = " and ".join(f"{name} ({' or '.join(columns[name])})" for name in needed)
     line, row = next(_rows(text, separators[0]), (1, []))
@@ -56,10 +56,10 @@ def table_of(
 def _heading(
     text: str, separator: str, columns: Mapping[str, Collection[str]], needed: Collection[str]
 ) -> tuple[int, int, dict[str, int]] | None:
-    """The line of the heading, how many columns it has, and which column is where."""
+    """Find the header row. Return its line, its width and the position of each column, or None."""
     try:
         for line, row in islice(_rows(text, separator), MAX_ROWS_TO_HEADING):
-            names = [_BESIDE_LETTERS.sub("", cell.casefold()) for cell in row]
+            names = [_NOT_ALPHANUMERIC.sub("", cell.casefold()) for cell in row]
             found = {
                 column: next(names.index(heading) for heading in headings if heading in names)
                 for column, headings in columns.items()
@@ -68,18 +68,18 @@ def _heading(
             if found.keys() >= set(needed):
                 return line, len(row), found
     except NotUnderstood:
-        return None  # with this separator a cell has quotation marks that are none of CSV
+        return None  # the quoting is invalid with this separator
     return None
 
 
-def _below(text: str, separator: str, at: int, width: int, places: dict[str, int]) -> Iterator[Row]:
+def _rows_below_header(text: str, separator: str, at: int, width: int, places: dict[str, int]) -> Iterator[Row]:
     for line, row in _rows(text, separator, following=at):
         if any(row[width:]) or len(row) <= max(places.values()):
             raise NotUnderstood(f"expected {width} columns as in the heading, got {len(row)}", line)
         yield line, {column: row[place] for column, place in places.items()}
 
 
-def _in_order(text: str, separators: str, order: Sequence[str]) -> Iterator[Row]:
+def _rows_by_position(text: str, separators: str, order: Sequence[str]) -> Iterator[Row]:
     def fits(row: list[str]) -> bool:
         return len(row) >= len(order) and not any(row[len(order) :])
 
@@ -100,13 +100,13 @@ def _in_order(text: str, separators: str, order: Sequence[str]) -> Iterator[Row]
         error = NotUnderstood(f"expected {len(order)} columns, got {len(row)}", line)
         if begun or sum(map(bool, row)) > 1:
             raise error
-        title = title or error  # what has one cell alone, and stands above all others
+        title = title or error  # a row of one cell above the data is a title
     if title is not None and not begun:
         raise title
 
 
 def _rows(text: str, separator: str, following: int = 0) -> Iterator[tuple[int, list[str]]]:
-    """The rows that hold anything, below a line, each with the line on which it ends; cells without blanks around."""
+    """Yield the non-empty rows after line `following`, each with its last line number and its stripped cells."""
     reader = csv.reader(StringIO(text), delimiter=separator, skipinitialspace=True, strict=True)
     try:
         for row in reader:

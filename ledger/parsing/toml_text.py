@@ -1,7 +1,7 @@
-"""Reads TOML that people write, and knows the line of each field.
+"""Parses hand-written TOML, and finds the line of each field.
 
-The standard parser has no line numbers. So the line is found again in the text, by header and key. A header inside a
-long string could give a wrong line number; nothing else depends on it.
+The standard parser has no line numbers, so lines are found by scanning the text for headers and keys. A header inside a
+multi-line string could give a wrong line number; nothing else depends on it.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ _PLACE = re.compile(r" \(at line (\d+), column (\d+)\)$| \(at end of document\)$
 
 
 class TomlText:
-    """One document: its `values`, and where each field of it stands. Raises NotUnderstood."""
+    """A parsed TOML document: its `values`, and the line number of each field. Raises NotUnderstood."""
 
     def __init__(self, data: bytes | str) -> None:
         self._text = text_of(data) if isinstance(data, bytes) else data
         try:
             self.values: dict[str, Any] = tomllib.loads(self._text)
-        except ValueError as error:  # TOMLDecodeError is one; a number of thousands of digits is only that
+        except ValueError as error:  # a TOMLDecodeError, or a number with thousands of digits
             raise self._malformed(str(error)) from error
         except RecursionError as error:
             raise NotUnderstood("is nested too deeply") from error
@@ -39,7 +39,7 @@ class TomlText:
         return NotUnderstood(f"is not TOML: {what}", line, column)
 
     def line_of(self, field: str) -> int:
-        """The line of a field, as `peers[0].name`, or of the nearest table around it."""
+        """Return the line of a field, such as `peers[0].name`, or of the nearest enclosing table."""
         return nearest_line(field, self._lines)
 
     @cached_property
@@ -57,7 +57,7 @@ class TomlText:
 
 
 def _enter(name: str, repeated: bool, counts: dict[str, int]) -> str:
-    """The path of a header with the number of each array element it stands in: `passes[3].seal_broken`."""
+    """Return the path of a table header with its array indexes, such as `passes[3].seal_broken`."""
     path = ""
     parts = name.split(".")
     for depth, part in enumerate(parts):

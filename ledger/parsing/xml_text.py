@@ -1,8 +1,8 @@
 """Converts an XML document to UTF-8 from the encoding that it declares (XML 1.0, section 4.3.3 and appendix F).
 
-If the declaration is wrong, some program saved the document in another encoding and kept its first line. A byte order
-mark is certain, so it decides. If the bytes could be read in both ways, the document is refused: a guess could change a
-name in it.
+The declaration can be wrong, if a program saved the document in another encoding and kept its first line. A byte order
+mark overrides it. If the bytes are valid in both encodings, the document is refused, because a guess could change a
+name.
 """
 
 from __future__ import annotations
@@ -11,14 +11,13 @@ import re
 
 from comity.ledger.parsing.text import NotUnderstood, text_of, utf_of
 
-# Names that documents declare, and the Python codec. None of the others is for text that people exchange here, and some
-# of what Python calls a codec is none of text at all.
+# Declared encoding names and their Python codecs. Other codecs are not used in this region, and some are not for text.
 _ENCODINGS = {
     "us-ascii": "ascii",
     "windows-1251": "cp1251",
     "cp1251": "cp1251",
     "windows-1252": "cp1252",
-    "iso-8859-1": "cp1252",  # so programs on Windows name it; the standard has controls for its dashes and quotes
+    "iso-8859-1": "cp1252",  # Windows programs use this name for cp1252
     "iso-8859-5": "iso8859-5",
     "koi8-r": "koi8-r",
     "gb18030": "gb18030",
@@ -29,11 +28,11 @@ _UNICODE = ("utf-8", "utf8", "utf-16", "utf-16le", "utf-16be")
 _DECLARED = re.compile(
     rb"""<\?xml\s+version\s*=\s*(?:"[^"]*"|'[^']*')\s+encoding\s*=\s*["']([A-Za-z0-9._-]{1,40})["']"""
 )
-_FOREIGN = re.compile(rb"[\x80-\xff]+")
+_NON_ASCII = re.compile(rb"[\x80-\xff]+")
 
 
 def utf8_of_xml(data: bytes) -> bytes:
-    """The document in UTF-8, whatever its first line says. Raises NotUnderstood."""
+    """Convert an XML document to UTF-8. Its declaration is left unchanged. Raises NotUnderstood."""
     declared = _DECLARED.match(data)
     name = declared[1].decode("ascii").lower() if declared else "utf-8"
     if name in _UNICODE or utf_of(data) != "utf-8":
@@ -42,12 +41,12 @@ def utf8_of_xml(data: bytes) -> bytes:
         known = ", ".join(("UTF-8", "UTF-16", *_ENCODINGS))
         raise NotUnderstood(f"expected one of the encodings {known}, got {name!r}", 1)
     codec = _ENCODINGS[name]
-    foreign = _FOREIGN.search(data)
+    foreign = _NON_ASCII.search(data)
     if foreign and _is_utf8(data):
         this, that = (foreign[0][:60].decode(each, "replace") for each in (codec, "utf-8"))
         raise NotUnderstood(
-            f"says that it is {name}, and can be read as UTF-8 as well: here stands {this!r} or {that!r}; save it as "
-            "UTF-8, and say so in its first line",
+            f"declares {name}, but is also valid UTF-8: this line has either {this!r} or {that!r}; save it as "
+            "UTF-8, and declare that in its first line",
             data.count(b"\n", 0, foreign.start()) + 1,
         )
     try:
@@ -55,7 +54,7 @@ def utf8_of_xml(data: bytes) -> bytes:
     except UnicodeDecodeError as error:
         line = data.count(b"\n", 0, error.start) + 1
         raise NotUnderstood(
-            f"is not {name}, as its first line says, got byte {data[error.start]:#04x}", line
+            f"is not valid {name}, which its first line declares: got byte {data[error.start]:#04x}", line
         ) from error
     return text_of(text.encode()).encode()
 

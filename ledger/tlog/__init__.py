@@ -1,7 +1,5 @@
-"""The transparency log: its tree, its signed notes, and all proofs that depend on them.
+"""The transparency log's formats: entries, signed notes, checkpoints, policies and proofs.
 
-Promises: one small file for each format, which both reads and writes it. Tools that others wrote can verify the same
-files.
-
-Does not: store anything, or know what an entry means.
+Each format has one small module that both reads and writes it. Third-party tools can verify the same files. This
+package stores nothing and does not interpret statements.
 """

@@ -1,12 +1,12 @@
 """Policy files (C2SP tlog-policy): which keys to trust, and how many of them must have signed.
 
-Promises: it reads the whole grammar (logs, witnesses, groups of `all`, `any` or k, `quorum none`), with every rule
-about duplicates and the order of lines. A checkpoint is valid if a listed log has signed it, and if the witnesses that
-cosigned it satisfy the quorum. The answer says who signed, when, and who is missing. Names are bytes of any kind; bytes
-that are no text are kept as surrogates, so nothing is lost.
+The whole grammar is supported (logs, witnesses, groups of `all`, `any` or k, `quorum none`), with every rule about
+duplicates and the order of lines. A checkpoint is valid if a listed log has signed it, and the witnesses that cosigned
+it satisfy the quorum. The result reports who signed, when, and who is missing. Names may be any bytes; those that are
+not UTF-8 are kept as surrogates, so nothing is lost.
 
-Does not: fetch anything from the URLs in the file; accept keys of other types than 0x01 and 0x06 (logs), and 0x04, 0x06
-and 0xff (witnesses); judge whether the time of a cosignature is plausible.
+Logs may have key types 0x01 and 0x06, and witnesses 0x04, 0x06 and 0xff. The URLs in the file are never fetched, and
+the times of cosignatures are not checked for plausibility.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ _match_threshold = re.compile(r"[1-9][0-9]{0,2}", re.ASCII).fullmatch
 
 @dataclass(frozen=True, slots=True)
 class Log:
-    """A log whose checkpoints are believed; its key's name is its origin."""
+    """A trusted log. The name of its key is its origin."""
 
     key: VerifierKey
     url: str | None = None
@@ -73,7 +73,7 @@ class Witness:
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """Members, at least `threshold` of which must have witnessed a checkpoint for the group to have."""
+    """A named group of witnesses or other groups, which is satisfied when at least `threshold` members are."""
 
     name: str
     threshold: int
@@ -111,7 +111,7 @@ class Pin:
 
 @dataclass(frozen=True, slots=True)
 class QuorumResult:
-    """Who vouched for one checkpoint."""
+    """The result of checking a checkpoint against a policy: who signed, when, and who is missing."""
 
     checkpoint: Checkpoint
     log: Log | None  # the listed log that signed, if any did
@@ -128,12 +128,12 @@ class QuorumResult:
 
     @property
     def satisfied(self) -> bool:
-        """Whether the checkpoint is valid under the policy."""
+        """Return whether the checkpoint is valid under the policy."""
         return self.log is not None and self.quorum_met
 
     @property
     def told(self) -> str:
-        """In words, who cosigned and when; unless that is enough, who is missing."""
+        """A description of who cosigned and when, and of who is missing if the quorum is not met."""
         signed = ", ".join(signed_text(name, at_s) for name, at_s in self.timestamps.items()) or "nobody"
         told = f"{self.quorum}: cosigned by {signed}"
         if not self.quorum_met:
@@ -142,7 +142,9 @@ class QuorumResult:
 
     @property
     def may_be_backdated(self) -> bool:
-        """Whether retired keys signed it, and it is not their pinned checkpoint: they could have signed it later."""
+        """Return whether retired keys signed it, and it is not their pinned checkpoint: they could have signed it
+        later.
+        """
         return self.pin is not None and self.pin.root != self.checkpoint.root
 
     def _with_remark(self, text: str) -> str:
@@ -162,7 +164,14 @@ class QuorumResult:
 
 @dataclass(frozen=True)
 class Policy:
-    """Logs, witnesses, groups in order of definition, and the name that must have witnessed."""
+    """The keys that a verifier trusts, and how many of them must have signed. Create one with `parse_policy`.
+
+    Attributes:
+        logs: The trusted logs. One of them must have signed a checkpoint.
+        witnesses: The trusted cosigners.
+        groups: Groups of cosigners with their thresholds, in order of definition.
+        quorum: The name of the witness or group that must have cosigned, or `none`.
+    """
 
     logs: tuple[Log, ...]
     witnesses: tuple[Witness, ...]
@@ -173,7 +182,7 @@ class Policy:
 
     @property
     def told(self) -> str:
-        """In words, how much it asks for."""
+        """A short description of what the policy requires."""
         return f"{len(self.logs)} log, {len(self.witnesses)} witnesses, quorum {self.quorum}"
 
     # A plain policy has one period that never ends. `ledger.tlog.trust.TrustPolicy` overrides these six.
@@ -213,10 +222,19 @@ class Policy:
         return {(witness.key.name, witness.key.key_id): witness for witness in self.witnesses}
 
     def check(self, note: Note) -> QuorumResult:
-        """Verify every signature of a known key on a checkpoint note and weigh them.
+        """Verify the signatures on a checkpoint note, and report whether they satisfy the policy.
 
-        Lines of unknown keys are ignored. Untrue if a known key's signature is bad, as such a note has been tampered
-        with; Malformed if the note is no checkpoint. Whether what remains is enough is in the result.
+        Lines of unknown keys are ignored.
+
+        Args:
+            note: The parsed checkpoint note.
+
+        Returns:
+            Who signed and who is missing. Its `satisfied` is true if the checkpoint is valid under the policy.
+
+        Raises:
+            Untrue: A signature of a known key is invalid, so the note has been tampered with.
+            Malformed: The note is not a checkpoint.
         """
         checkpoint = parse_checkpoint(note.text)
         log: Log | None = None
@@ -250,7 +268,7 @@ class Policy:
         return self.quorum == NONE or self.quorum in self._witnessed(witnesses)
 
     def _witnessed(self, signed: Iterable[str]) -> set[str]:
-        """Return the names, of witnesses and groups, that have witnessed when these witnesses have signed."""
+        """Return the names of the witnesses and groups that are satisfied when these witnesses have signed."""
         witnessed = set(signed)
         for group in self.groups:  # members precede the groups that they are in
             if sum(member in witnessed for member in group.members) >= group.threshold:
@@ -268,14 +286,14 @@ def _verify_log(log: Log, checkpoint: Checkpoint, text: str, signature: NoteSign
 
 
 def verify_checkpoint(note_bytes: bytes, policy: Policy) -> Checkpoint:
-    """Return the checkpoint of a note that is valid under the policy; Malformed or Untrue otherwise."""
+    """Verify a checkpoint note under a policy and return the checkpoint. Raises Malformed or Untrue."""
     result = policy.check(parse_note(note_bytes))
     result.check()
     return result.checkpoint
 
 
 class _Parser:
-    """What the lines read so far have defined."""
+    """The state of the policy parser: the definitions read so far."""
 
     def __init__(self) -> None:
         self.logs: list[Log] = []
@@ -377,12 +395,12 @@ def _key(vkey: str, algorithms: tuple[int, ...]) -> VerifierKey:
 
 
 def parse_plain_policy(data: bytes) -> Policy:
-    """Return the policy that the file is; Malformed, naming the line, if it is none."""
+    """Parse a C2SP policy file. Raises Malformed, naming the line, if it is invalid."""
     if len(data) > MAX_POLICY_BYTES:
         raise Malformed("too_large", f"policy is too large: expected at most {MAX_POLICY_BYTES} bytes, got {len(data)}")
     check_unaltered("bad_policy", data)
     if data and not data.endswith(b"\n"):
-        raise _bad("last line does not end in a newline: is the file cut short?")
+        raise _bad("last line does not end in a newline: is the file truncated?")
     forbidden = _FORBIDDEN.search(data)
     if forbidden:
         raise _bad(f"octet is not allowed: got {forbidden[0][0]:#04x} at byte {forbidden.start()}")
@@ -401,7 +419,7 @@ def parse_plain_policy(data: bytes) -> Policy:
 
 
 def format_policy(policy: Policy) -> bytes:
-    """Return the policy as a file, without comments. Misuse if it breaks a rule of the format."""
+    """Return the policy as a file, without comments. Raises Misuse if it breaks a rule of the format."""
     lines = [" ".join(["log", format_vkey(log.key), *([log.url] if log.url else [])]) for log in policy.logs]
     for witness in policy.witnesses:
         url = [witness.url] if witness.url else []
@@ -416,7 +434,7 @@ def format_policy(policy: Policy) -> bytes:
     try:
         parsed = parse_plain_policy(data)
     except Malformed as error:
-        raise Misuse(f"no such policy can be: {error}") from error
+        raise Misuse(f"cannot build a valid policy: {error}") from error
     if parsed != policy:
         raise Misuse("policy cannot be written: a name or url would be read differently")
     return data

@@ -1,11 +1,11 @@
-"""The further cosigners that both authorities have agreed on, and the policy that follows from them.
+"""Parses the extra cosigners that both authorities have agreed on, and merges them into a policy.
 
-What they agree on is the part of a policy (`ledger.tlog.policy`) that is about further cosigners alone: their `witness`
-lines, groups, and a `quorum` that says which of them a checkpoint needs. Validators come and go, so their own lines are
-not in it; `with_agreed` puts both together, the same way for validators, for those who verify, and for an audit.
+The agreed text is the part of a policy (`ledger.tlog.policy`) that concerns extra cosigners only: their `witness`
+lines, groups, and a `quorum` that says which of them a checkpoint needs. Validators change over time, so they are not
+in it. `with_agreed` merges the two, in the same way for validators, verifiers and audits.
 
-Promises: a text that was taken can be put together with the policy of any validators, whatever they are called and
-whatever keys they have. One key counts once: a validator's own cosignature never stands for a further one.
+Guarantees: an accepted text can be merged with the policy of any validators, whatever their names and keys. Each key
+counts once: a validator's own cosignature never counts as an extra one.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from comity.ledger.tlog.note import COSIGNATURE_V1
 
 EVERYBODY = "everybody"
 DEMANDED = "further"
-# Every validator verifies a signature of each, now and then.
+# Limited because every validator regularly verifies a signature of each.
 MAX_AGREED_COSIGNERS = 32
 
 
 @dataclass(frozen=True, slots=True)
 class Agreed:
-    """An agreed text, and from where on it counts."""
+    """The agreed list of extra cosigners, with the block and the proposal that put it in force."""
 
     text: str
     from_height: int
@@ -38,7 +38,7 @@ class Agreed:
 
 
 def parse_agreed(text: str) -> Policy:
-    """The further cosigners of a text; Malformed unless they are all that it names, and it demands some of them."""
+    """Parse an agreed text. Raises Malformed unless it lists only extra cosigners and requires some of them."""
     policy = parse_plain_policy(text.encode())
     if policy.logs:
         raise _bad("expected no log line: each authority's policy has its own")
@@ -59,9 +59,10 @@ def parse_agreed(text: str) -> Policy:
 
 
 def agreed_lines(file: bytes) -> str | None:
-    """The text to agree on, from a file of people: without comments, and where it demands nobody, all are demanded.
+    """Convert a hand-written file to the text to propose: remove comments, and require all cosigners if it has no
+    quorum.
 
-    None for a file without lines. Malformed if it cannot be agreed on.
+    Returns None for an empty file. Raises Malformed if the result is invalid.
     """
     rows = [line.strip() for line in file.decode("utf-8-sig", "surrogateescape").splitlines()]
     rows = [row for row in rows if row and not row.startswith("#")]
@@ -70,7 +71,7 @@ def agreed_lines(file: bytes) -> str | None:
     words = [row.split() for row in rows]
     if not any(each[0] == "quorum" for each in words):
         if any(each[0] == "group" for each in words):
-            raise _bad("groups, and no quorum line that names one")
+            raise _bad("groups are defined, but no quorum line names one")
         names = " ".join(each[1] for each in words if each[0] == "witness" and len(each) > 1)
         rows += [f"group {DEMANDED} all {names}", f"quorum {DEMANDED}"]
     text = "".join(f"{row}\n" for row in rows)
@@ -79,20 +80,20 @@ def agreed_lines(file: bytes) -> str | None:
 
 
 def with_agreed(members: Policy, agreed: Policy) -> Policy:
-    """The policy of the validators, and what was agreed beside it: both quorums have to be met."""
+    """Merge the validators' policy with the agreed extra cosigners. The result requires both quorums."""
     agreed = beside(members, agreed)
     if agreed.quorum == NONE:
         return members
     taken = {each.name for each in members.witnesses} | {each.name for each in members.groups}
     names: dict[str, str] = {}
     for name in (*(each.name for each in agreed.witnesses), *(each.name for each in agreed.groups)):
-        names[name] = _free(name, taken)
+        names[name] = _unused_name(name, taken)
         taken.add(names[name])
     witnesses = [replace(each, name=names[each.name]) for each in agreed.witnesses]
     groups = [
         Group(names[each.name], each.threshold, tuple(names[name] for name in each.members)) for each in agreed.groups
     ]
-    both = _free(EVERYBODY, taken)
+    both = _unused_name(EVERYBODY, taken)
     return replace(
         members,
         witnesses=(*members.witnesses, *witnesses),
@@ -102,7 +103,7 @@ def with_agreed(members: Policy, agreed: Policy) -> Policy:
 
 
 def beside(members: Policy, agreed: Policy) -> Policy:
-    """What is left to demand without those that cosign as validators: as many as before, or all that there are."""
+    """Remove the validators' keys from the agreed policy. A threshold is lowered only if too few members remain."""
     keys = {
         each.key.public_key for each in members.witnesses if each.url is None and each.key.algorithm == COSIGNATURE_V1
     }
@@ -119,8 +120,8 @@ def beside(members: Policy, agreed: Policy) -> Policy:
     )
 
 
-def _free(name: str, taken: set[str]) -> str:
-    """A name that no other line has; what it is called says nothing about who counts."""
+def _unused_name(name: str, taken: set[str]) -> str:
+    """Return the name, with suffixes added until it is unused. Names do not affect whose signatures count."""
     while name in taken:
         name += "-further"
     return name

@@ -1,14 +1,14 @@
-"""What a validator signs in COSE besides its cosignatures: who signed, and whether that is enough for a policy.
+"""Checks validators' COSE signatures against a policy: who signed, and whether that meets the quorum.
 
-A validator has one signing key, and every policy lists it as a witness. The same key signs COSE receipts
-(`ledger.tlog.receipt`) and crossing passes (`contracts.documents.crossing_pass`). So the policy file alone says whom to
-believe, and how many of each side. The signed bytes begin differently for each use, so no signature can be taken for
-one of another use: a cosignature with `cosignature/v1`, a receipt with the Sig_structure of context `Signature1`, a
-pass with that of context `Signature` (RFC 9052 section 4.4); the types that they name differ too.
+A validator has one signing key, which every policy lists as a witness. The same key signs cosignatures, COSE receipts
+(`ledger.tlog.receipt`) and crossing passes (`contracts.documents.crossing_pass`). So the policy alone decides who is
+trusted, and how many of each side are needed. The three uses are domain-separated: the signed bytes begin with
+`cosignature/v1`, or are a Sig_structure with context `Signature1` (receipts) or `Signature` (passes; RFC 9052 section
+4.4). Their content types differ too.
 
-Promises: one bad signature of a known key makes everything invalid, even if there are enough others, as on a
-checkpoint. Unknown keys are ignored. If a policy demands no witness, at least one must have signed all the same,
-because here there is no signature of the log itself.
+Guarantees: as on a checkpoint, one invalid signature of a known key invalidates everything, even if there are enough
+others. Unknown keys are ignored. Even if a policy requires no witness, at least one must have signed, because the log
+itself does not sign here.
 """
 
 from __future__ import annotations
@@ -31,12 +31,12 @@ ALG, CONTENT_TYPE, KID = 1, 3, 4
 
 @lru_cache(_MAX_KIDS)
 def kid_of(public_key: bytes) -> bytes:
-    """Return the RFC 9679 thumbprint of a validator's Ed25519 key: how COSE names what a vkey spells otherwise."""
+    """Return the COSE key id (RFC 9679 thumbprint) of a validator's Ed25519 key."""
     return PublicKey.from_material(EDDSA, public_key).kid
 
 
 def witness_of(policy: Policy, kid: bytes) -> Witness | None:
-    """Return the witness of a policy that a key is of, or None."""
+    """Return the policy's witness that has this key id, or None."""
     for witness in policy.witnesses:
         if witness.key.algorithm == COSIGNATURE_V1 and kid_of(witness.key.public_key) == kid:
             return witness
@@ -49,14 +49,14 @@ def period_of(policy: Policy, kids: Collection[bytes]) -> tuple[Policy, Pin | No
 
 
 def check_log(policy: Policy, origin: str) -> None:
-    """Raise Untrue unless the policy believes the log of this origin."""
+    """Raise Untrue unless the policy trusts the log of this origin."""
     if all(log.key.name != origin for log in policy.logs):
         known = ", ".join(log.key.name for log in policy.logs) or "none"
         raise Untrue("unknown_log", f"made for another log: expected {known}, got {origin}")
 
 
 def check_enough(policy: Policy, signed: Iterable[str]) -> None:
-    """Raise Untrue unless these witnesses are as many, of each side, as the policy demands."""
+    """Raise Untrue unless these witnesses meet the policy's quorum."""
     names = list(dict.fromkeys(signed))
     if names and policy.quorum_met_by(names):
         return
@@ -67,7 +67,7 @@ def check_enough(policy: Policy, signed: Iterable[str]) -> None:
 
 
 def check_kids(code: str, kids: list[bytes]) -> None:
-    """Raise Malformed unless there is one signer at least, not too many, and none twice."""
+    """Raise Malformed unless there are 1 to `MAX_ATTESTERS` well-formed key ids, without duplicates."""
     if not 1 <= len(kids) <= MAX_ATTESTERS:
         raise Malformed(code, f"expected 1 to {MAX_ATTESTERS} signatures, got {len(kids)}")
     if any(len(kid) != KID_BYTES for kid in kids):
@@ -77,7 +77,7 @@ def check_kids(code: str, kids: list[bytes]) -> None:
 
 
 def members(code: str, what: str, data: bytes, labels: set[int], max_bytes: int) -> dict[str | int, cbor.Value]:
-    """Return the map that a header is; Malformed unless it has exactly these labels."""
+    """Decode a COSE header map. Raises Malformed unless it has exactly these labels."""
     header = cbor.decode(data, max_bytes=max_bytes)
     if type(header) is not dict or header.keys() != labels:
         got = ", ".join(map(repr, header))[:80] if type(header) is dict else type(header).__name__

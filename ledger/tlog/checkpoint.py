@@ -1,9 +1,8 @@
-"""Checkpoints: C2SP tlog-checkpoint, three lines, no extensions.
+"""Formats, parses and signs checkpoints (C2SP tlog-checkpoint): three lines with origin, size and root.
 
-Promises: origin, size and root have exactly one form. The log's signature over them has note type 0x01, and the origin
-as its key name.
+Each checkpoint has one canonical form. The log's signature has note type 0x01, and the origin as its key name.
 
-Does not: accept extension lines. Cosigners would vouch for a line whose meaning nobody checks.
+Extension lines are refused, because cosigners would sign a line whose meaning nobody checks.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ from comity.ledger.tlog.note import (
 
 @dataclass(frozen=True, slots=True)
 class Checkpoint:
-    """The head of a log's tree: which log, how many leaves, which root."""
+    """The head of a log's Merkle tree: the log's name, its number of entries and its root hash."""
 
     origin: str
     size: int
@@ -38,12 +37,12 @@ def checkpoint_body(checkpoint: Checkpoint) -> str:
     if not is_key_name(checkpoint.origin):
         raise Misuse(f"origin must be usable as a key name: got {checkpoint.origin!r}")
     if not 0 <= checkpoint.size <= MAX_TREE_SIZE or len(checkpoint.root) != HASH_BYTES:
-        raise Misuse(f"no such checkpoint: size {checkpoint.size}, root of {len(checkpoint.root)} bytes")
+        raise Misuse(f"invalid checkpoint: size {checkpoint.size}, root of {len(checkpoint.root)} bytes")
     return f"{checkpoint.origin}\n{checkpoint.size}\n{encode_base64(checkpoint.root)}\n"
 
 
 def parse_checkpoint(text: str) -> Checkpoint:
-    """Return the checkpoint that a note's text is; Malformed unless it is exactly three lines in their one spelling."""
+    """Parse the text of a checkpoint note. Raises Malformed unless it is exactly three canonical lines."""
     lines = text.split("\n")
     if len(lines) != 4 or lines[3]:
         raise Malformed("bad_checkpoint", f"checkpoint must be three lines: got {len(lines) - 1}")
@@ -61,7 +60,7 @@ def parse_checkpoint(text: str) -> Checkpoint:
 
 
 def log_verifier(origin: str, public_key: bytes) -> VerifierKey:
-    """Return the key that a log signs its checkpoints with."""
+    """Return the public key that verifies a log's checkpoints."""
     return VerifierKey(origin, ED25519, public_key)
 
 

@@ -1,13 +1,12 @@
-"""Cosignatures: C2SP tlog-cosignature, with Ed25519 (note type 0x04) and with ML-DSA-44 (note type 0x06).
+"""Creates and verifies cosignatures (C2SP tlog-cosignature) with Ed25519 (note type 0x04) and ML-DSA-44 (type 0x06).
 
 The national algorithms SM2 and GOST R 34.10-2012 are used in the same way as ML-DSA-44 (note type 0xff).
 
-Promises: a cosignature says that, at the time in it, this tree was the largest consistent one that its signer had seen.
-The time is part of what is signed. A cosignature that is not Ed25519 also includes the name of its signer. Its time may
-be 0: then it says that the tree is consistent with everything that its signer saw, but not when.
+A cosignature states that, at its signed timestamp, this tree was the largest consistent one that its signer had seen.
+With algorithms other than Ed25519, the signer's name is signed too, and the time may be 0: the cosignature then states
+only that the tree is consistent with everything that its signer has seen.
 
-Does not: sign or check subtrees that do not begin at the first leaf, or judge whether a time is plausible. The caller
-has a clock and does.
+Subtrees that do not begin at the first leaf are not supported. The caller decides whether a timestamp is plausible.
 """
 
 from __future__ import annotations
@@ -31,9 +30,9 @@ from comity.ledger.tlog.note import (
 
 MAX_TIMESTAMP_S = (1 << 63) - 1
 TIMESTAMP_BYTES = 8
-# Keys whose signatures are of the second message, `subtree_message`.
+# Key types that sign `subtree_message` instead of `cosigned_message`.
 SUBTREE_KEYS = (SUBTREE_V1, IDENTIFIED)
-# What follows the key id in a line, by the type of its key; and in any line, for type 0xff has several lengths.
+# The length of a signature line after the key id, by key type; then all valid lengths, since type 0xff has several.
 LINE_BYTES = {
     COSIGNATURE_V1: TIMESTAMP_BYTES + eddsa.SIGNATURE_BYTES,
     SUBTREE_V1: TIMESTAMP_BYTES + mldsa44.SIGNATURE_BYTES,
@@ -43,12 +42,12 @@ _SUBTREE_LABEL = b"subtree/v1\n\0"
 
 
 def cosigned_message(body: str, timestamp_s: int) -> bytes:
-    """Return what a cosigner signs with Ed25519: two lines, then the whole text of the checkpoint."""
+    """Return the message that an Ed25519 cosigner signs: two header lines, then the checkpoint text."""
     return f"cosignature/v1\ntime {timestamp_s}\n{body}".encode()
 
 
 def subtree_message(name: str, timestamp_s: int, checkpoint: Checkpoint) -> bytes:
-    """Return what a cosigner signs with all but Ed25519: the whole tree as the subtree from its first leaf on."""
+    """Return the message that cosigners of other algorithms sign: the whole tree, as a subtree starting at leaf 0."""
     cosigner, origin = name.encode(), checkpoint.origin.encode()
     start, end = (0).to_bytes(8, "big"), checkpoint.size.to_bytes(8, "big")
     return b"".join(
@@ -75,7 +74,7 @@ def cosign(signing_key: NoteSigner, name: str, checkpoint: Checkpoint, timestamp
 
 
 class SubtreeCosigner:
-    """A cosigner's private key of another algorithm than Ed25519. The name goes in with each signature."""
+    """Base class of cosigner private keys other than Ed25519. The cosigner's name is passed with each signature."""
 
     __slots__ = ("_signer",)
     _scheme: ClassVar[type[mldsa44.Signer | sm2.Signer | gost3410.Signer]]
@@ -88,32 +87,32 @@ class SubtreeCosigner:
 
     @classmethod
     def generate(cls) -> Self:
-        """Make a new key."""
+        """Generate a new key."""
         cosigner = cls.__new__(cls)
         cosigner._signer = cls._scheme.generate()
         return cosigner
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Self:
-        """Read a key from unencrypted PKCS #8; Malformed if it is of another algorithm."""
+        """Read a key from unencrypted PKCS #8. Raises Malformed if it is of another algorithm."""
         cosigner = cls.__new__(cls)
         cosigner._signer = cls._scheme.from_pem(pem)
         return cosigner
 
     def to_pem(self) -> bytes:
-        """Return the key as unencrypted PKCS #8; whoever stores it guards it."""
+        """Return the key as unencrypted PKCS #8; the caller must protect it."""
         return self._signer.to_pem()
 
     def verifier(self, name: str) -> VerifierKey:
         """Return the public key under the name of its cosigner."""
         if not is_key_name(name):
-            raise Misuse(f"no such key name: {name!r}")
+            raise Misuse(f"invalid key name: {name!r}")
         return VerifierKey(name, self._type, self._identifier + self._signer.material)
 
     def cosign(self, name: str, checkpoint: Checkpoint, timestamp_s: int) -> NoteSignature:
-        """Return the cosignature line for a checkpoint, made at a time in Unix seconds; 0: it does not say when."""
+        """Return the cosignature line for a checkpoint, at a time in Unix seconds (0 for no time)."""
         _check_time(timestamp_s)
-        checkpoint_body(checkpoint)  # Misuse if there can be no such checkpoint
+        checkpoint_body(checkpoint)  # raises Misuse if the checkpoint is invalid
         key = self.verifier(name)
         signature = self._signer.sign(subtree_message(name, timestamp_s, checkpoint))
         return NoteSignature(name, key.key_id, timestamp_s.to_bytes(TIMESTAMP_BYTES, "big") + signature)
@@ -123,7 +122,7 @@ class SubtreeCosigner:
 
 
 class MlDsaCosigner(SubtreeCosigner):
-    """ML-DSA-44, for the day when Ed25519 can be forged."""
+    """An ML-DSA-44 (post-quantum) cosigner key."""
 
     __slots__ = ()
     _scheme = mldsa44.Signer
@@ -135,7 +134,7 @@ class MlDsaCosigner(SubtreeCosigner):
 
 
 class Sm2Cosigner(SubtreeCosigner):
-    """SM2, where the law of China asks for it."""
+    """An SM2 cosigner key, for use where Chinese law requires it."""
 
     __slots__ = ()
     _scheme = sm2.Signer
@@ -144,7 +143,7 @@ class Sm2Cosigner(SubtreeCosigner):
 
 
 class GostCosigner(SubtreeCosigner):
-    """GOST R 34.10-2012, where the law of Kazakhstan asks for it."""
+    """A GOST R 34.10-2012 cosigner key, for use where Kazakh law requires it."""
 
     __slots__ = ()
     _scheme = gost3410.Signer
@@ -158,7 +157,7 @@ def _check_time(timestamp_s: int) -> None:
 
 
 def cosignature_timestamp_s(signature: NoteSignature) -> int:
-    """Return the time that a cosignature line claims, in Unix seconds; Malformed if the line cannot be one."""
+    """Return the unverified time of a cosignature line, in Unix seconds. Raises Malformed if the line is invalid."""
     return _parse(signature, *sorted(_LINES_BYTES))[0]
 
 
@@ -176,14 +175,18 @@ def _parse(signature: NoteSignature, *lengths: int) -> tuple[int, bytes]:
 
 
 def cosigner_verifier(name: str, public_key: bytes) -> VerifierKey:
-    """Return the key under which a cosigner's Ed25519 lines are known."""
+    """Return the verifier key for a cosigner's Ed25519 signature lines."""
     return VerifierKey(name, COSIGNATURE_V1, public_key)
 
 
 def verify_cosignature(key: VerifierKey, body: str, signature: NoteSignature) -> int:
-    """Return the time, in Unix seconds, of this key's cosignature of a checkpoint text; Untrue unless it is one."""
+    """Verify a cosignature of a checkpoint text, and return its time in Unix seconds. Raises Untrue if it is
+    invalid.
+    """
     if key.algorithm not in (COSIGNATURE_V1, *SUBTREE_KEYS):
-        raise Misuse(f"key of {key.name} is no cosigner's: expected type 0x04, 0x06 or 0xff, got {key.algorithm:#04x}")
+        raise Misuse(
+            f"key of {key.name} is not a cosigner key: expected type 0x04, 0x06 or 0xff, got {key.algorithm:#04x}"
+        )
     timestamp_s, bare = _parse(signature, TIMESTAMP_BYTES + key.signature_bytes)
     if key.algorithm in SUBTREE_KEYS:
         message = subtree_message(key.name, timestamp_s, parse_checkpoint(body))

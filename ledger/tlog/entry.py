@@ -1,10 +1,10 @@
-"""The three kinds of entry: the genesis record, statements exactly as signed, and a block record after each block.
+"""The three kinds of log entry: the genesis record, statements exactly as signed, and a block record after each block.
 
-Promises: no kind can be taken for another. A statement begins with its COSE tag; the two records are maps that begin
-with their type. Each has exactly one form. A block record contains the leaf hash of the previous one, so the block
-records form a chain; it also contains the root of the state after its block.
+Guarantees: the kinds cannot be confused. A statement begins with its COSE tag; the two records are maps that begin with
+their type. Each has one canonical encoding. A block record contains the leaf hash of the previous one, so block records
+form a chain; it also contains the state root after its block.
 
-Does not: check whether a record is true for its log (`ledger.audit.run` does), or what the contracts do with it.
+`ledger.audit.run` checks that the records match their log.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ MAX_BLOCK_RECORD_BYTES = 512
 MAX_BLOCK_STATEMENTS = 65_536
 MAX_TIME_MS = 253_402_300_799_999  # the last millisecond of the year 9999
 MAX_AUTHORITIES = 16
-MAX_VALIDATORS = 32  # of one authority
+MAX_VALIDATORS = 32  # per authority
 MAX_GENESIS_WITNESSES = 8
 MAX_CA_CERTIFICATE_BYTES = 4096
 MAX_PARAMETERS = 256
@@ -66,10 +66,10 @@ class BlockRecord:
     count: int  # statements in the block
     previous: bytes  # leaf hash of the block record before; of the genesis record at height 1
     state_root: bytes
-    proposer: str  # the validator that led
+    proposer: str  # the leader that proposed the block
 
     def encode(self) -> bytes:
-        """Return the record as it stands in the log."""
+        """Encode the record as a log entry."""
         raw = cbor.encode(
             {
                 "count": self.count,
@@ -87,14 +87,14 @@ class BlockRecord:
 
     @classmethod
     def decode(cls, raw: bytes) -> BlockRecord:
-        """Return the record; Malformed unless the bytes are its one spelling."""
-        return cls._read_usual(raw) or cls._parse(raw)
+        """Parse a block record. Raises Malformed unless the bytes are its canonical encoding."""
+        return cls._parse_fast(raw) or cls._parse(raw)
 
     @classmethod
-    def _read_usual(cls, raw: bytes) -> BlockRecord | None:
-        """What `_parse` would return, sooner; None for any other record, faulty or only unusual.
+    def _parse_fast(cls, raw: bytes) -> BlockRecord | None:
+        """Parse a typical record faster than `_parse`. Return None for any other, whether invalid or only unusual.
 
-        At a post that is not crowded, every second entry is a block record.
+        Speed matters because under light traffic every second entry is a block record.
         """
         found = _match_usual_block(raw)
         if found is None:
@@ -102,7 +102,7 @@ class BlockRecord:
         count, first, height, time_ms, previous, head, proposer, state_root = found.groups()
         if len(proposer) != (head[1] if len(head) == 2 else head[0] & 0x1F):
             return None
-        # A number stands behind its head, or below 24 in it.
+        # A CBOR number follows its head byte, or is the head byte itself if it is below 24.
         return cls(
             int.from_bytes(height[1:] or height, "big"),
             int.from_bytes(time_ms, "big"),
@@ -193,10 +193,10 @@ class GenesisAuthority:
 
 @dataclass(frozen=True, slots=True)
 class GenesisWitness:
-    """A witness of the order at genesis: it votes for a neutral party, and cosigns nothing."""
+    """A Raft witness at genesis: it votes for a neutral party, and does not cosign."""
 
     name: str
-    party: str  # no authority's name
+    party: str  # not the name of an authority
     ca_certificate: bytes  # of the party's own CA, DER
 
     @classmethod
@@ -212,21 +212,21 @@ class GenesisWitness:
 
 @dataclass(frozen=True, slots=True)
 class Genesis:
-    """Entry 0: what the authorities agreed on before the first block."""
+    """The genesis record (entry 0): the authorities, validators, parameters and contracts that the ledger starts
+    with.
+    """
 
     origin: str
     time_ms: int  # Unix ms
     authorities: tuple[GenesisAuthority, ...]
     parameters: dict[str, int | str]
     contracts: dict[str, int]  # name to version in force
-    witnesses: tuple[GenesisWitness, ...] = ()  # the member is absent where there is none
-    # Of a record that was read, which is spelled again as it was, whatever a new one may not have.
+    witnesses: tuple[GenesisWitness, ...] = ()  # omitted from the encoding if empty
+    # True for a decoded record, which is re-encoded without the checks that apply only to new records.
     _stored: bool = field(default=False, init=False, compare=False, repr=False)
 
     def encode(self) -> bytes:
-        """Return the record as it stands in the log. Misuse if it cannot be, or is new and `check_new_genesis` refuses
-        it.
-        """
+        """Encode the record as a log entry. Raises Misuse if it is invalid, or is new and fails `check_new_genesis`."""
         members: dict[str, cbor.Encodable] = {
             "authorities": [authority._members() for authority in self.authorities],
             "contracts": self.contracts,
@@ -249,7 +249,7 @@ class Genesis:
 
     @classmethod
     def decode(cls, raw: bytes) -> Genesis:
-        """Return the record; Malformed unless the bytes are its one spelling and no name or key stands twice."""
+        """Parse a genesis record. Raises Malformed unless it is canonical and has no duplicate name or key."""
         members = _Reader("bad_genesis", "genesis record", cbor.decode(raw, max_bytes=MAX_ENTRY_BYTES))
         required = {"authorities", "contracts", "origin", "parameters", "time_ms", "type"}
         members.exactly(required | {"witnesses"} if members.has("witnesses") else required)
@@ -282,7 +282,7 @@ class Genesis:
 
 
 def _check_distinct(authorities: tuple[GenesisAuthority, ...], witnesses: tuple[GenesisWitness, ...]) -> None:
-    """Two authorities that share a name, a country or any key would not be two."""
+    """Raise Malformed if authorities, validators or witnesses share a name, country or key."""
     validators = [validator for authority in authorities for validator in authority.validators]
     groups: dict[str, list[str] | list[bytes]] = {
         "authority name": [authority.name for authority in authorities],
@@ -305,7 +305,9 @@ def _check_distinct(authorities: tuple[GenesisAuthority, ...], witnesses: tuple[
 
 
 def check_new_genesis(genesis: Genesis) -> None:
-    """Raise Malformed for what no new record may have. Records of earlier releases may have it, and have to open."""
+    """Apply the stricter rules for new genesis records, which records of earlier releases may break. Raises
+    Malformed.
+    """
     cas = {authority.ca_sha256: authority.name for authority in genesis.authorities}
     others = {authority.log_key: "log key" for authority in genesis.authorities}
     others |= {each.cosigner_key: "cosigner key" for authority in genesis.authorities for each in authority.validators}
@@ -315,22 +317,22 @@ def check_new_genesis(genesis: Genesis) -> None:
             whose = "its log key" if key == authority.log_key else f"a {others[key]}"
             raise Malformed(
                 "bad_genesis",
-                f"registrar key of {authority.name} is {whose}, too: expected another key, of its own",
+                f"registrar key of {authority.name} is {whose}, too: expected a separate key",
             )
     for witness in genesis.witnesses:
         owner = cas.get(sha256(witness.ca_certificate).digest())
         if owner is not None:
             raise Malformed(
                 "bad_genesis",
-                f"ca certificate of witness {witness.name} is that of {owner}: expected one of the neutral party's own",
+                f"ca certificate of witness {witness.name} is that of {owner}: expected the neutral party's own CA",
             )
 
 
 def parse_entry(raw: bytes) -> Genesis | Statement | BlockRecord:
-    """Return what the entry is; Malformed unless it is the one spelling of one of the three kinds."""
+    """Parse a log entry. Raises Malformed unless it is a canonical genesis record, statement or block record."""
     if raw[:1] == bytes((_STATEMENT_START,)):
         return parse_statement(raw)
-    usual = BlockRecord._read_usual(raw)
+    usual = BlockRecord._parse_fast(raw)
     if usual is not None:
         return usual
     members = cbor.decode(raw, max_bytes=MAX_ENTRY_BYTES)
@@ -346,11 +348,11 @@ def _misuse_if_malformed(check: Callable[[_T], object], value: _T) -> None:
     try:
         check(value)
     except Malformed as error:
-        raise Misuse(f"no such record can be: {error}") from error
+        raise Misuse(f"cannot build a valid record: {error}") from error
 
 
 class _Reader:
-    """A decoded map, read member by member: each either has the type and range asked for or is Malformed."""
+    """Reads the members of a decoded map, and raises Malformed for a wrong type or range."""
 
     def __init__(self, code: str, what: str, value: cbor.Value) -> None:
         self._code = code

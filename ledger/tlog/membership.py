@@ -1,19 +1,19 @@
 """The membership of a network, and the signed documents with which the authorities change it. Works without a node.
 
-A change is a C2SP signed note. People can read its text to each other. It names the log, the genesis record, the number
-of the change, the hash of the membership that it changes, and the steps. It is valid only with the signatures of the
-registrars of *all* authorities; no node has their keys on its disk. Number and hash connect each change to the previous
-one. So nobody can use a change twice, in another place or in another network, and everybody gets the same `Register`
-from the genesis record and the changes.
+A change is a C2SP signed note with human-readable text. It names the log, the genesis record, the number of the change,
+the hash of the membership that it applies to, and the steps. It is valid only with the signatures of the registrars of
+*all* authorities; no node stores their keys. The number and hash chain each change to the previous one. So a change
+cannot be replayed, reordered or used in another network, and everybody derives the same `Register` from the genesis
+record and the changes.
 
-Promises: each change has exactly one form: it is parsed, formatted again and compared. The name and the cosigner key of
-a validator are never used again: a validator that came back under its name with an empty disk could sign or vote twice.
-A new validator begins as an observer; a later change promotes it. No change leaves an authority without a voter.
+Guarantees: each change has one canonical form: it is parsed, formatted again and compared. A validator's name and
+cosigner key are never reused: a validator that returned under its name with an empty disk could sign or vote twice. A
+new validator begins as an observer; a later change promotes it. No change leaves an authority without a voter.
 
 A *recovery* is the change for an authority that has lost all its validators. It names each of them as lost and appoints
 new ones, which vote at once. It can do nothing else.
 
-Does not: say when a change takes effect; the Raft log does.
+The Raft log decides when a change takes effect.
 """
 
 from __future__ import annotations
@@ -44,12 +44,12 @@ REGISTER_HEADER = "comity membership v1"
 MAX_CHANGE_BYTES = 32 * 1024
 MAX_STEPS = 16
 MAX_MEMBERS = 64
-# Names that were used once stay in the register for ever; far more than two authorities replace in their lives.
+# Used names stay in the register for ever. This is far more than two authorities will ever replace.
 MAX_RETIRED = 2048
 MAX_NUMBER = MAX_RETIRED * 4
 MAX_ADDRESS_CHARS = 255
 MAX_CERTIFICATE_BYTES = 4096
-# Keys of one authority of which any signs changes: the registrar's, a deputy's, and those of a rotation.
+# Keys per authority that may each sign changes: the registrar's, a deputy's, and those of a rotation.
 MAX_SIGNERS = 4
 
 _match_name = re.compile(r"[a-z0-9][a-z0-9._-]{0,63}", re.ASCII).fullmatch
@@ -60,7 +60,7 @@ _NOTHING = "-"
 
 
 class Role(Enum):
-    """What a member is. A voter of no authority is a witness; an observer has no vote."""
+    """A member's role: an authority's voter, a neutral party's voting witness, or an observer without a vote."""
 
     VOTER = "voter"
     WITNESS = "witness"
@@ -68,7 +68,7 @@ class Role(Enum):
 
 
 class Verb(Enum):
-    """What a line of a change does. Whom `promote` makes a voter or a witness depends on whose it is."""
+    """The action of a step. `promote` makes an authority's observer a voter, and a neutral party's a witness."""
 
     ADD = "add"
     PROMOTE = "promote"
@@ -76,18 +76,20 @@ class Verb(Enum):
     REMOVE = "remove"
     TRUST = "trust"
     DISTRUST = "distrust"
-    # Of a recovery only: a member that is gone for good, and a newcomer that votes at once.
+    # Only in a recovery: a member that is permanently lost, and a new member that votes at once.
     LOST = "lost"
     APPOINT = "appoint"
 
 
 @dataclass(frozen=True, slots=True)
 class Member:
+    """A validator or Raft witness in the membership."""
+
     name: str
     # An authority of the genesis record, or a neutral party of any other name.
     party: str
     role: Role
-    # Host and port; empty for a member since genesis, whose address each operator's configuration says.
+    # Host and port; empty for a genesis member, whose address is in each operator's configuration.
     address: str
     # Ed25519; empty for a member of a neutral party, which cosigns nothing.
     cosigner_key: bytes = b""
@@ -96,28 +98,30 @@ class Member:
 
     @property
     def credential(self) -> str:
-        """The last item of the line that brings the member in."""
+        """The member's cosigner key or CA certificate, formatted as in an `add` line."""
         if self.cosigner_key:
             return format_vkey(VerifierKey(self.name, COSIGNATURE_V1, self.cosigner_key))
         return _CERTIFICATE + encode_base64(self.ca_certificate)
 
     def line(self) -> str:
-        """The member's line in the text of a register."""
+        """Format the member's line of the register text."""
         return f"{self.role.value} {self.name} {self.party} {self.address or _NOTHING} {self.credential}\n"
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
+    """One line of a membership change, such as adding or promoting a member."""
+
     verb: Verb
     name: str
-    # All of a newcomer, as an observer or as the voter that it is appointed; of others the name says who it is.
+    # The new member, for `add` and `appoint`. Other steps identify a member by name alone.
     member: Member | None = None
-    # Of `trust` and `distrust`, whose name is an authority's: a key that signs changes for it.
+    # The change-signing key, for `trust` and `distrust`. `name` is then the authority's.
     signer: VerifierKey | None = None
 
     @property
     def about(self) -> str:
-        """What it changes: of one thing there is one step in a change."""
+        """The member or key that the step changes. A change has at most one step for each."""
         return self.name if self.signer is None else format_vkey(self.signer)
 
     def line(self) -> str:
@@ -131,7 +135,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """The text of a change, whoever has signed it."""
+    """A membership change, without its signatures."""
 
     origin: str
     network: bytes  # SHA-256 of the genesis record
@@ -141,11 +145,11 @@ class Change:
 
     @property
     def recovery(self) -> bool:
-        """Whether it is for an authority that has lost all its validators."""
+        """True if the change recovers an authority that has lost all its validators."""
         return any(step.verb in (Verb.LOST, Verb.APPOINT) for step in self.steps)
 
     def text(self) -> str:
-        """The one spelling, which is what is signed."""
+        """Return the canonical text, which the registrars sign."""
         head = (
             f"{HEADER}\norigin {self.origin}\nnetwork {self.network.hex()}\n"
             f"number {self.number}\npresent {self.present.hex()}\n"
@@ -158,25 +162,25 @@ class Change:
 
 @dataclass(frozen=True)
 class Register:
-    """The members after so many changes, and every name and key that was used before."""
+    """The members of the network after `number` changes, and every retired name and key."""
 
     origin: str
     network: bytes
     authorities: tuple[str, ...]
     number: int
     members: Mapping[str, Member]
-    # Name to cosigner key (or CA) of those who left, in the order in which they did.
+    # The cosigner key (or CA) of each former member, by name, in order of removal.
     retired: Mapping[str, str]
-    # By authority, the keys of which any signs changes for it. None that is Ed25519: it can sign none.
+    # The keys that may sign changes, by authority. Empty if the registrar has no Ed25519 key.
     signers: Mapping[str, tuple[VerifierKey, ...]]
-    # Whether they are others than those of the genesis record.
+    # True if the signers differ from those of the genesis record.
     signers_changed: bool = False
-    # Log keys and hashes of CAs in the genesis record, and what they are, in words: no newcomer may have them.
+    # The log keys and CA hashes of the genesis record, each with a description. New members may not reuse them.
     founding: Mapping[bytes, str] = field(default_factory=dict, compare=False, repr=False)
 
     @classmethod
     def of_genesis(cls, genesis: Genesis) -> Register:
-        """The register before any change."""
+        """Return the membership that the genesis record defines."""
         members = {
             validator.name: Member(validator.name, authority.name, Role.VOTER, "", validator.cosigner_key)
             for authority in genesis.authorities
@@ -193,7 +197,7 @@ class Register:
         return cls(genesis.origin, network, names, 0, members, {}, genesis_signers(genesis), founding=founding)
 
     def text(self) -> str:
-        """The one spelling, which is what `digest` is of."""
+        """Return the canonical text, which `digest` hashes."""
         head = f"{REGISTER_HEADER}\norigin {self.origin}\nnetwork {self.network.hex()}\nnumber {self.number}\n"
         members = "".join(self.members[name].line() for name in sorted(self.members))
         retired = "".join(f"retired {name} {key}\n" for name, key in sorted(self.retired.items()))
@@ -207,29 +211,29 @@ class Register:
         return sha256(self.text().encode()).digest()
 
     def of(self, role: Role, party: str | None = None) -> tuple[Member, ...]:
-        """The members of a role, of one party if it is named, in the order in which they came."""
+        """Return the members with a role, optionally of one party, in the order in which they joined."""
         return tuple(
             each for each in self.members.values() if each.role is role and (party is None or each.party == party)
         )
 
     def change(self, steps: Iterable[Step]) -> Change:
-        """The change that does these steps to this register. Raises Untrue if it may not be."""
+        """Build the change that applies these steps to this membership. Raises Untrue if it is not allowed."""
         change = Change(self.origin, self.network, self.number + 1, self.digest, tuple(steps))
         parse_change(change.text())
         self.after_new(change)
         return change
 
     def after_new(self, change: Change, since: Mapping[bytes, str] | None = None) -> Register:
-        """The register after a change that somebody makes, signs or hands in now. Raises Untrue.
+        """Return the membership after a newly created, signed or submitted change. Raises Untrue if it is not allowed.
 
-        `after` reads what is stored: earlier releases took changes that this refuses, and their chains have to open.
-        `since`: as `founding`, what the authorities have got since then, for who knows it.
+        This is stricter than `after`, which must still accept the stored changes of earlier releases. `since` has the
+        log keys and CAs added after genesis, in the form of `founding`, if the caller knows them.
         """
         after = self.after(change)
-        had = {
+        used_keys = {
             **self.founding,
             **(since or {}),
-            # Of those who leave by this very change, too.
+            # Includes the members that this change removes.
             **{each.cosigner_key: f"the cosigner key of {each.name}" for each in self.members.values()},
         }
         signs = {
@@ -241,23 +245,28 @@ class Register:
         for step in change.steps:
             who, what, used = step.name, "key", None
             if step.verb is Verb.TRUST and step.signer is not None:
-                who, used = step.signer.name, had.get(step.signer.public_key)
+                who, used = step.signer.name, used_keys.get(step.signer.public_key)
             elif step.member is not None and step.member.ca_certificate:
-                what, used = "CA", had.get(sha256(step.member.ca_certificate).digest())
+                what, used = "CA", used_keys.get(sha256(step.member.ca_certificate).digest())
             elif step.member is not None:
-                used = (signs | had).get(step.member.cosigner_key)
+                used = (signs | used_keys).get(step.member.cosigner_key)
             if used is not None:
-                text = f"its {what} is {used}: make one for it that nobody has had"
+                text = f"its {what} is {used}: generate a new one for it"
                 raise Untrue("key_used", f"{step.verb.value} {who}: {text}")
         return after
 
     def after(self, change: Change) -> Register:
-        """The register after a change. Raises Untrue; signatures are for `verify_change`."""
-        self._check_place(change)
+        """Return the membership after a change. Raises Untrue if it is not allowed. `verify_change` checks
+        signatures.
+        """
+        self._check_sequence(change)
         members, retired = dict(self.members), dict(self.retired)
         signers = {name: list(keys) for name, keys in self.signers.items()}
         if all(step.signer is not None for step in change.steps):
-            raise Untrue("no_member_step", "expected a step about a member beside trust and distrust: add an observer")
+            raise Untrue(
+                "no_member_step",
+                "expected at least one step about a member, besides trust and distrust: add an observer",
+            )
         if change.recovery:
             self._check_recovery(change)
         for step in change.steps:
@@ -270,7 +279,7 @@ class Register:
                 continue
             member = self.members.get(step.name)
             if member is None:
-                raise Untrue("unknown_member", f"{step.verb.value} {step.name}: is no member")
+                raise Untrue("unknown_member", f"{step.verb.value} {step.name}: is not a member")
             if step.verb in (Verb.REMOVE, Verb.LOST):
                 del members[step.name]
                 retired[step.name] = member.credential
@@ -293,8 +302,9 @@ class Register:
         return after
 
     def _check_recovery(self, change: Change) -> None:
-        """It is for authorities that have lost every voter, and for nobody else: whoever of the others had a vote may
-        alone have something that was committed.
+        """Raise Untrue unless the recovery affects only authorities that have lost every voter.
+
+        A voter of any other authority may have the only copy of a committed entry.
         """
         lost = {step.name for step in change.steps if step.verb is Verb.LOST}
         sides = {
@@ -303,9 +313,14 @@ class Register:
             if lost and lost.issuperset(member.name for member in self.of(Role.VOTER, name))
         }
         if not sides:
-            raise Untrue("nothing_lost", "expected an authority of which every voter is lost: else replace a validator")
+            raise Untrue(
+                "nothing_lost",
+                "a recovery needs an authority that has lost every voter: otherwise replace the validator",
+            )
         if len(sides) == len(self.authorities):
-            raise Untrue("nothing_left", "expected an authority that has its validators: nobody is left to go on with")
+            raise Untrue(
+                "nothing_left", "a recovery needs an authority that still has its validators: all are listed as lost"
+            )
         used = {each.cosigner_key for each in self.members.values()}
         for step in change.steps:
             member = self.members.get(step.name) if step.member is None else step.member
@@ -315,9 +330,9 @@ class Register:
             if member is not None and member.party not in sides and not neutral:
                 raise Untrue("has_others", f"{step.verb.value} {step.name}: {member.party} has not lost all its voters")
             if step.member is not None and step.member.cosigner_key in used:
-                raise Untrue("key_used", f"appoint {step.name}: its cosigner key is or was that of another")
+                raise Untrue("key_used", f"appoint {step.name}: its cosigner key is or was used by another member")
 
-    def _check_place(self, change: Change) -> None:
+    def _check_sequence(self, change: Change) -> None:
         for code, what, expected, got in (
             ("other_network", "origin", self.origin, change.origin),
             ("other_network", "network", self.network.hex(), change.network.hex()),
@@ -328,13 +343,15 @@ class Register:
                 raise Untrue(code, f"{what}: expected {expected}, got {got}")
 
     def _change_signer(self, step: Step, key: VerifierKey, signers: dict[str, list[VerifierKey]]) -> None:
-        """Add or take a key that signs for an authority. Nobody is left without one, nor with one of the other's."""
+        """Add or remove a change-signing key. Every authority must keep at least one, and no key may be shared."""
         keys = signers.get(step.name)
         if keys is None:
-            raise Untrue("unknown_authority", f"{step.verb.value} {step.name}: is no authority of the genesis record")
+            raise Untrue(
+                "unknown_authority", f"{step.verb.value} {step.name}: is not an authority of the genesis record"
+            )
         if step.verb is Verb.DISTRUST:
             if key not in keys:
-                raise Untrue("unknown_signer", f"distrust {key.name}: signs nothing for {step.name}")
+                raise Untrue("unknown_signer", f"distrust {key.name}: is not a signing key of {step.name}")
             if len(keys) == 1:
                 raise Untrue("authority_without_signer", f"would leave {step.name} without a key that signs changes")
             keys.remove(key)
@@ -347,9 +364,9 @@ class Register:
 
     def _check_newcomer(self, new: Member, members: Mapping[str, Member]) -> None:
         if new.name in members or new.name in self.retired:
-            raise Untrue("name_used", f"add {new.name}: the name is or was a member's; a newcomer needs a new one")
+            raise Untrue("name_used", f"add {new.name}: the name is or was a member's; a new member needs a new name")
         if new.cosigner_key and new.party not in self.authorities:
-            raise Untrue("unknown_authority", f"add {new.name}: {new.party} is no authority: expected its CA")
+            raise Untrue("unknown_authority", f"add {new.name}: {new.party} is not an authority: expected its CA")
         if new.ca_certificate and new.party in self.authorities:
             raise Untrue("not_neutral", f"add {new.name}: {new.party} is an authority: expected a cosigner key")
         for other in members.values():
@@ -362,7 +379,7 @@ class Register:
             if new.cosigner_key and new.cosigner_key == other.cosigner_key:
                 raise Untrue("key_used", f"add {new.name}: its cosigner key is that of {other.name}")
         if new.cosigner_key:
-            # The name is part of a vkey, so the key itself is what must not come again.
+            # A vkey includes the name, so compare the raw keys.
             for name, credential in self.retired.items():
                 if not credential.startswith(_CERTIFICATE) and parse_vkey(credential).public_key == new.cosigner_key:
                     raise Untrue("key_used", f"add {new.name}: its cosigner key was that of {name}")
@@ -378,7 +395,7 @@ class Register:
 
 
 def genesis_signers(genesis: Genesis) -> dict[str, tuple[VerifierKey, ...]]:
-    """Authority to its registrar's key of the genesis record, named by its id; none where notes do not know it."""
+    """Return each authority's registrar key from the genesis record; none for an authority whose key is not Ed25519."""
     keys: dict[str, tuple[VerifierKey, ...]] = {}
     for authority in genesis.authorities:
         key = PublicKey.from_cose_key(authority.registrar_key)
@@ -391,17 +408,17 @@ def genesis_signers(genesis: Genesis) -> dict[str, tuple[VerifierKey, ...]]:
 
 
 def newcomer(name: str, party: str, address: str, credential: str) -> Step:
-    """The step that adds an observer. Raises Malformed."""
+    """Build the step that adds an observer. Raises Malformed."""
     return parse_step(f"{Verb.ADD.value} {name} {party} {address} {credential}")
 
 
 def appointed(added: Step) -> Step:
-    """The step of a recovery by which a newcomer votes at once, from the one that would add it as an observer."""
+    """Convert an `add` step to the `appoint` step of a recovery, whose member votes at once."""
     return parse_step(added.line().rstrip("\n").replace(Verb.ADD.value, Verb.APPOINT.value, 1))
 
 
 def ca_credential(der: bytes) -> str:
-    """How the CA certificate of a neutral party is written in a change."""
+    """Format a neutral party's CA certificate as it appears in a change."""
     return _CERTIFICATE + encode_base64(der)
 
 
@@ -410,7 +427,7 @@ def _bad(text: str) -> Malformed:
 
 
 def parse_step(line: str) -> Step:
-    """The step that a line is, without its newline. Raises Malformed."""
+    """Parse one step line, given without its newline. Raises Malformed."""
     verb, _, rest = line.partition(" ")
     items = rest.split(" ")
     try:
@@ -420,14 +437,14 @@ def parse_step(line: str) -> Step:
         raise _bad(f"expected one of {verbs}, got {line[:80]!r}") from error
     if kind in (Verb.TRUST, Verb.DISTRUST):
         return _signer_step(kind, items, line)
-    comes = kind in (Verb.ADD, Verb.APPOINT)
-    if len(items) != (4 if comes else 1):
-        expected = f"{verb} NAME PARTY HOST:PORT KEY" if comes else f"{verb} NAME"
+    adds_member = kind in (Verb.ADD, Verb.APPOINT)
+    if len(items) != (4 if adds_member else 1):
+        expected = f"{verb} NAME PARTY HOST:PORT KEY" if adds_member else f"{verb} NAME"
         raise _bad(f"expected {expected}, got {line[:80]!r}")
     name = items[0]
     if not _match_name(name):
         raise _bad(f"name: expected 1 to 64 of a-z0-9._-, got {name[:80]!r}")
-    if not comes:
+    if not adds_member:
         return Step(kind, name)
     _, party, address, credential = items
     if not _match_name(party):
@@ -443,7 +460,7 @@ def parse_step(line: str) -> Step:
     key = parse_vkey(credential)
     if key.name != name or key.algorithm != COSIGNATURE_V1:
         raise _bad(
-            f"key of {name}: expected a cosigner's of that name, got that of {key.name} type {key.algorithm:#04x}"
+            f"key of {name}: expected a cosigner key with that name, got that of {key.name} type {key.algorithm:#04x}"
         )
     role = Role.VOTER if kind is Verb.APPOINT else Role.OBSERVER
     return Step(kind, name, Member(name, party, role, address, key.public_key))
@@ -473,7 +490,7 @@ def _digest(line: str, name: str) -> bytes:
 
 
 def parse_change(text: str) -> Change:
-    """The change that a text is. Raises Malformed."""
+    """Parse the text of a membership change. Raises Malformed."""
     if len(text.encode("utf-8", "surrogatepass")) > MAX_CHANGE_BYTES:
         raise Malformed("too_large", f"change is too large: expected at most {MAX_CHANGE_BYTES} bytes")
     lines = text.removesuffix("\n").split("\n")

@@ -1,15 +1,12 @@
-"""One proof for several leaves of a tree (RFC 6962 section 2), which has every needed hash once.
+"""Inclusion proofs for several leaves of a tree (RFC 6962 section 2), in which each needed hash appears once.
 
-The proof is the list of the roots of the largest subtrees without any of the leaves, from left to right. The tree is
-split as in RFC 6962. A part without any of the leaves contributes its hash. A part that is one of the leaves
-contributes nothing. Any other part is split again. For one leaf, these are the hashes of its audit path, from left to
-right.
+The proof lists the roots of the largest subtrees that contain none of the leaves, from left to right. The tree is split
+as in RFC 6962. A part without any of the leaves contributes its hash. A part that is one of the leaves contributes
+nothing. Any other part is split again. For one leaf, these are the hashes of its audit path, from left to right.
 
-Promises: the indexes and the size alone determine the number of hashes, so a proof with one more or one less is
-refused. A leaf in another place gives another root. The proof is made from stored tiles; the caller supplies the
-function that reads them.
-
-Does not: say anything about leaves that are not among the proven ones.
+Guarantees: the indexes and the size alone determine the number of hashes, so a proof with one more or one less is
+refused. A leaf at another index gives another root. The proof is built from stored tiles; the caller supplies the
+function that reads them. It proves nothing about other leaves.
 """
 
 from __future__ import annotations
@@ -37,7 +34,7 @@ def _parts(indexes: Sequence[int], start: int, stop: int) -> Iterator[tuple[int,
 
 
 def _below(indexes: Sequence[int], bound: int) -> int:
-    """How many of the rising indexes are below a bound."""
+    """Return how many of the sorted indexes are below a bound."""
     low, high = 0, len(indexes)
     while low < high:
         middle = (low + high) // 2
@@ -46,20 +43,20 @@ def _below(indexes: Sequence[int], bound: int) -> int:
 
 
 def _check_indexes(indexes: Sequence[int], size: int) -> str:
-    """What is wrong with the indexes; empty if nothing is."""
+    """Return an error message if the indexes are invalid, or else an empty string."""
     if not 0 < size <= MAX_TREE_SIZE:
         return f"tree size is out of range: expected 1 to 2^63-1, got {size}"
     if not 0 < len(indexes) <= MAX_PROVEN_LEAVES:
         return f"expected 1 to {MAX_PROVEN_LEAVES} leaves, got {len(indexes)}"
     if any(later <= earlier for earlier, later in pairwise(indexes)):
-        return "indexes of the leaves do not rise"
+        return "indexes of the leaves are not in ascending order"
     if not 0 <= indexes[0] <= indexes[-1] < size:
         return f"leaf is not in the tree: expected an index below {size}, got {indexes[-1]}"
     return ""
 
 
 def multiproof(indexes: Sequence[int], size: int, read_tile: TileReader) -> list[bytes]:
-    """Return the proof of the leaves at rising `indexes` in the tree of `size` leaves."""
+    """Return the proof of the leaves at ascending `indexes` in the tree of `size` leaves."""
     wrong = _check_indexes(indexes, size)
     if wrong:
         raise Misuse(wrong)
@@ -67,7 +64,7 @@ def multiproof(indexes: Sequence[int], size: int, read_tile: TileReader) -> list
 
 
 def multiproof_tiles(indexes: Sequence[int], size: int) -> list[tuple[int, int, int]]:
-    """Return (level, index, width) of every tile that `multiproof` reads, each once, for who has to fetch them."""
+    """Return (level, index, width) of every tile that `multiproof` reads, each once, so that they can be prefetched."""
     read: dict[tuple[int, int, int], None] = {}
 
     def note(level: int, index: int, width: int) -> bytes:

@@ -1,13 +1,12 @@
-"""Signed notes: C2SP signed-note, a text with signature lines under it.
+"""Formats and parses signed notes (C2SP signed-note): a text followed by signature lines.
 
-It knows Ed25519 keys of note types 0x01 (a log's) and 0x04 (a cosigner's), ML-DSA-44 keys of type 0x06 (a cosigner's,
-or a log's), and SM2 and GOST keys of type 0xff (a cosigner's). Type 0xff is for algorithms without a number of their
-own: an identifier stands before the key. It is part of `VerifierKey.public_key`, and so of the key's id and its vkey.
+Supported keys are Ed25519 of note types 0x01 (logs) and 0x04 (cosigners), ML-DSA-44 of type 0x06 (cosigners or logs),
+and SM2 and GOST of type 0xff (cosigners). Type 0xff is for algorithms without an assigned number: an identifier
+precedes the key. The identifier is part of `VerifierKey.public_key`, and so of the key's id and its vkey.
 
-Promises: each note has exactly one form: it is parsed, formatted again and compared. The signature lines of a parsed
-note are not yet checked. Do not use its text until `ledger.tlog.policy` has found the signature of a known key.
-
-Does not: know what the text says, or other types of signature. A line of an unknown key is kept and ignored.
+Each note has one canonical form: it is parsed, formatted again and compared. Parsing does not verify the signatures. Do
+not trust the text until `ledger.tlog.policy` has verified the signature of a known key. Lines of unknown keys are kept
+and ignored.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ from comity.ledger.errors import Malformed, Misuse, Untrue
 
 MAX_NOTE_BYTES = 256 * 1024  # room for more than 16 post-quantum signatures of 5 kB
 MAX_NOTE_SIGNATURES = 64
-_FIRST_LINE_BYTES = 4096  # in so many a line has ended
+_FIRST_LINE_BYTES = 4096  # how far to search for the first line ending
 MAX_KEY_NAME_BYTES = 255
 MAX_VKEY_BYTES = 2048  # a name of 255 bytes, and the 1,313 of an ML-DSA-44 key as base64
 KEY_ID_BYTES = 4
@@ -33,15 +32,15 @@ ED25519 = 0x01
 COSIGNATURE_V1 = 0x04
 SUBTREE_V1 = 0x06  # ML-DSA-44
 IDENTIFIED = 0xFF
-# How the national algorithms are identified; none of these begins as another does.
+# Identifiers of the national algorithms. None is a prefix of another.
 SM2_V1 = b"comity.cosignature.sm2.v1"
 GOST_V1 = b"comity.cosignature.gost3410-2012-512.v1"
-_MAX_REMEMBERED_KEYS = 1024  # a network has a few, and each is asked for its id with every line
+_KEY_ID_CACHE_SIZE = 1024  # a network has few keys, and every signature line needs a key id
 
 _SIGNATURE_PREFIX = "— "
 _find_control = re.compile(r"[\x00-\x09\x0b-\x1f]").search
-# `\s` is what `str.isspace` is, of every script: a test holds the two together.
-_find_no_name = re.compile(r"[+\s\x00-\x1f]").search
+# `\s` matches the same characters as `str.isspace`; a test checks this.
+_find_invalid_name_char = re.compile(r"[+\s\x00-\x1f]").search
 
 
 class _Scheme(Protocol):
@@ -57,7 +56,7 @@ _IDENTIFIED: dict[bytes, _Scheme] = {SM2_V1: sm2, GOST_V1: gost3410}
 
 @dataclass(frozen=True, slots=True)
 class NoteSignature:
-    """A signature line: who claims to have signed, and what."""
+    """An unverified signature line: the signer's name, the key id and the signature."""
 
     name: str
     key_id: bytes
@@ -74,7 +73,7 @@ class Note:
 
 def is_key_name(name: str) -> bool:
     """Return whether the text may name a key: not empty, no space of any script, no plus, no control character."""
-    if not name or len(name) > MAX_KEY_NAME_BYTES or _find_no_name(name):
+    if not name or len(name) > MAX_KEY_NAME_BYTES or _find_invalid_name_char(name):
         return False
     try:
         return len(name.encode()) <= MAX_KEY_NAME_BYTES
@@ -83,9 +82,9 @@ def is_key_name(name: str) -> bool:
 
 
 def check_unaltered(code: str, data: bytes) -> None:
-    """Raise Malformed, with what to do, for a text file that an editor or a mail program has saved in its own way.
+    """Raise Malformed, with advice, if an editor or mail program has changed a file's encoding or line endings.
 
-    Any such file breaks a rule of its format: this only tells why.
+    Such a file is invalid in any case; this check only gives a better message.
     """
     altered = None
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
@@ -93,14 +92,14 @@ def check_unaltered(code: str, data: bytes) -> None:
     elif data.startswith(b"\xef\xbb\xbf"):
         altered = "it begins with a byte order mark"
     elif b"\r" in data[:_FIRST_LINE_BYTES].partition(b"\n")[0]:
-        altered = "its lines end as Windows has them"
+        altered = "it has Windows line endings"
     if altered is not None:
-        advice = "take the file as it was handed out, or save it as UTF-8 without a mark and with Unix line ends"
+        advice = "use the original file, or save it as UTF-8 without a byte order mark and with Unix line endings"
         raise Malformed(code, f"an editor or a mail program has changed the file: {altered}; {advice}")
 
 
 def decode_base64(text: str, what: str) -> bytes:
-    """Return the bytes of standard base64 in its one spelling; Malformed otherwise."""
+    """Decode standard base64. Raises Malformed unless it is canonical."""
     try:
         data = b64decode(text.encode("ascii"), validate=True)
     except (binascii.Error, UnicodeEncodeError) as error:
@@ -116,7 +115,7 @@ def encode_base64(data: bytes) -> str:
 
 
 def parse_decimal(text: str, what: str, maximum: int) -> int:
-    """Return the number that ASCII digits without leading zeros spell; Malformed otherwise or above the maximum."""
+    """Parse ASCII digits without leading zeros. Raises Malformed if the text is invalid or above the maximum."""
     if not text.isascii() or not text.isdigit() or (text[0] == "0" and text != "0"):
         raise Malformed("bad_decimal", f"{what} is not a canonical decimal: got {text[:40]!r}")
     if len(text) > len(str(maximum)) or int(text) > maximum:
@@ -134,31 +133,31 @@ def format_note(note: Note) -> bytes:
     """Return the note as it is stored and sent."""
     for signature in note.signatures:
         if not is_key_name(signature.name) or len(signature.key_id) != KEY_ID_BYTES or not signature.signature:
-            raise Misuse(f"no such signature line: name {signature.name!r}, key id {signature.key_id.hex()}")
+            raise Misuse(f"invalid signature line: name {signature.name!r}, key id {signature.key_id.hex()}")
     if not 1 <= len(note.signatures) <= MAX_NOTE_SIGNATURES or not note.text.endswith("\n"):
         raise Misuse(f"a note is text ending in a newline and 1 to {MAX_NOTE_SIGNATURES} signatures")
     return (note.text + "\n" + "".join(map(format_signature, note.signatures))).encode()
 
 
 def parse_note(data: bytes) -> Note:
-    """Return the note that the bytes are; Malformed unless they are its one spelling. No signature is checked."""
+    """Parse a signed note, without verifying its signatures. Raises Malformed unless it is canonical."""
     if len(data) > MAX_NOTE_BYTES:
         raise Malformed("too_large", f"note is too large: expected at most {MAX_NOTE_BYTES} bytes, got {len(data)}")
     try:
-        whole = str(data, "utf-8")
+        text = str(data, "utf-8")
     except UnicodeDecodeError as error:
         check_unaltered("bad_note", data)
         raise Malformed("bad_note", "note is not utf-8") from error
-    if _find_control(whole):
+    if _find_control(text):
         check_unaltered("bad_note", data)
-        raise Malformed("bad_note", "note holds a control character other than newline")
-    blank = whole.rfind("\n\n")
-    if blank < 0 or not whole.endswith("\n"):
+        raise Malformed("bad_note", "note contains a control character other than newline")
+    blank = text.rfind("\n\n")
+    if blank < 0 or not text.endswith("\n"):
         raise Malformed("bad_note", "note must be text, an empty line, and signature lines that end in a newline")
-    lines = whole[blank + 2 : -1].split("\n")
+    lines = text[blank + 2 : -1].split("\n")
     if len(lines) > MAX_NOTE_SIGNATURES:
         raise Malformed("bad_note", f"too many signatures: expected at most {MAX_NOTE_SIGNATURES}, got {len(lines)}")
-    note = Note(whole[: blank + 1], tuple(map(_parse_signature, lines)))
+    note = Note(text[: blank + 1], tuple(map(_parse_signature, lines)))
     if format_note(note) != data:
         raise Malformed("bad_note", "note is not in its canonical form")
     return note
@@ -174,16 +173,17 @@ def _parse_signature(line: str) -> NoteSignature:
     return NoteSignature(name, data[:KEY_ID_BYTES], data[KEY_ID_BYTES:])
 
 
-@lru_cache(_MAX_REMEMBERED_KEYS)
+@lru_cache(_KEY_ID_CACHE_SIZE)
 def key_id(name: str, algorithm: int, public_key: bytes) -> bytes:
-    """Return the id that signature lines carry: a name for the key, not a strong hash of it."""
+    """Return the 4-byte key id used in signature lines. It identifies a key, but is not collision-resistant."""
     return sha256(name.encode() + b"\n" + bytes((algorithm,)) + public_key).digest()[:KEY_ID_BYTES]
 
 
 @dataclass(frozen=True, slots=True)
 class VerifierKey:
-    """A public key as notes know it: name, signature type, and 32 bytes of Ed25519, 1,312 of ML-DSA-44, or an
-    identifier and the key of what it says.
+    """A public key for signed notes: name, signature type and key bytes.
+
+    The bytes are 32 for Ed25519, 1,312 for ML-DSA-44, or an algorithm identifier followed by the key.
     """
 
     name: str
@@ -201,12 +201,12 @@ class VerifierKey:
         return _scheme(self)[0].SIGNATURE_BYTES
 
     def check(self) -> None:
-        """Raise Malformed unless the key is a good one of its type."""
+        """Raise Malformed unless the key is valid for its type."""
         scheme, key = _scheme(self)
         scheme.check_key(key)
 
     def verify(self, message: bytes, signature: bytes) -> None:
-        """Raise Untrue unless the bare signature of the message is this key's."""
+        """Raise Untrue unless the bare signature is valid for this key and message."""
         scheme, key = _scheme(self)
         try:
             scheme.verify(key, message, signature)
@@ -215,13 +215,13 @@ class VerifierKey:
 
 
 def _scheme(key: VerifierKey) -> tuple[_Scheme, bytes]:
-    """The algorithm of a key, and the key as that has it; Malformed if an identifier is not known here."""
+    """Return a key's algorithm module and raw bytes. Raises Malformed for an unknown algorithm identifier."""
     if key.algorithm != IDENTIFIED:
         return (mldsa44 if key.algorithm == SUBTREE_V1 else eddsa), key.public_key
     for identifier, scheme in _IDENTIFIED.items():
         if key.public_key.startswith(identifier):
             return scheme, key.public_key.removeprefix(identifier)
-    raise Malformed("unknown_algorithm", f"key of {key.name} is of an algorithm that is not known here")
+    raise Malformed("unknown_algorithm", f"key of {key.name} uses an unsupported algorithm")
 
 
 def format_vkey(key: VerifierKey) -> str:
@@ -230,7 +230,7 @@ def format_vkey(key: VerifierKey) -> str:
 
 
 def parse_vkey(text: str) -> VerifierKey:
-    """Return the key; Malformed unless it is of a type known here and its id belongs to it."""
+    """Parse a verifier key (name+id+key). Raises Malformed if its type is unsupported or its id does not match."""
     if len(text) > MAX_VKEY_BYTES:
         raise Malformed("bad_vkey", f"vkey is too long: expected at most {MAX_VKEY_BYTES} characters, got {len(text)}")
     name, _, rest = text.partition("+")
@@ -247,7 +247,7 @@ def parse_vkey(text: str) -> VerifierKey:
     try:
         key.check()
     except Malformed as error:
-        raise Malformed("bad_vkey", f"vkey of {name} holds no good key: {error.args[0]}") from error
+        raise Malformed("bad_vkey", f"vkey of {name} contains an invalid key: {error.args[0]}") from error
     if format_vkey(key) != text:
         raise Malformed(
             "bad_vkey", f"vkey of {name} has the wrong id: expected {key.key_id.hex()}, got {hexadecimal[:8]}"
@@ -256,7 +256,7 @@ def parse_vkey(text: str) -> VerifierKey:
 
 
 class NoteSigner:
-    """An Ed25519 private key of a log or a cosigner. The name and type go in with each signature."""
+    """An Ed25519 private key of a log or a cosigner. The key's name and type are passed with each use."""
 
     __slots__ = ("signer",)
 
@@ -265,29 +265,29 @@ class NoteSigner:
 
     @classmethod
     def generate(cls) -> NoteSigner:
-        """Make a new key."""
+        """Generate a new key."""
         signer = cls.__new__(cls)
         signer.signer = eddsa.Signer.generate()
         return signer
 
     @classmethod
     def from_pem(cls, pem: bytes) -> NoteSigner:
-        """Read a key from unencrypted PKCS #8; Malformed if it is not Ed25519."""
+        """Read a key from unencrypted PKCS #8. Raises Malformed if it is not Ed25519."""
         signer = cls.__new__(cls)
         signer.signer = eddsa.Signer.from_pem(pem)
         return signer
 
     @classmethod
     def of(cls, key: PrivateKey) -> NoteSigner:
-        """Return the signer with a loaded key, wherever that is kept; Malformed if it is not Ed25519."""
+        """Wrap a loaded private key, in memory or in hardware. Raises Malformed unless it is Ed25519."""
         if key.public.alg != eddsa.ALG:
-            raise Malformed("unknown_algorithm", "expected an Ed25519 key: logs and cosigners have no other")
+            raise Malformed("unknown_algorithm", "expected an Ed25519 key: logs and cosigners support no other type")
         signer = cls.__new__(cls)
         signer.signer = key.signer
         return signer
 
     def to_pem(self) -> bytes:
-        """Return the key as unencrypted PKCS #8; whoever stores it guards it. Misuse if it is in hardware."""
+        """Return the key as unencrypted PKCS #8; the caller must protect it. Raises Misuse if it is in hardware."""
         return self.signer.to_pem()
 
     @property
@@ -298,7 +298,7 @@ class NoteSigner:
     def verifier(self, name: str, algorithm: int) -> VerifierKey:
         """Return the public key under a name and a signature type."""
         if not is_key_name(name) or algorithm not in (ED25519, COSIGNATURE_V1):
-            raise Misuse(f"no such key: name {name!r}, type {algorithm:#04x}")
+            raise Misuse(f"invalid key: name {name!r}, type {algorithm:#04x}")
         return VerifierKey(name, algorithm, self.public_key)
 
     def sign(self, message: bytes) -> bytes:

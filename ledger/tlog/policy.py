@@ -1,4 +1,5 @@
-"""What a verifier trusts: a C2SP tlog-policy, or a trust file (`ledger.tlog.trust`) that has a policy for each period.
+"""Parses what a verifier trusts: a C2SP tlog-policy, or a trust file (`ledger.tlog.trust`) with a policy for each
+period.
 
 `parse_policy` reads either. Both give a `Policy`, so code that verifies a checkpoint need not know which it has.
 """
@@ -60,7 +61,17 @@ def policy_digest(data: bytes) -> bytes:
 
 
 def parse_policy(data: bytes) -> Policy:
-    """Return the policy of a C2SP policy file or a trust file. Raises Malformed if it is neither, or is invalid."""
+    """Parse a trust file or a C2SP policy file.
+
+    Args:
+        data: The file's bytes, unchanged. Get the file from an authority, not from the party whose proof you check.
+
+    Returns:
+        The policy: the keys to trust, and how many of them must have signed.
+
+    Raises:
+        Malformed: The file is neither a valid trust file nor a valid policy.
+    """
     if not is_trust_file(data):
         return parse_plain_policy(data)
     from comity.ledger.tlog.trust import trust_policy

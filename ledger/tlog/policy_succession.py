@@ -1,17 +1,16 @@
-"""Leads from the policy of earlier validators to that of the present ones, by changes that both authorities signed.
+"""Updates a policy to the current validators, by following the membership changes that both authorities signed.
 
-A policy file names validators. When all of them have been replaced, others cosign, and nothing new is final under the
-old file. The signed changes of the membership lead to the new one: each is signed by the registrars that the genesis
-record, or an earlier change, names. So the genesis record must come from a trusted source, as the policy did. One from
-the server that sends the changes proves nothing: anybody can write a record with the same validators and other
-registrars.
+A policy file names validators. Once all of them have been replaced, nothing new is final under the old file. The signed
+membership changes lead to the new policy: each is signed by the registrars that the genesis record, or an earlier
+change, names. So the genesis record must come from a trusted source, as the policy did. One from the server that sends
+the changes proves nothing: anybody can write a record with the same validators and other registrars.
 
-Promises: the new policy names the voters of one later list of members, never a mixture of two. The number of each
-authority's validators that must cosign never becomes smaller, unless an authority has fewer validators than that; then
-it is more than half of them. The log's keys and third parties' witnesses stay as they are. A policy that did not follow
-from the members is refused, because nobody can tell what its author wants of new members.
+Guarantees: the new policy names the voters of one later membership, never a mixture of two. The number of each
+authority's validators that must cosign never decreases, unless an authority has fewer validators than that; then it is
+more than half of them. Log keys and third-party witnesses stay unchanged. A custom policy that does not match any
+membership is refused, because its author's requirements for new members are unknown.
 
-Does not: follow log keys that were replaced. The log itself decides about them (`ledger.tlog.trust`).
+Replaced log keys are followed by `ledger.tlog.trust`, not here.
 """
 
 from __future__ import annotations
@@ -31,10 +30,10 @@ from comity.ledger.tlog.trust.history import FURTHER_COSIGNERS
 
 
 def succeeding_policies(policy: bytes, genesis: Genesis, changes: Sequence[bytes]) -> list[bytes]:
-    """The policy, and after it one for each later set of voters, the present ones' last.
+    """Return the policy, followed by one for each later set of voters, ending with the current set.
 
-    `genesis`: as trusted as the policy. `changes`: the signed changes since then, from anybody. Raises Malformed;
-    Untrue where the changes do not hold, or the policy is not that of any members (code `policy_of_its_own`).
+    `genesis` must be as trusted as the policy. `changes` are the signed changes since genesis, from any source. Raises
+    Malformed, or Untrue if the changes are invalid or the policy matches no membership (code `policy_of_its_own`).
     """
     if is_trust_file(policy):
         return [policy]  # it has its own chain of changes
@@ -43,33 +42,33 @@ def succeeding_policies(policy: bytes, genesis: Genesis, changes: Sequence[bytes
 
 
 def policies_over(policy: Policy, registers: Sequence[Register]) -> list[Policy]:
-    """As `succeeding_policies`, over registers from genesis on that are known to hold."""
+    """Like `succeeding_policies`, for already verified memberships from genesis on."""
     named = {(each.name, each.key) for each in policy.witnesses if _is_validator(each)}
     at = next((at for at in reversed(range(len(registers))) if _voters(registers[at]).keys() == named), None)
     if at is None:
         raise Untrue(
             "policy_of_its_own",
-            f"the policy names {', '.join(sorted(name for name, _ in named)) or 'nobody'}, who at no time were the "
-            f"voters of {registers[0].origin}: expected one that followed from its members",
+            f"the policy names {', '.join(sorted(name for name, _ in named)) or 'nobody'}, who at no time "
+            f"were the voters of {registers[0].origin}: expected a policy derived from its membership",
         )
     found = [policy]
     before = registers[at]
     for register in registers[at + 1 :]:
         if _voters(register).keys() != _voters(before).keys():
-            found.append(_led_on(found[-1], before, register))
+            found.append(_next_policy(found[-1], before, register))
             before = register
     return found
 
 
 def policy_that_takes(note: bytes, policy: bytes, genesis: Genesis, changes: Sequence[bytes]) -> bytes:
-    """The policy, or the newest that it leads to by which the note of a checkpoint is final.
+    """Return the policy if a checkpoint note is final under it, or else the newest successor under which it is final.
 
-    Raises Untrue where there is none, and where the changes do not hold; Malformed.
+    Raises Malformed, or Untrue if there is no such policy or the changes are invalid.
     """
     parsed = parse_note(note)
     result = parse_policy(policy).check(parsed)
     if result.satisfied or result.log is None:
-        result.check()  # no exchange of validators brings a log key
+        result.check()  # a membership change never adds a log key
         return policy
     try:
         policies = succeeding_policies(policy, genesis, changes)
@@ -80,7 +79,7 @@ def policy_that_takes(note: bytes, policy: bytes, genesis: Genesis, changes: Seq
     for each in reversed(policies):
         if parse_policy(each).check(parsed).satisfied:
             return each
-    # As the present members have it: those of before are asked for nothing any more.
+    # Report the failure in terms of the current members; former members no longer sign.
     parse_policy(policies[-1]).check(parsed).check()
     return policy
 
@@ -106,24 +105,26 @@ def continuing(policy: bytes, offered: TrustFile) -> TrustFile:
 
 
 def _is_validator(witness: Witness) -> bool:
-    """A third party's witness is named with its URL, and a validator's further keys are of other types."""
+    """Return whether a witness is a validator: third-party witnesses have a URL, and extra keys have other types."""
     return witness.url is None and witness.key.algorithm == COSIGNATURE_V1
 
 
 def _voters(register: Register) -> dict[tuple[str, object], Member]:
-    """By name and cosigner key, in the order in which policies name them."""
+    """Return the voters by name and cosigner key, in the order in which policies list them."""
     members = (member for party in register.authorities for member in register.of(Role.VOTER, party))
     return {(each.name, cosigner_verifier(each.name, each.cosigner_key)): each for each in members}
 
 
-def _led_on(policy: Policy, before: Register, after: Register) -> Policy:
+def _next_policy(policy: Policy, before: Register, after: Register) -> Policy:
     groups = list(policy.groups)
     for party in after.authorities:
         old = {each.name for each in before.of(Role.VOTER, party)}
         new = tuple(each.name for each in after.of(Role.VOTER, party))
         at = next((at for at, group in enumerate(groups) if set(group.members) == old), None)
         if at is None:
-            raise Untrue("policy_of_its_own", f"the policy has no group of the validators of {party}, and nothing else")
+            raise Untrue(
+                "policy_of_its_own", f"the policy has no group that consists of exactly the validators of {party}"
+            )
         wanted = groups[at].threshold
         if wanted > 1:
             wanted = max(len(new) // 2 + 1, min(wanted, len(new)))

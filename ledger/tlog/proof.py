@@ -1,9 +1,8 @@
-"""The proof that a carrier keeps: C2SP tlog-proof. It verifies offline, with a policy and the statement that it proves.
+"""Inclusion proof files (C2SP tlog-proof), which verify offline with a policy and the statement that they prove.
 
-Promises: each proof has exactly one form. `verify_proof` first checks the checkpoint under the policy, then the path
-from the leaf to its root. It believes nothing else in the proof.
-
-Does not: read the entry itself. The extra data is not signed, and no decision depends on it.
+Each proof has one canonical form. `verify_proof` first checks the checkpoint under the policy, then the path from the
+leaf to its root. It trusts nothing else in the proof, and does not parse the entry. The extra data is not signed, and
+no decision depends on it.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ _HEADER = "c2sp.org/tlog-proof@v1"
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """That some leaf stands at an index of the tree of a checkpoint."""
+    """A proof that a leaf is at an index in the tree of a signed checkpoint."""
 
     index: int
     hashes: tuple[bytes, ...]  # the leaf's sibling first
@@ -46,16 +45,16 @@ class Proof:
 
 
 def format_proof(proof: Proof) -> bytes:
-    """Return the proof as a file. Misuse if it breaks a rule of the format."""
+    """Return the proof as a file. Raises Misuse if it breaks a rule of the format."""
     try:
         _check(proof)
     except Malformed as error:
-        raise Misuse(f"no such proof can be: {error}") from error
+        raise Misuse(f"cannot build a valid proof: {error}") from error
     return _format(proof)
 
 
 def _check(proof: Proof) -> None:
-    """Malformed unless these can be the parts of a proof."""
+    """Raise Malformed unless the parts of the proof follow the format."""
     if not 0 <= proof.index < MAX_TREE_SIZE:
         raise Malformed("bad_proof", f"index is out of range: expected 0 to 2^63-2, got {proof.index}")
     if len(proof.hashes) > MAX_PROOF_HASHES:
@@ -78,7 +77,7 @@ def _format(proof: Proof) -> bytes:
 
 
 def parse_proof(data: bytes) -> Proof:
-    """Return the proof that the file is; Malformed unless it is its one spelling. Nothing is verified."""
+    """Parse a proof file, without verifying it. Raises Malformed unless it is canonical."""
     if len(data) > MAX_PROOF_BYTES:
         raise Malformed("too_large", f"proof is too large: expected at most {MAX_PROOF_BYTES} bytes, got {len(data)}")
     check_unaltered("bad_proof", data)
@@ -110,7 +109,9 @@ def parse_proof(data: bytes) -> Proof:
 
 
 def verify_proof(proof: Proof, leaf_hash: bytes, policy: Policy) -> Checkpoint:
-    """Return the checkpoint that vouches for the leaf; Untrue if the policy or the path says otherwise."""
+    """Verify that a leaf is in the log, and return the proof's checkpoint. Raises Untrue if the policy or the path
+    fails.
+    """
     checkpoint = verify_checkpoint(proof.checkpoint_note, policy)
     verify_inclusion(proof.index, checkpoint.size, leaf_hash, proof.hashes, checkpoint.root)
     return checkpoint

@@ -1,17 +1,17 @@
-"""The checks of `comity verify`, one after the other, each with its number, its name, and what was found.
+"""Runs the six numbered checks of `comity verify` on an inclusion proof, and reports the result of each.
 
-    1 policy       the policy file is one (C2SP tlog-policy)
-    2 proof        the proof file is one (C2SP tlog-proof)
-    3 statement    the statement is one (COSE_Sign1 in its canonical form)
+    1 policy       the policy file is well formed (C2SP tlog-policy)
+    2 proof        the proof file is well formed (C2SP tlog-proof)
+    3 statement    the statement is a canonical COSE_Sign1
     4 log          a log of the policy signed the checkpoint
-    5 quorum       the witnesses that the policy demands cosigned it
+    5 quorum       the witnesses that the policy requires cosigned it
     6 inclusion    the statement is at the proof's index in the tree of the checkpoint
 
-Promises: every check that is possible is made. If an earlier failure makes a check impossible, the result says so.
-Bytes from outside never raise an error here. `NOT_CHECKED` says what a proof cannot tell.
+Guarantees: every check that can run is run. If an earlier failure prevents a check, the result says so. Invalid input
+never raises an exception. `NOT_CHECKED` lists what a proof cannot show.
 
-Does not: check the signature of the statement. It must be made with the key that was enrolled at that place of the
-ledger. Both authorities checked that before they cosigned, and `ledger.audit.run` checks it from the archive.
+The statement's own signature is not checked. It must be made with the key that was enrolled at that point of the log.
+Both authorities checked that before they cosigned, and `ledger.audit.run` checks it from the archive.
 """
 
 from __future__ import annotations
@@ -37,7 +37,13 @@ NOT_CHECKED = (
 
 
 class Verdict(Enum):
-    """What became of one check."""
+    """The result of one check.
+
+    Attributes:
+        HOLDS: The check passed.
+        FAILS: The check failed.
+        NOT_REACHED: The check could not run, because an earlier one failed.
+    """
 
     HOLDS = "holds"
     FAILS = "fails"
@@ -46,7 +52,14 @@ class Verdict(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """One check, done or not."""
+    """One step of a verification, and its result.
+
+    Attributes:
+        number: The position of the check in the report, from 1.
+        name: A stable name for programs, such as `quorum`.
+        verdict: Whether the check passed, failed or could not run.
+        detail: What was found, for people. Its wording may change between releases.
+    """
 
     number: int
     name: str
@@ -56,18 +69,19 @@ class Check:
 
 @dataclass(slots=True)
 class ProofReport:
-    """All checks of one proof, and what they established."""
+    """The results of all checks of one inclusion proof, and the facts that they established."""
 
     checks: list[Check] = field(default_factory=list)
     index: int | None = None
     checkpoint: Checkpoint | None = None
     statement: Statement | None = None
     cosigned_at_s: dict[str, int] = field(default_factory=dict)
-    # Where the period of the keys that signed has ended; None for keys in force, and under a plain policy.
+    # The end of the signing keys' period; None for current keys, and under a plain policy.
     pin: Pin | None = None
 
     @property
     def holds(self) -> bool:
+        """True if all six checks passed."""
         return len(self.checks) == 6 and all(check.verdict is Verdict.HOLDS for check in self.checks)
 
     def _add(self, number: int, name: str, verdict: Verdict, detail: str) -> None:
@@ -75,13 +89,13 @@ class ProofReport:
 
 
 def check_proof(policy_bytes: bytes, proof_bytes: bytes, statement_bytes: bytes) -> ProofReport:
-    """Make the six checks. Never raises for what the files hold. The statement may have its receipts with it."""
+    """Run the six checks. Never raises for invalid files. The statement may include its receipts."""
     statement_bytes = without_open_header(statement_bytes)
     report = ProofReport()
     policy = _policy(report, policy_bytes)
     proof = _proof(report, proof_bytes)
     _statement(report, statement_bytes)
-    result = _weigh(policy, proof)
+    result = _check_signatures(policy, proof)
     _log(report, result)
     _quorum(report, result)
     _inclusion(report, proof, statement_bytes)
@@ -122,7 +136,7 @@ def _statement(report: ProofReport, data: bytes) -> None:
     report._add(3, "statement", Verdict.HOLDS, detail)
 
 
-def _weigh(policy: Policy | None, proof: Proof | None) -> QuorumResult | Untrue | Malformed | None:
+def _check_signatures(policy: Policy | None, proof: Proof | None) -> QuorumResult | Untrue | Malformed | None:
     if policy is None or proof is None:
         return None
     try:
@@ -144,7 +158,7 @@ def _log(report: ProofReport, result: QuorumResult | Untrue | Malformed | None) 
 
 def _quorum(report: ProofReport, result: QuorumResult | Untrue | Malformed | None) -> None:
     if not isinstance(result, QuorumResult):
-        report._add(5, "quorum", Verdict.NOT_REACHED, "needs a checkpoint whose signatures are good")
+        report._add(5, "quorum", Verdict.NOT_REACHED, "needs a checkpoint with valid signatures")
         return
     report.cosigned_at_s = dict(result.timestamps)
     report.pin = result.pin

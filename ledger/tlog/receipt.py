@@ -1,4 +1,4 @@
-"""A statement with receipts, as SCITT defines them: a transparent statement (RFC 9943) with COSE receipts (RFC 9942).
+"""SCITT receipts (RFC 9942), and transparent statements (RFC 9943): statements with their receipts attached.
 
     transparent = 18([ protected, {394: [h'receipt', ...]}, payload, signature ])
     receipt     = 18([ h'{1: alg, 4: kid, 15: {1: validator, 2: origin}, 16: type, 395: 1}',
@@ -8,13 +8,13 @@ A receipt is a validator's signature of the root of the log's tree, under the Si
 root itself is not in the receipt: the verifier computes it from the statement and the path. The tree is RFC9162_SHA256,
 as in the log.
 
-Promises: the statement in it is byte for byte the one on the log, except for the header that holds the receipts.
-Without that header, its hash is the leaf and the id of the statement. There is exactly one form. `verify_transparent`
-believes only the witnesses of a policy, and the quorum of the policy says which receipts are enough.
+Guarantees: the statement is byte for byte the one on the log, except for the unprotected header with the receipts.
+Without that header, its hash is the leaf hash and the statement's id. There is one canonical encoding.
+`verify_transparent` trusts only the witnesses of a policy, whose quorum decides which receipts are enough.
 
-Does not: say when, because a receipt has no time. Prove size and index: only the root is signed, and another pair may
-lead to it by the same hashes. Carry receipts of other services. Check the signature of the statement; both authorities
-did before they cosigned.
+A receipt has no timestamp. It does not prove its size and index: only the root is signed, and another pair may lead to
+it by the same hashes. Receipts of other services are not supported. The statement's own signature is not checked; both
+authorities checked it before they cosigned.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ _TAG = b"\xd2"  # 18, COSE_Sign1
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """That a validator vouches for a tree of a log, and where in it an entry stands."""
+    """A validator's signature of the log's root, with the inclusion proof of one entry."""
 
     signer: str  # the key name of the validator
     origin: str  # of the log
@@ -70,20 +70,20 @@ class Receipt:
     signature: bytes
 
     def encode(self) -> bytes:
-        """Return the receipt as it is stored and sent. Misuse if it breaks a rule of the format."""
+        """Return the receipt as it is stored and sent. Raises Misuse if it breaks a rule of the format."""
         path = cbor.encode([self.size, self.index, list(self.hashes)])
         proofs: dict[int, cbor.Encodable] = {_VDP: {_INCLUSION: [path]}}
         raw = _TAG + cbor.encode([_protected(self.signer, self.origin, self.kid), proofs, None, self.signature])
         try:
             parse_receipt(raw)
         except Malformed as error:
-            raise Misuse(f"no such receipt can be: {error}") from error
+            raise Misuse(f"cannot build a valid receipt: {error}") from error
         return raw
 
 
 @dataclass(frozen=True, slots=True)
 class Transparent:
-    """A statement as it stands on the log, and its receipts."""
+    """A statement as stored in the log, together with its receipts."""
 
     statement: Statement
     receipts: tuple[Receipt, ...]
@@ -107,14 +107,16 @@ def receipt_message(signer: str, origin: str, kid: bytes, root: bytes) -> bytes:
 
 
 def sign_receipt(key: NoteSigner, signer: str, origin: str, root: bytes) -> bytes:
-    """Return a validator's signature of a root, 64 bytes. The caller has the root cosigned by both authorities."""
+    """Return a validator's 64-byte signature of a root. The caller must know that both authorities cosigned the
+    root.
+    """
     if not is_key_name(signer) or not is_key_name(origin) or len(root) != HASH_BYTES:
-        raise Misuse(f"no such receipt can be: signer {signer!r}, origin {origin!r}, root of {len(root)} bytes")
+        raise Misuse(f"cannot build a valid receipt: signer {signer!r}, origin {origin!r}, root of {len(root)} bytes")
     return key.sign(receipt_message(signer, origin, kid_of(key.public_key), root))
 
 
 def parse_receipt(data: bytes) -> Receipt:
-    """Return the receipt that the bytes are; Malformed unless they are its one spelling. Nothing is verified."""
+    """Parse a receipt, without verifying it. Raises Malformed unless it is canonical."""
     protected, unprotected, payload, signature = _sign1(data, "bad_receipt", "receipt", MAX_RECEIPT_BYTES)
     header = members(
         "bad_receipt", "receipt header", protected, {ALG, KID, _CWT_CLAIMS, _TYP, _VDS}, MAX_RECEIPT_PROTECTED_BYTES
@@ -122,7 +124,7 @@ def parse_receipt(data: bytes) -> Receipt:
     kid, claims = header[KID], header[_CWT_CLAIMS]
     if (header[ALG], header[_TYP], header[_VDS]) != (EDDSA, RECEIPT_TYPE, _RFC9162_SHA256):
         raise Malformed(
-            "bad_receipt", f"receipt must be of {EDDSA}, {RECEIPT_TYPE} and tree {_RFC9162_SHA256}: got others"
+            "bad_receipt", f"receipt must have algorithm {EDDSA}, type {RECEIPT_TYPE} and tree {_RFC9162_SHA256}"
         )
     if type(kid) is not bytes or len(kid) != KID_BYTES:
         raise Malformed("bad_receipt", f"kid of a receipt must be {KID_BYTES} bytes")
@@ -131,10 +133,10 @@ def parse_receipt(data: bytes) -> Receipt:
     signer, origin = claims[_ISS], claims[_SUB]
     if type(signer) is not str or type(origin) is not str or not is_key_name(signer) or not is_key_name(origin):
         raise Malformed("bad_receipt", "iss and sub of a receipt must be key names")
-    if protected != _protected(signer, origin, kid):  # `true` in place of 1, which Python takes for equal
-        raise Malformed("bad_receipt", "header of a receipt is not in its one spelling")
+    if protected != _protected(signer, origin, kid):  # catches `true` in place of 1, which Python treats as equal
+        raise Malformed("bad_receipt", "header of a receipt is not in its canonical form")
     if payload is not None:
-        raise Malformed("bad_receipt", "payload of a receipt must be detached: who verifies computes the root")
+        raise Malformed("bad_receipt", "payload of a receipt must be detached: the verifier computes the root")
     if type(signature) is not bytes or len(signature) != SIGNATURE_BYTES:
         raise Malformed("bad_receipt", f"signature of a receipt must be {SIGNATURE_BYTES} bytes")
     size, index, hashes = _inclusion(unprotected)
@@ -156,13 +158,15 @@ def _inclusion(unprotected: cbor.Value) -> tuple[int, int, tuple[bytes, ...]]:
     proofs = unprotected.get(_VDP) if type(unprotected) is dict and unprotected.keys() == {_VDP} else None
     paths = proofs.get(_INCLUSION) if type(proofs) is dict and proofs.keys() == {_INCLUSION} else None
     if type(paths) is not list or len(paths) != 1 or type(paths[0]) is not bytes:
-        raise Malformed("bad_receipt", "receipt must have one inclusion proof, and nothing else, in its open header")
+        raise Malformed(
+            "bad_receipt", "receipt must have one inclusion proof, and nothing else, in its unprotected header"
+        )
     items = cbor.decode(paths[0], max_bytes=MAX_RECEIPT_BYTES)
     if type(items) is not list or len(items) != 3:
         raise Malformed("bad_receipt", "inclusion proof must be an array of size, index and hashes")
     size, index, hashes = items
     if type(size) is not int or type(index) is not int or not 0 <= index < size <= MAX_TREE_SIZE:
-        raise Malformed("bad_receipt", f"inclusion proof must be of an index in its tree: got {index!r:.40}")
+        raise Malformed("bad_receipt", f"index of the inclusion proof must be within its tree: got {index!r:.40}")
     if type(hashes) is not list or not 1 <= len(hashes) <= MAX_RECEIPT_HASHES:
         raise Malformed("bad_receipt", f"inclusion proof must have 1 to {MAX_RECEIPT_HASHES} hashes")
     path = []
@@ -174,25 +178,25 @@ def _inclusion(unprotected: cbor.Value) -> tuple[int, int, tuple[bytes, ...]]:
 
 
 def format_transparent(statement: bytes, receipts: Sequence[Receipt]) -> bytes:
-    """Return the statement with its receipts. Misuse if it breaks a rule of the format."""
+    """Return the statement with its receipts. Raises Misuse if it breaks a rule of the format."""
     items = cbor.decode(parse_statement(statement).raw[1:])
     if type(items) is not list:
-        raise Misuse("no such statement can be")
+        raise Misuse("statement is not a COSE_Sign1 array")
     open_header: dict[int, cbor.Encodable] = {_RECEIPTS: [receipt.encode() for receipt in receipts]}
     raw = _TAG + cbor.encode([items[0], open_header, *items[2:]])
     try:
         parse_transparent(raw)
     except Malformed as error:
-        raise Misuse(f"no such transparent statement can be: {error}") from error
+        raise Misuse(f"cannot build a valid transparent statement: {error}") from error
     return raw
 
 
 def parse_transparent(data: bytes) -> Transparent:
-    """Return statement and receipts; Malformed unless the bytes are their one spelling. Nothing is verified."""
+    """Parse a statement with receipts, without verifying them. Raises Malformed unless it is canonical."""
     what = "transparent statement"
     protected, unprotected, payload, signature = _sign1(data, "bad_transparent", what, MAX_TRANSPARENT_BYTES)
     if type(unprotected) is not dict or unprotected.keys() != {_RECEIPTS}:
-        raise Malformed("bad_transparent", f"{what} must have receipts, and nothing else, in its open header")
+        raise Malformed("bad_transparent", f"{what} must have receipts, and nothing else, in its unprotected header")
     found = unprotected[_RECEIPTS]
     if type(found) is not list or not 1 <= len(found) <= MAX_RECEIPTS:
         raise Malformed("bad_transparent", f"{what} must have 1 to {MAX_RECEIPTS} receipts")
@@ -207,9 +211,9 @@ def parse_transparent(data: bytes) -> Transparent:
 
 
 def without_open_header(data: bytes) -> bytes:
-    """Return a statement as it stands on the log, whatever was put into the header that nothing vouches for.
+    """Empty a statement's unprotected header, which gives the bytes stored in the log.
 
-    What has none of that, or is no COSE_Sign1, is returned as it is.
+    Input that is not a COSE_Sign1, or whose header is already empty, is returned unchanged.
     """
     try:
         protected, unprotected, payload, signature = _sign1(data, "bad_transparent", "statement", MAX_TRANSPARENT_BYTES)
@@ -221,9 +225,9 @@ def without_open_header(data: bytes) -> bytes:
 
 
 def verify_receipt(receipt: Receipt, leaf: bytes, policy: Policy) -> str | None:
-    """Return the witness of the policy that vouches for the leaf; None for a key that the policy does not know.
+    """Verify a receipt for a leaf. Return the name of the witness that signed, or None if the policy lacks its key.
 
-    Untrue if the receipt is of a known key and does not hold.
+    Raises Untrue if the key is known and the receipt is invalid.
     """
     policy, _ = period_of(policy, [receipt.kid])
     witness = witness_of(policy, receipt.kid)
@@ -231,7 +235,7 @@ def verify_receipt(receipt: Receipt, leaf: bytes, policy: Policy) -> str | None:
         return None
     check_log(policy, receipt.origin)
     if witness.key.name != receipt.signer:
-        raise Untrue("bad_receipt", f"receipt is in another name: expected {witness.key.name}, got {receipt.signer}")
+        raise Untrue("bad_receipt", f"receipt names another signer: expected {witness.key.name}, got {receipt.signer}")
     root = inclusion_root(receipt.index, receipt.size, leaf, receipt.hashes)
     try:
         witness.key.verify(receipt_message(receipt.signer, receipt.origin, receipt.kid, root), receipt.signature)
@@ -243,8 +247,9 @@ def verify_receipt(receipt: Receipt, leaf: bytes, policy: Policy) -> str | None:
 
 
 def verify_receipts(receipts: Sequence[Receipt], leaf: bytes, policy: Policy) -> tuple[str | None, ...]:
-    """Return what `verify_receipt` does, for each. Untrue, too, if all are of unknown keys and one is of another log:
-    then it is the policy that is of another one.
+    """Return the result of `verify_receipt` for each receipt.
+
+    Also raises Untrue if all keys are unknown and a receipt is for another log: the wrong policy is then in use.
     """
     policy, _ = period_of(policy, [receipt.kid for receipt in receipts])
     names = tuple(verify_receipt(receipt, leaf, policy) for receipt in receipts)
@@ -255,7 +260,7 @@ def verify_receipts(receipts: Sequence[Receipt], leaf: bytes, policy: Policy) ->
 
 
 def verify_transparent(transparent: Transparent, policy: Policy) -> tuple[str, ...]:
-    """Return the witnesses that vouch for the statement; Untrue unless they are as many as the policy demands."""
+    """Verify a statement's receipts and return the witnesses that signed. Raises Untrue unless they meet the quorum."""
     policy, end = period_of(policy, [receipt.kid for receipt in transparent.receipts])
     leaf = leaf_hash(transparent.statement.raw)
     names = tuple(name for name in verify_receipts(transparent.receipts, leaf, policy) if name is not None)

@@ -1,9 +1,9 @@
-"""Who has signed a change of the membership, and the changes one after the other from the genesis record on.
+"""Signs and verifies membership changes, singly or as a chain from the genesis record.
 
-Promises: a change is valid with one good signature of every authority, by a key that signs for it at that place of the
-list. One bad line makes the whole document invalid.
+A change needs one valid signature from every authority, by a key that may sign for it at that point of the chain. One
+invalid signature line invalidates the whole document.
 
-Does not: say what a change does, or whether it may: `ledger.tlog.membership` does.
+`ledger.tlog.membership` defines what a change does and whether it is allowed.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Signatures:
     missing: tuple[str, ...]
 
     def check(self) -> None:
-        """Raise Untrue unless all have."""
+        """Raise Untrue unless all authorities have signed."""
         if self.missing:
             signed = ", ".join(self.signed) or "nobody"
             raise Untrue(
@@ -46,9 +46,9 @@ class Signatures:
 
 
 def registrar_verifiers(by: Genesis | Register) -> dict[str, tuple[VerifierKey, ...]]:
-    """Authority to the keys of which any signs changes for it: those of the genesis record, or of a register.
+    """Return the keys that may sign changes, by authority, according to the genesis record or a membership.
 
-    Raises Untrue where an authority has none: its registrar's key is no Ed25519 key, and notes know no other.
+    Raises Untrue if an authority has none, because its registrar's key is not Ed25519.
     """
     signers = genesis_signers(by) if isinstance(by, Genesis) else dict(by.signers)
     for name, keys in signers.items():
@@ -58,7 +58,7 @@ def registrar_verifiers(by: Genesis | Register) -> dict[str, tuple[VerifierKey, 
 
 
 def signer_key(name: str, cose_key: bytes) -> VerifierKey:
-    """A registrar's public key as changes name it. Raises Malformed, Untrue."""
+    """Convert a registrar's COSE_Key to the verifier key used in changes. Raises Malformed or Untrue."""
     key = PublicKey.from_canonical_cose_key(cose_key)
     if key.alg != EDDSA:
         raise Untrue("registrar_key_unsuitable", f"key of {name}: expected Ed25519")
@@ -66,7 +66,7 @@ def signer_key(name: str, cose_key: bytes) -> VerifierKey:
 
 
 def sign_change(data: bytes, key: PrivateKey, by: Genesis | Register) -> bytes:
-    """A change, bare or signed by others, with one signature more. Raises Untrue if the key is no registrar's."""
+    """Add a signature to an unsigned or partly signed change. Raises Untrue unless the key is a registrar's."""
     change, signatures = split_change(data)
     signers = registrar_verifiers(by)
     for name, keys in signers.items():
@@ -75,20 +75,21 @@ def sign_change(data: bytes, key: PrivateKey, by: Genesis | Register) -> bytes:
                 line = NoteSignature(verifier.name, verifier.key_id, key.sign(change.text().encode()))
                 if name in _owners(signers, signatures):
                     raise Untrue("signed_already", f"{name} has signed this change already")
-                return _signed(change, signers, [*signatures, line])
+                return _format_signed(change, signers, [*signatures, line])
     raise Untrue(
-        "not_a_registrar", "key is of no registrar that signs changes: expected one of the membership in force"
+        "not_a_registrar",
+        "key does not belong to a registrar who may sign changes: expected a key of the current membership",
     )
 
 
 def _owners(signers: Mapping[str, tuple[VerifierKey, ...]], lines: Iterable[NoteSignature]) -> list[str | None]:
-    """Whose each line is, by its name and key id."""
+    """Return the authority of each signature line, found by name and key id; None for an unknown key."""
     known = {(key.name, key.key_id): name for name, keys in signers.items() for key in keys}
     return [known.get((line.name, line.key_id)) for line in lines]
 
 
-def _signed(change: Change, signers: Mapping[str, tuple[VerifierKey, ...]], lines: list[NoteSignature]) -> bytes:
-    """The note, its lines in the order of the authorities."""
+def _format_signed(change: Change, signers: Mapping[str, tuple[VerifierKey, ...]], lines: list[NoteSignature]) -> bytes:
+    """Format the signed note, with its signature lines in the order of the authorities."""
     order = {name: number for number, name in enumerate(signers)}
     owners = _owners(signers, lines)
     placed = sorted(zip(owners, lines, strict=True), key=lambda each: order.get(each[0] or "", len(order)))
@@ -96,9 +97,9 @@ def _signed(change: Change, signers: Mapping[str, tuple[VerifierKey, ...]], line
 
 
 def signed_change(genesis: Genesis, notes: Sequence[bytes], text: str, signatures: Mapping[str, bytes]) -> bytes:
-    """The note of a change that `notes` come before, from its text and the signature of each authority.
+    """Build a signed change from its text and each authority's signature. `notes` are all earlier changes.
 
-    Raises Malformed, Untrue: nothing comes of signatures that do not hold, nor of a change for another place.
+    Raises Malformed or Untrue if a signature is invalid, or the change does not follow those notes.
     """
     change = parse_change(text)
     register = verify_chain(genesis, notes)[-1]
@@ -106,14 +107,14 @@ def signed_change(genesis: Genesis, notes: Sequence[bytes], text: str, signature
     lines = []
     for name, keys in signers.items():
         if name in signatures:
-            key = _that_signed(keys, text.encode(), signatures[name])
+            key = _signing_key(keys, text.encode(), signatures[name])
             lines.append(NoteSignature(key.name, key.key_id, signatures[name]))
     check_signatures(register, change, lines).check()
     register.after_new(change)
-    return _signed(change, signers, lines)
+    return _format_signed(change, signers, lines)
 
 
-def _that_signed(keys: Sequence[VerifierKey], message: bytes, signature: bytes) -> VerifierKey:
+def _signing_key(keys: Sequence[VerifierKey], message: bytes, signature: bytes) -> VerifierKey:
     for key in keys[:-1]:
         try:
             key.verify(message, signature)
@@ -125,7 +126,7 @@ def _that_signed(keys: Sequence[VerifierKey], message: bytes, signature: bytes) 
 
 
 def split_change(data: bytes) -> tuple[Change, tuple[NoteSignature, ...]]:
-    """The change and its signature lines, none if it is the bare text. Raises Malformed. Nothing is verified."""
+    """Parse a signed or unsigned change into the change and its unverified signature lines. Raises Malformed."""
     if len(data) > MAX_CHANGE_BYTES:
         raise Malformed("too_large", f"change is too large: expected at most {MAX_CHANGE_BYTES} bytes, got {len(data)}")
     if b"\n\n" not in data:
@@ -139,9 +140,10 @@ def split_change(data: bytes) -> tuple[Change, tuple[NoteSignature, ...]]:
 
 
 def check_signatures(by: Genesis | Register, change: Change, lines: Sequence[NoteSignature]) -> Signatures:
-    """Who has signed. Raises Untrue for a line that is no authority's, that stands twice, or that does not verify.
+    """Verify a change's signature lines, and return who has signed. Raises Untrue for an unknown, repeated or invalid
+    one.
 
-    `by`: the register that the change applies to, whose signers count; the genesis record stands for the first.
+    `by` is the membership that the change applies to, or the genesis record for the first change.
     """
     signers = registrar_verifiers(by)
     signed: list[str] = []
@@ -161,7 +163,7 @@ def check_signatures(by: Genesis | Register, change: Change, lines: Sequence[Not
 
 
 def verify_change(by: Genesis | Register, data: bytes) -> Change:
-    """The change that all authorities have signed, by the keys of `by`. Raises Malformed, Untrue."""
+    """Return the change if all authorities have signed it with the keys of `by`. Raises Malformed or Untrue."""
     change, lines = split_change(data)
     check_signatures(by, change, lines).check()
     return change
@@ -171,7 +173,7 @@ def verify_change(by: Genesis | Register, data: bytes) -> Change:
 
 
 def split_chain(data: bytes) -> list[bytes]:
-    """The notes of a file that holds one after the other, in order. Raises Malformed. Nothing is verified."""
+    """Split a file of concatenated changes into notes, without verifying them. Raises Malformed."""
     if len(data) > MAX_CHAIN_BYTES:
         raise Malformed("too_large", f"changes are too large: expected at most {MAX_CHAIN_BYTES} bytes")
     start = (HEADER + "\n").encode()
@@ -186,7 +188,7 @@ def split_chain(data: bytes) -> list[bytes]:
 
 
 def verify_chain(genesis: Genesis, notes: Sequence[bytes]) -> list[Register]:
-    """The registers from genesis on, one more than there are changes. Raises Malformed, Untrue."""
+    """Verify a chain of changes. Return the membership at genesis and after each change. Raises Malformed or Untrue."""
     registers = [Register.of_genesis(genesis)]
     for number, note in enumerate(notes, 1):
         try:

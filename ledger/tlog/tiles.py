@@ -1,8 +1,7 @@
-"""The paths under which a tiled log keeps its hashes and entries: C2SP tlog-tiles.
+"""Formats and parses the tile paths and entry bundles of a tiled log (C2SP tlog-tiles).
 
-Promises: each path has exactly one form, and no other is accepted. A bundle has exactly the entries that its path says.
-
-Does not: read or write files, or hash anything.
+Only the canonical form of a path is accepted. A bundle has exactly the number of entries that its path states. This
+module does no I/O and no hashing.
 """
 
 from __future__ import annotations
@@ -13,8 +12,8 @@ from collections.abc import Sequence
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.merkle import MAX_TREE_SIZE, TILE_HEIGHT, TILE_WIDTH
 
-ENTRIES = -1  # the level under which entry bundles go, as they lie below the leaf hashes
-MAX_ENTRY_BYTES = (1 << 16) - 1  # a bundle counts an entry's bytes in sixteen bits
+ENTRIES = -1  # the pseudo-level of entry bundles, which lie below the leaf hashes
+MAX_ENTRY_BYTES = (1 << 16) - 1  # a bundle stores an entry's length in sixteen bits
 MAX_LEVEL = 63
 MAX_TILE_PATH_BYTES = 64
 
@@ -24,7 +23,7 @@ _PATH = re.compile(r"tile/(entries|0|[1-9][0-9]?)/((?:x[0-9]{3}/)*[0-9]{3})(?:\.
 def tile_path(level: int, index: int, width: int = TILE_WIDTH) -> str:
     """Return the path of a tile of hashes, or of a bundle of entries when level is ENTRIES."""
     if not ENTRIES <= level <= MAX_LEVEL or not 0 <= index <= MAX_TREE_SIZE or not 1 <= width <= TILE_WIDTH:
-        raise Misuse(f"no such tile: level {level}, index {index}, width {width}")
+        raise Misuse(f"invalid tile: level {level}, index {index}, width {width}")
     digits = str(index)
     digits = digits.zfill(-(-len(digits) // 3) * 3)
     groups = [digits[start : start + 3] for start in range(0, len(digits), 3)]
@@ -39,7 +38,7 @@ def entries_path(index: int, width: int = TILE_WIDTH) -> str:
 
 
 def parse_tile_path(path: str) -> tuple[int, int, int]:
-    """Return level (ENTRIES for a bundle), index and width; Malformed unless it is the one spelling of them."""
+    """Parse a tile path into level (ENTRIES for a bundle), index and width. Raises Malformed unless it is canonical."""
     match = _PATH.fullmatch(path) if len(path) <= MAX_TILE_PATH_BYTES else None
     if match is None:
         raise Malformed("bad_tile_path", f"not a tile path: {path[:MAX_TILE_PATH_BYTES]!r}")
@@ -71,7 +70,7 @@ def encode_entry_bundle(entries: Sequence[bytes]) -> bytes:
 
 
 def decode_entry_bundle(data: bytes, count: int) -> list[bytes]:
-    """Return the entries of a bundle; Malformed unless there are exactly `count` and nothing else."""
+    """Return the entries of a bundle. Raises Malformed unless there are exactly `count` and nothing else."""
     if not 1 <= count <= TILE_WIDTH:
         raise Misuse(f"a bundle holds 1 to {TILE_WIDTH} entries: got {count}")
     entries = []

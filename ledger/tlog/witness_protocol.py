@@ -1,9 +1,9 @@
-"""The messages between a log and a third party's witness: C2SP tlog-witness, `add-checkpoint`, on the side of the log.
+"""The log's side of the `add-checkpoint` messages that it exchanges with a third-party witness (C2SP tlog-witness).
 
-Promises: a request is an old size, the consistency proof from there, an empty line and the checkpoint. An answer is
-read with limits, and one that the protocol does not allow is `Malformed`.
+A request is an old size, the consistency proof from that size, an empty line and the checkpoint. Responses are
+size-limited, and one that the protocol does not allow raises `Malformed`.
 
-Does not: speak HTTP, or believe a cosignature. Whoever knows the witness's key verifies it.
+The caller does the HTTP exchange and verifies the cosignatures.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ _ANY_TEXT = b"checkpoint\n\n"
 
 
 def add_checkpoint_request(old_size: int, consistency: Sequence[bytes], note: bytes) -> bytes:
-    """Return the body that asks a witness, which knows the log up to `old_size`, to cosign a checkpoint note."""
+    """Return the request body for cosigning a checkpoint note, for a witness that knows the log up to `old_size`."""
     if not 0 <= old_size <= MAX_TREE_SIZE or (old_size == 0 and consistency):
-        raise Misuse(f"no such request: old size {old_size}, {len(consistency)} hashes")
+        raise Misuse(f"invalid witness request: old size {old_size}, {len(consistency)} hashes")
     if len(consistency) > MAX_PROOF_LINES or any(len(value) != HASH_BYTES for value in consistency):
         raise Misuse(f"consistency proof: expected at most {MAX_PROOF_LINES} hashes of {HASH_BYTES} bytes")
     lines = [f"old {old_size}", *map(encode_base64, consistency)]
@@ -31,7 +31,7 @@ def add_checkpoint_request(old_size: int, consistency: Sequence[bytes], note: by
 
 
 def parse_witness_size(body: bytes) -> int:
-    """Return the size that a witness says, with status 409, it has cosigned last."""
+    """Parse a witness's 409 response: the tree size that it cosigned last."""
     if not body.endswith(b"\n") or len(body) > MAX_ANSWER_BYTES:
         raise Malformed("bad_witness_answer", f"expected a size and a newline, got {body[:40]!r}")
     try:
@@ -41,11 +41,11 @@ def parse_witness_size(body: bytes) -> int:
 
 
 def parse_witness_lines(body: bytes) -> tuple[NoteSignature, ...]:
-    """Return the signature lines that a witness answers with, one or more."""
+    """Parse the signature lines (one or more) of a witness's response."""
     if len(body) > MAX_ANSWER_BYTES - len(_ANY_TEXT):
-        raise Malformed("bad_witness_answer", f"answer is too large: expected at most {MAX_ANSWER_BYTES} bytes")
+        raise Malformed("bad_witness_answer", f"response is too large: expected at most {MAX_ANSWER_BYTES} bytes")
     if b"\n\n" in body:
-        raise Malformed("bad_witness_answer", "expected signature lines alone")
+        raise Malformed("bad_witness_answer", "expected only signature lines")
     try:
         return parse_note(_ANY_TEXT + body).signatures
     except Malformed as error:

@@ -198,7 +198,7 @@ def test_a_policy_that_comes_along_with_the_file_it_is_to_judge_is_not_believed(
 def test_a_policy_that_an_editor_has_saved_in_its_own_way_is_told_so_and_what_to_do(shown: dict[str, Any]) -> None:
     for name, says in (("little", "UTF-16"), ("big", "UTF-16"), ("marked", "byte order mark")):
         reports, trouble = shown["refusals"][f"{name}.policy"]
-        assert (reports, says in trouble, "as it was handed out" in trouble) == (0, True, True), trouble
+        assert (reports, says in trouble, "use the original file" in trouble) == (0, True, True), trouble
 
 
 def test_evidence_is_said_to_be_some_and_which_command_checks_it(shown: dict[str, Any]) -> None:

@@ -100,8 +100,8 @@ def test_queries_accept_loose_spelling_and_statements_do_not() -> None:
 @pytest.mark.parametrize(
     ("parse", "text", "says"),
     [
-        (parse_hs, "402211800", "a spreadsheet may have taken away a zero: 0402211800"),
-        (parse_hs, "40221", "a spreadsheet may have taken away a zero: 040221"),
+        (parse_hs, "402211800", "a spreadsheet may have removed a zero: 0402211800"),
+        (parse_hs, "40221", "a spreadsheet may have removed a zero: 040221"),
         (parse_cn_number, "9.43020261E+17", "a spreadsheet has made a number of it, and digits may be lost"),
         (parse_seal, "1.23457E+11", "a spreadsheet has made a number of it, and digits may be lost"),
     ],

@@ -67,7 +67,7 @@ def test_after_the_overlap_only_the_new_key_counts(world: RotatedWorld, tmp_path
     assert told(audit(world, tmp_path / "new", [world.new], [world.new, world.log_signers[CN]])) == []
     found = told(audit(world, tmp_path / "old", [world.old], [world.old, world.log_signers[CN]]))
     assert [check for check, _ in found] == [Check.LOG_SIGNATURE]
-    assert "does not count at height" in found[0][1]
+    assert "is not valid at height" in found[0][1]
     # Nor does it beside the new one: whoever made that line had a key that was over.
     both = told(audit(world, tmp_path / "both", [world.new], [world.new, world.old]))
     assert [check for check, _ in both] == [Check.LOG_SIGNATURE]

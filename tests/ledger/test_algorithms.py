@@ -194,7 +194,7 @@ def test_a_key_that_is_handed_in_has_one_spelling_and_one_thumbprint(alg: int) -
     key = PrivateKey.generate(alg).public
     loose = spelled_loosely(key)
     assert PublicKey.from_canonical_cose_key(key.cose_key) == key
-    with pytest.raises(Malformed, match=r"bad_key.*one spelling"):
+    with pytest.raises(Malformed, match=r"bad_key.*canonical form"):
         PublicKey.from_canonical_cose_key(loose)
     # What earlier releases stored is read as they read it.
     stored = PublicKey.from_cose_key(loose)
@@ -230,7 +230,7 @@ def test_an_unregistered_algorithm_is_misuse() -> None:
     [
         # As libsodium had it before PyNaCl 1.6.2, and as its next equation would have it.
         ("crypto_core_ed25519_is_valid_point", lambda key: True, "a key of twice that order"),
-        ("crypto_sign_open", lambda signed, key: b"", "a signature with a part of small order"),
+        ("crypto_sign_open", lambda signed, key: b"", "a signature with a small-order component"),
         ("crypto_core_ed25519_is_valid_point", lambda key: False, "a key of the prime-order subgroup"),
     ],
 )

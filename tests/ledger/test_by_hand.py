@@ -31,10 +31,10 @@ def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_e
     [
         (LETTER[:11].encode("cp1251"), "line 1: is not UTF-8: save it as UTF-8 .*'Астык' in WINDOWS-1251"),
         ("\n塔城".encode("gb18030"), "line 2: is not UTF-8: .*'塔城' in GB18030"),
-        (b"PK\x03\x04...", "a workbook of Excel"),
+        (b"PK\x03\x04...", "an Excel workbook"),
         (b"%PDF-1.7", "a PDF"),
         (b"one\ntw\0o", "line 2: expected text, got a zero byte"),
-        ("one".encode("utf-16")[:-1], "is cut short"),
+        ("one".encode("utf-16")[:-1], "is truncated"),
     ],
 )
 def test_what_is_no_text_is_said_to_be_what_it_is(data: bytes, says: str) -> None:
@@ -191,10 +191,10 @@ def test_a_hash_is_taken_as_programs_print_it() -> None:
 @pytest.mark.parametrize(
     ("written", "says"),
     [
-        ("402211800", "got '402211800'; a spreadsheet may have taken away a zero: 0402211800"),
-        ("1001.1", "got '1001.1'; a spreadsheet may have taken away a zero; "),
-        ("402211800.0", "a spreadsheet has made a number of the code"),
-        ("4,02212E+08", "a spreadsheet has made a number of the code"),
+        ("402211800", "got '402211800'; a spreadsheet may have removed a zero: 0402211800"),
+        ("1001.1", "got '1001.1'; a spreadsheet may have removed a zero; "),
+        ("402211800.0", "a spreadsheet has converted the code to a number"),
+        ("4,02212E+08", "a spreadsheet has converted the code to a number"),
         ("04022118", "expected a code of 6 or 10 digits, got '04022118'"),
         ("TOTAL", "expected a code of digits, got 'TOTAL'"),
     ],

@@ -338,7 +338,7 @@ def test_reading_a_header_by_its_positions_finds_what_reading_it_by_the_rules_fi
         expected: statement.Header | None = statement._parse_header(bytes(altered))
     except Malformed:
         expected = None
-    found = statement._read_usual_header(bytes(altered))
+    found = statement._parse_header_fast(bytes(altered))
     assert found in (None, expected)
     if altered == protected and 1 << 16 <= claims["iat_s"] < 1 << 32:
         assert found == expected, "this one is usual"
@@ -347,7 +347,7 @@ def test_reading_a_header_by_its_positions_finds_what_reading_it_by_the_rules_fi
 @pytest.mark.parametrize("alg", [EDDSA, ES256], ids=["EdDSA", "ES256"])
 def test_a_header_of_the_usual_sort_is_read_by_its_positions_whatever_the_algorithm(alg: int) -> None:
     made = signed(alg)
-    found = statement._read_usual_header(made.raw[4 : made._protected_end])
+    found = statement._parse_header_fast(made.raw[4 : made._protected_end])
     assert found == (alg, made.kind, made.kid, made.iss, made.sub, made.iat_s, made.cti)
 
 

@@ -29,4 +29,4 @@ def test_a_page_may_have_a_form_of_its_own() -> None:
 
 def test_a_cosigner_that_does_not_say_when_is_not_said_to_have_signed_in_1970() -> None:
     assert signed_text("kz-kgd-1", 1_795_312_800) == "kz-kgd-1 at 2026-11-22T02:00:00+00:00"
-    assert signed_text("kz-kgd-1", 0) == "kz-kgd-1 (it does not say when)"
+    assert signed_text("kz-kgd-1", 0) == "kz-kgd-1 (no time given)"

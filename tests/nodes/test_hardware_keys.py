@@ -165,7 +165,7 @@ def test_a_wrong_pin_ends_the_start_for_a_second_try_could_lock_the_token(
     assert load_identity(load_validator_config(config)).cosigner_key is not None
     forget_tokens()
     soft_token.pin_file.write_text("0000")
-    with pytest.raises(ConfigError, match="does not take the PIN"):
+    with pytest.raises(ConfigError, match="refused the PIN"):
         load_identity(load_validator_config(config))
 
 

@@ -253,11 +253,11 @@ def test_a_tariff_code_is_accepted_in_its_usual_spellings(written: str, hs: str)
 @pytest.mark.parametrize(
     ("written", "says"),
     [
-        ("402211800", "a spreadsheet may have taken away a zero: 0402211800"),
-        ("40221", "a spreadsheet may have taken away a zero: 040221"),
-        ("402211800.0", "a spreadsheet has made a number of the code"),
-        ("4.02212E+08", "a spreadsheet has made a number of the code"),
-        ("10.06.2030", "a spreadsheet has made a date of the code"),  # 10.06.30, milled rice; 1006.20 is husked
+        ("402211800", "a spreadsheet may have removed a zero: 0402211800"),
+        ("40221", "a spreadsheet may have removed a zero: 040221"),
+        ("402211800.0", "a spreadsheet has converted the code to a number"),
+        ("4.02212E+08", "a spreadsheet has converted the code to a number"),
+        ("10.06.2030", "a spreadsheet has converted the code to a date"),  # 10.06.30, milled rice; 1006.20 is husked
         ("wheat", "expected a code of digits"),
     ],
 )

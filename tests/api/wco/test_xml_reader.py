@@ -161,7 +161,7 @@ def test_a_document_is_read_in_the_encoding_that_it_has(name: str, codec: str, d
 @pytest.mark.parametrize(
     ("codec", "declared", "says"),
     [
-        ("utf-8", "windows-1251", "line 2, column 1: says that it is windows-1251, and can be read as UTF-8 as well"),
+        ("utf-8", "windows-1251", "line 2, column 1: declares windows-1251, but is also valid UTF-8"),
         ("cp1251", "UTF-8", "line 2, column 1: is not UTF-8: .*'Астык' in WINDOWS-1251"),
         ("utf-8", "EBCDIC-CP-US", "expected one of the encodings UTF-8, UTF-16, .*got 'ebcdic-cp-us'"),
         ("cp1251", "ISO-8859-5", "line 2, .*the wrong encoding"),

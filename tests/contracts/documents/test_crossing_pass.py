@@ -110,7 +110,7 @@ def test_a_driver_whose_vehicle_has_no_computer_shows_a_pass_for_which_the_carri
     assert verify_pass(parse_pass(crossing.encode()), PARSED, AT_S) == SIGNERS
 
     ledger.must("registry.suspend_all", "kz-kgd/registrar", carrier, {"reason": "licence withdrawn"})
-    assert objections(facts()) == [f"{carrier} has no key in force: it is suspended, or its keys have ended"]
+    assert objections(facts()) == [f"{carrier} has no key in force: it is suspended, or its keys have expired"]
 
 
 @pytest.mark.parametrize(

@@ -62,7 +62,7 @@ def test_one_field_is_shown_and_holds_with_the_policy_alone() -> None:
     assert report.holds
     assert [(o.name, o.value) for o in report.fields] == [("consignee", "Tacheng Flour Mill")]
     assert [check.number for check in report.checks] == list(range(1, 9))
-    assert "consignee; 1 more stay closed" in report.checks[-1].detail
+    assert "consignee; 1 more stay hidden" in report.checks[-1].detail
 
 
 def test_what_is_not_shown_is_nowhere_in_the_file() -> None:

@@ -135,7 +135,7 @@ def test_a_cluster_executes_segments_and_finds_what_one_process_finds(
     assert client.submitted >= 8
     damaged(archive)
     assert side_by_side() == audit(archive, world)
-    assert ["in one go" in each for each in told] == [True]
+    assert ["audited sequentially" in each for each in told] == [True]
 
 
 class Workers:

@@ -145,5 +145,5 @@ def test_a_place_with_nothing_in_it_is_not_passed_off_as_used() -> None:
     assert PartialState(part, root).root == root
     fuller = part[:1] + (used | 1 << 15).to_bytes(2, "big") + part[3:]
     for nothing in (bytes((NOTHING,)), bytes((HASH,)) + bytes(32)):
-        with pytest.raises(Malformed, match="nothing is in a place that is used"):
+        with pytest.raises(Malformed, match="a slot marked as used is empty"):
             PartialState(fuller + nothing, root)

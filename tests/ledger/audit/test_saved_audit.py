@@ -196,7 +196,7 @@ def test_a_forged_file_whose_hash_is_right_cannot_bring_in_another_state(tmp_pat
     at = data.rindex(value)
     forged = data[:at] + (9).to_bytes(8, "big") + data[at + 8 :]
     (tmp_path / "forged").write_bytes(forged + sha256(forged).digest())
-    with pytest.raises(Misuse, match="do not come to the state root"):
+    with pytest.raises(Misuse, match="do not hash to the state root"):
         audit(archive, world, since=tmp_path / "forged")
 
 
@@ -311,5 +311,5 @@ def test_an_archive_whose_checkpoint_never_rests_is_not_judged(tmp_path: Path, m
         return read(directory, size)
 
     monkeypatch.setattr(run, "read_edge", grow)
-    with pytest.raises(StoreUnavailable, match="when it is at rest"):
+    with pytest.raises(StoreUnavailable, match="while nothing writes to it"):
         audit(archive, world)

@@ -239,7 +239,7 @@ def test_a_forged_whole_state_whose_hash_is_right_is_found(world: World, archive
     report, told = with_states(archive, world, folder)
     assert same(report, in_one_go(archive, world))
     assert len(told) == 1
-    assert f"the whole state after entry {world.chain.size - 1} is not that which the log records there" in told[0]
+    assert f"the full state after entry {world.chain.size - 1} is not that which the log records there" in told[0]
     assert states(folder) == good
 
 
@@ -378,7 +378,7 @@ def test_a_block_that_was_never_right_is_told_as_in_one_go(tmp_path: Path, world
     report, told = with_states(tmp_path / "forged", world, folder)
     assert not report.holds
     assert same(report, in_one_go(tmp_path / "forged", world))
-    assert "in one go" in told[0]
+    assert "audited sequentially" in told[0]
     assert states(folder) == good
 
 

@@ -24,7 +24,7 @@ def test_a_key_is_made_in_the_token_and_signs_as_one_in_a_file(soft_token: SoftT
     assert key.public == made.public
     Ed25519PublicKey.from_public_bytes(key.public.material).verify(key.sign(b"tree"), b"tree")
     assert key.sign(b"tree") == key.sign(b"tree")
-    with pytest.raises(Misuse, match="never leaves"):
+    with pytest.raises(Misuse, match="cannot be exported"):
         key.to_pem()
 
 
@@ -58,7 +58,7 @@ def test_a_smart_card_gets_its_pin_for_every_signature_and_a_wrong_one_once(soft
     for message in (b"one", b"two"):
         key.public.verify(message, key.sign(message))
     soft_token.pin_file.write_text("wrong pin\n")
-    with pytest.raises(PinRefused, match="does not take the PIN"):
+    with pytest.raises(PinRefused, match="refused the PIN"):
         key.sign(b"three")
     with pytest.raises(PinRefused, match="not tried again"):
         key.sign(b"three")
@@ -74,7 +74,7 @@ def test_an_empty_attribute_matches_only_a_token_that_has_it_empty(soft_token: S
 def test_a_key_is_never_made_in_the_place_of_another(soft_token: SoftToken) -> None:
     uri = parse_token_uri(soft_token.uri("log"))
     before = make_token_key(uri, EDDSA).public
-    with pytest.raises(Malformed, match="there is such a key already"):
+    with pytest.raises(Malformed, match="this key already exists"):
         make_token_key(uri, ES256)
     assert private_key(soft_token.uri("log")).public == before
 
@@ -105,7 +105,7 @@ def test_a_wrong_pin_is_tried_once(soft_token: SoftToken) -> None:
     make_token_key(parse_token_uri(soft_token.uri("log")), EDDSA)
     forget_tokens()
     soft_token.pin_file.write_text("0000")
-    with pytest.raises(PinRefused, match="does not take the PIN"):
+    with pytest.raises(PinRefused, match="refused the PIN"):
         private_key(soft_token.uri("log"))
     with pytest.raises(PinRefused, match="not tried again"):
         private_key(soft_token.uri("log"))
@@ -129,9 +129,9 @@ def test_a_token_that_does_not_answer_holds_nobody_up_for_long(
     monkeypatch.setattr(token, "ANSWER_S", 0.05)
     with monkeypatch.context() as slow:
         slow.setattr(token.TokenSigner, "_sign", lambda *_: time.sleep(0.3))
-        with pytest.raises(KeyUnavailable, match="has not answered"):
+        with pytest.raises(KeyUnavailable, match="has not responded"):
             key.sign(b"1")
-    with pytest.raises(KeyUnavailable, match="has not answered"):
+    with pytest.raises(KeyUnavailable, match="has not responded"):
         key.sign(b"2")  # the thread is still with the first
     monkeypatch.setattr(token, "ANSWER_S", 5.0)
     assert key.sign(b"3")
@@ -144,7 +144,7 @@ def test_a_key_or_a_token_that_is_not_there_is_named(soft_token: SoftToken) -> N
         private_key("pkcs11:token=cn;object=log")
     with pytest.raises(Malformed, match="names a token and no key"):
         private_key(soft_token.uri())
-    with pytest.raises(Malformed, match="there is no such library"):
+    with pytest.raises(Malformed, match="library not found"):
         private_key("pkcs11:object=log?module-path=/usr/lib/none.so")
 
 

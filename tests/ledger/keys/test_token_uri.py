@@ -48,7 +48,7 @@ def test_a_uri_is_written_as_it_is_read(uri: TokenUri) -> None:
         ("pkcs11:token", "expected text"),
         ("pkcs11:object=", "expected text"),
         ("pkcs11:token=a b", "blanks"),
-        ("pkcs11:token=%zz", "blanks and signs"),
+        ("pkcs11:token=%zz", "percent-encoded"),
         ("pkcs11:token=%ff", "UTF-8"),
         ("pkcs11:library-version=1", "got library-version"),
         ("pkcs11:object=a;type=cert", "private"),

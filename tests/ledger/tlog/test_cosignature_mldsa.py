@@ -221,5 +221,5 @@ def test_a_cosigner_of_a_tree_that_was_not_the_newest_is_not_told_to_have_signed
     note = parse_note(corridor.cosigned(corridor.CHECKPOINT, "kz-kgd-1", "cn-gacc-1"))
     timeless = PQ_KEYS["kz-kgd-1"].cosign("kz-kgd-1", corridor.CHECKPOINT, 0)
     told = parse_policy(QUANTUM_SAFE).check(Note(note.text, (*note.signatures, timeless))).told
-    assert "kz-kgd-1-pq (it does not say when)" in told
+    assert "kz-kgd-1-pq (no time given)" in told
     assert "1970" not in told

@@ -80,7 +80,7 @@ def test_a_line_holds_for_its_tree_time_name_and_key_alone(key: SubtreeCosigner,
     "data", [b"", b"comity.cosignature.sm2.v2" + bytes(64), SM2_V1, SM2_V1 + bytes(64), GOST_V1[:-1]]
 )
 def test_an_algorithm_that_is_not_known_or_a_bad_key_is_no_vkey(data: bytes) -> None:
-    with pytest.raises(Malformed, match="holds no good key"):
+    with pytest.raises(Malformed, match="contains an invalid key"):
         parse_vkey(format_vkey(VerifierKey("a", IDENTIFIED, data)))
 
 

@@ -155,7 +155,7 @@ REGISTRAR = PrivateKey.generate().public
     ("said", "genesis"),
     [
         (
-            "ca certificate of witness w-1 is that of kz-kgd: expected one of the neutral party's own",
+            "ca certificate of witness w-1 is that of kz-kgd: expected the neutral party's own CA",
             replace(
                 GENESIS,
                 authorities=(replace(KZ, ca_sha256=sha256(CERTIFICATE).digest()), CN),
@@ -163,7 +163,7 @@ REGISTRAR = PrivateKey.generate().public
             ),
         ),
         (
-            "registrar key of kz-kgd is its log key, too: expected another key",
+            "registrar key of kz-kgd is its log key, too: expected a separate key",
             replace(
                 GENESIS, authorities=(replace(KZ, log_key=REGISTRAR.material, registrar_key=REGISTRAR.cose_key), CN)
             ),
@@ -179,7 +179,7 @@ REGISTRAR = PrivateKey.generate().public
             ),
         ),
         (
-            "cose key is not in its one spelling",
+            "cose key is not in its canonical form",
             replace(GENESIS, authorities=(replace(KZ, registrar_key=spelled_loosely(REGISTRAR)), CN)),
         ),
     ],
@@ -267,7 +267,7 @@ def test_a_usual_block_record_is_read_as_any_other(record):
     raw = record.encode()
     usual = max(record.height, record.first) < 2**32 and record.count < 2**16 and 2**40 <= record.time_ms < 2**47
     assert BlockRecord._parse(raw) == BlockRecord.decode(raw) == parse_entry(raw) == record
-    assert BlockRecord._read_usual(raw) == (record if usual else None)
+    assert BlockRecord._parse_fast(raw) == (record if usual else None)
 
 
 @pytest.mark.parametrize(
@@ -277,6 +277,6 @@ def test_no_byte_of_a_usual_block_record_can_be_so_that_it_is_read_otherwise(cou
     raw = replace(BLOCK, time_ms=2**40, count=count, first=first, height=height, proposer=proposer).encode()
     changes = [b"", *(bytes((value,)) for value in range(256))]
     altered = {raw[:at] + new + raw[at + gone :] for at in range(len(raw) + 1) for new in changes for gone in (0, 1)}
-    taken = {each: found for each in altered if (found := BlockRecord._read_usual(each)) is not None}
+    taken = {each: found for each in altered if (found := BlockRecord._parse_fast(each)) is not None}
     assert len(taken) > 64 * 255
     assert all(BlockRecord._parse(each) == found for each, found in taken.items())

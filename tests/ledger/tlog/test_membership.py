@@ -257,11 +257,11 @@ CERTIFICATE = b"kz-kgd"  # what the genesis record has the hash of
 @pytest.mark.parametrize(
     ("kind", "said"),
     [
-        ("leaves", "add kz-kgd-9: its key is the cosigner key of kz-kgd-2: make one for it that nobody has had"),
-        ("log key", "add kz-kgd-9: its key is the log key of cn-gacc: make one"),
-        ("registrar", "add kz-kgd-9: its key is a key that signs changes for kz-kgd: make one"),
-        ("trusted", "trust kz-kgd/deputy: its key is the cosigner key of kz-kgd-1: make one"),
-        ("ca", "add harbour-1: its CA is the CA of kz-kgd: make one for it that nobody has had"),
+        ("leaves", "add kz-kgd-9: its key is the cosigner key of kz-kgd-2: generate a new one for it"),
+        ("log key", "add kz-kgd-9: its key is the log key of cn-gacc: generate a new one"),
+        ("registrar", "add kz-kgd-9: its key is a key that signs changes for kz-kgd: generate a new one"),
+        ("trusted", "trust kz-kgd/deputy: its key is the cosigner key of kz-kgd-1: generate a new one"),
+        ("ca", "add harbour-1: its CA is the CA of kz-kgd: generate a new one for it"),
     ],
 )
 def test_what_earlier_releases_stored_opens_and_is_in_no_new_change(two: Two, kind: str, said: str) -> None:

@@ -244,7 +244,7 @@ def test_the_characters_that_no_key_name_may_hold_are_plus_controls_and_the_spac
 @pytest.mark.parametrize(
     ("alter", "says"),
     [
-        (lambda text: text.replace("\n", "\r\n").encode(), "lines end as Windows has them"),
+        (lambda text: text.replace("\n", "\r\n").encode(), "has Windows line endings"),
         (lambda text: text.encode("utf-8-sig"), "begins with a byte order mark"),
         (lambda text: text.encode("utf-16"), "is UTF-16"),
     ],

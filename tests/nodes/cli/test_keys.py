@@ -68,7 +68,7 @@ def test_a_log_key_shows_its_line_in_a_policy(tmp_path: Path) -> None:
 def test_a_non_canonical_public_key_is_refused_with_advice(tmp_path: Path) -> None:
     (tmp_path / "loose.pub").write_bytes(spelled_loosely(PrivateKey.generate().public))
     result = run("keys", "show", tmp_path / "loose.pub")
-    assert (result.exit_code, "one spelling" in result.output) == (EXIT_USAGE, True)
+    assert (result.exit_code, "canonical form" in result.output) == (EXIT_USAGE, True)
     assert "expected the .pub file that `comity keys new` wrote" in result.output
 
 
@@ -96,7 +96,7 @@ def test_a_missing_token_exits_as_unavailable(soft_token: SoftToken) -> None:
 def test_a_wrong_pin_is_a_usage_error(soft_token: SoftToken) -> None:
     soft_token.pin_file.write_text("0000")
     result = run("keys", "check", soft_token.uri("log"))
-    assert (result.exit_code, "does not take the PIN" in result.output) == (EXIT_USAGE, True), result.output
+    assert (result.exit_code, "refused the PIN" in result.output) == (EXIT_USAGE, True), result.output
 
 
 def test_a_missing_extra_is_named(monkeypatch: pytest.MonkeyPatch) -> None:

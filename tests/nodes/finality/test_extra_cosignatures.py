@@ -289,7 +289,7 @@ def test_a_witness_with_another_root_at_our_size_is_reported(world: World) -> No
         (WitnessResponse(200, "text/plain", b""), "signature lines"),
         (WitnessResponse(200, "text/plain", b"\xff\xfe\n"), "signature lines"),
         (WitnessResponse(200, "text/plain", b"\xe2\x80\x94 w1 AAAA\n"), "signature lines"),
-        (WitnessResponse(200, "text/plain", b"text\n\n\xe2\x80\x94 w1 AAAAAAAA\n"), "lines alone"),
+        (WitnessResponse(200, "text/plain", b"text\n\n\xe2\x80\x94 w1 AAAAAAAA\n"), "only signature lines"),
         (WitnessResponse(200, "text/plain", bytes(300_000)), "too large"),
     ],
     ids=lambda value: None if isinstance(value, str) else f"{value.status}-{len(value.body)}",

@@ -72,7 +72,7 @@ async def test_reusing_the_key_of_a_removed_validator_is_refused_but_a_stored_ch
     )
     outcome = await changes.submit(note)
     assert (outcome.state, outcome.code) == (ChangeState.REFUSED, "key_used")
-    assert "add kz-kgd-3: its key is the cosigner key of kz-kgd-2: make one" in outcome.detail
+    assert "add kz-kgd-3: its key is the cosigner key of kz-kgd-2: generate a new one" in outcome.detail
     # A validator of an earlier release hands it to us, who lead.
     changes.take("cn-gacc-1", peer_pb2.Envelope(membership_change=peer_pb2.MembershipChange(note=note)))
     assert ([answer.refused for answer in sent], ordering.proposed) == (["key_used"], 0)
@@ -95,7 +95,7 @@ async def test_a_neutral_party_does_not_get_the_ca_that_an_authority_has_by_a_la
     change = log.register.change([newcomer("harbour-1", "harbour-trust", "h:1", ca_credential(b"new CA"))])
     outcome = await changes.submit(log.note(change))
     assert (outcome.state, outcome.code) == (ChangeState.REFUSED, "key_used")
-    assert "add harbour-1: its CA is the CA of cn-gacc: make one" in outcome.detail
+    assert "add harbour-1: its CA is the CA of cn-gacc: generate a new one" in outcome.detail
 
 
 async def test_a_change_that_follows_an_unknown_one_is_not_refused_locally() -> None:

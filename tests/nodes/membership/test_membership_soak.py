@@ -152,7 +152,7 @@ async def check_archive(operators: Operators, directory: Path, altered: str) -> 
     for spoilt in (other_name, b"".join(operators.notes[1:]), changes[:-1]):
         (archive / MEMBERSHIP).write_bytes(spoilt)
         done = await asyncio.to_thread(comity, *audit)
-        assert (done.returncode, "the membership changes are invalid" in done.stdout) == (1, True), done.stdout
+        assert (done.returncode, "membership changes are invalid" in done.stdout) == (1, True), done.stdout
 
 
 async def test_two_and_two_grow_to_three_and_three_and_back_under_load(tmp_path: Path) -> None:

@@ -125,7 +125,7 @@ def test_states_need_their_own_folder(tmp_path: Path, world: World) -> None:
     inside = run(tmp_path, world, "--states", tmp_path / "archive/states")
     assert (inside.exit_code, "choose a folder outside it" in inside.output) == (2, True)
     short = run(tmp_path, world, "--states", tmp_path / "states")
-    assert (short.exit_code, "no states are kept: the log has" in short.stderr) == (0, True)
+    assert (short.exit_code, "no states are saved: the log has" in short.stderr) == (0, True)
     others = run(tmp_path, world, "--states", tmp_path)
     assert (others.exit_code, "holds other things, such as archive" in others.output) == (2, True)
     both = run(tmp_path, world, "--states", tmp_path / "states", "--since", tmp_path / "policy.txt")
@@ -158,7 +158,7 @@ def test_a_cosigner_whose_clock_went_back_since_the_last_audit_gets_a_remark(tmp
     export_archive(world.chain, tmp_path / "archive", world.policy(), world.note(time_s=now_s + 599))
     result = run(tmp_path, world, "--since", state, "--html", page)
     assert result.exit_code == 0, result.output
-    assert result.output.count("it went back") == page.read_text().count("it went back") == 4
+    assert result.output.count("its clock went back") == page.read_text().count("its clock went back") == 4
     assert "remark: kz-kgd-1" in result.output
 
 

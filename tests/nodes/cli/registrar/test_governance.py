@@ -221,7 +221,7 @@ def test_nothing_is_approved_whose_proposer_is_shown_with_a_key_of_two_thumbprin
     monkeypatch.setattr(shown, "participant", lambda _: {"record": {"keys": [key]}})
     show(monkeypatch, shown)
     result = run("approve", PROPOSAL, *signer, "--without-release")
-    assert (result.exit_code, "one spelling" in result.output) == (EXIT_FAILED, True), result.output
+    assert (result.exit_code, "canonical form" in result.output) == (EXIT_FAILED, True), result.output
 
 
 WIDER = [{"parameter": {"name": "corridor_m", "from": 2_000, "to": 3_000}}]

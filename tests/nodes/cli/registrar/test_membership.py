@@ -125,7 +125,7 @@ def test_a_change_that_reuses_a_removed_key_is_neither_signed_nor_valid(office: 
     checked = check(office, office.note(change, *office.keys), office.chain())
     for result in (signed, checked):
         assert result.exit_code == EXIT_FAILED
-        assert "its key is the cosigner key of kz-kgd-2: make one for it" in result.output
+        assert "its key is the cosigner key of kz-kgd-2: generate a new one for it" in result.output
     assert file.read_bytes() == change.text().encode()
 
 
