@@ -81,7 +81,7 @@ def transparent() -> bytes:
 
 
 def status() -> status_proof.StatusProof:
-    """Of a truck, in a state of three records and a log of four entries."""
+    """A truck's status proof, in a state of three records and a log of four entries."""
     public = corridor.TRUCK.public
     key = EnrolledKey(public.kid, public.alg, public.cose_key, corridor.TIME_S * 1000, None, "active", 0, "kz", None)
     truck = Participant("kz/truck/t-001", "kz-kgd", "KZ", ("truck",), "kz-kgd/registrar", 0, None, "", (key,))

@@ -1,4 +1,4 @@
-"""COSE_Keys in the second spelling that earlier releases took: `true` in place of 1."""
+"""COSE_Keys in the non-canonical encoding that earlier releases accepted: `true` in place of 1."""
 
 from __future__ import annotations
 

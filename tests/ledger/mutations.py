@@ -1,4 +1,4 @@
-"""What an adversary does to a file: each byte altered, each length cut, parts doubled and left out. Always the same."""
+"""Deterministic mutations of a file: altered bytes, truncations, and duplicated or omitted parts."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ MAX_CUTS = 200
 
 
 def mutations(data: bytes, seed: int = 1, step: int = 1) -> Iterator[tuple[str, bytes]]:
-    """Yield what was done and what came of it; never the bytes themselves. Of each `step` bytes, one is altered."""
+    """Yield a description and the result of each mutation, never the original. One byte in every `step` is altered."""
     random = Random(seed)
     for at in range(0, len(data), step):
         yield f"bit of byte {at}", data[:at] + bytes([data[at] ^ 1 << random.randrange(8)]) + data[at + 1 :]
@@ -28,7 +28,9 @@ def mutations(data: bytes, seed: int = 1, step: int = 1) -> Iterator[tuple[str, 
 
 
 def survivors(data: bytes, verify: Callable[[bytes], object], step: int = 1) -> list[str]:
-    """What was done to `data` that `verify` did not refuse as Malformed or Untrue; any other exception comes out."""
+    """Return the mutations of `data` that `verify` did not refuse as Malformed or Untrue. Other exceptions
+    propagate.
+    """
     found = []
     for what, altered in mutations(data, step=step):
         try:

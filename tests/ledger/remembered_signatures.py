@@ -1,4 +1,4 @@
-"""Signature checks whose outcomes are remembered, for tests that audit the same few hundred statements many times."""
+"""Cached signature checks, for tests that audit the same few hundred statements many times."""
 
 from __future__ import annotations
 

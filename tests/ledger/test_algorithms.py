@@ -1,4 +1,4 @@
-"""Keys and signatures: published vectors, one spelling each, and attacks on both algorithms."""
+"""Keys and signatures: published test vectors, canonical encodings, and attacks on both algorithms."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_ed25519_gives_the_signatures_of_rfc_8032(seed: str, public: str, messag
 
 
 def test_es256_accepts_the_key_of_rfc_6979_and_its_signature_in_the_lower_half() -> None:
-    # RFC 6979 section A.2.5, SHA-256, message "sample"; that s is in the upper half, so its other spelling is the one.
+    # RFC 6979 section A.2.5, SHA-256, message "sample". That s is in the upper half, so n - s is canonical.
     key = bytes.fromhex(
         "60fed4ba255a9d31c961eb74c6356d68c049b8923b61fa6ce669622e60f29fb6"
         "7903fe1008b8bc99a41ae9e95628bc64f2f1b20c2d7e9f5177a3c294d4462299"
@@ -96,7 +96,7 @@ def test_every_flipped_bit_of_a_signature_is_caught(alg: int) -> None:
 
 
 @BOTH
-def test_a_signature_holds_for_its_message_its_key_and_its_length_alone(alg: int) -> None:
+def test_a_signature_is_valid_only_for_its_message_key_and_length(alg: int) -> None:
     private, other = PrivateKey.generate(alg), PrivateKey.generate(alg)
     signature = private.sign(b"message")
     for key, message, given in [
@@ -130,7 +130,7 @@ def test_a_signature_moved_to_the_other_half_of_the_order_is_refused_by_both_alg
             ec_key.public.verify(b"message", signature[:32] + moved)
 
 
-def test_the_refused_half_is_valid_ecdsa_so_that_the_refusal_is_ours() -> None:
+def test_a_high_s_signature_is_valid_ecdsa_so_the_refusal_is_our_own_rule() -> None:
     private = ec.generate_private_key(ec.SECP256R1())
     signature = es256.Signer(private).sign(b"message")
     r, s = int.from_bytes(signature[:32], "big"), es256.ORDER - int.from_bytes(signature[32:], "big")
@@ -164,7 +164,7 @@ def test_p256_points_off_the_curve_or_at_infinity_are_refused() -> None:
             PublicKey.from_material(ES256, bad)
 
 
-def test_cose_keys_have_the_required_members_alone_in_one_spelling() -> None:
+def test_cose_keys_are_canonical_and_have_only_the_required_members() -> None:
     ed = PrivateKey.generate(EDDSA).public.material
     p256 = PrivateKey.generate(ES256).public.material
     for members, code in [
@@ -190,7 +190,7 @@ def test_cose_keys_have_the_required_members_alone_in_one_spelling() -> None:
 
 
 @BOTH
-def test_a_key_that_is_handed_in_has_one_spelling_and_one_thumbprint(alg: int) -> None:
+def test_a_submitted_key_has_one_canonical_encoding_and_one_thumbprint(alg: int) -> None:
     key = PrivateKey.generate(alg).public
     loose = spelled_loosely(key)
     assert PublicKey.from_canonical_cose_key(key.cose_key) == key
@@ -234,7 +234,7 @@ def test_an_unregistered_algorithm_is_misuse() -> None:
         ("crypto_core_ed25519_is_valid_point", lambda key: False, "a key of the prime-order subgroup"),
     ],
 )
-def test_nothing_is_verified_with_a_libsodium_that_decides_otherwise_than_that_of_others(
+def test_nothing_is_verified_with_a_libsodium_that_fails_the_self_test(
     monkeypatch: pytest.MonkeyPatch, function: str, answers: Any, wrong: str
 ) -> None:
     key = PrivateKey.generate(EDDSA)

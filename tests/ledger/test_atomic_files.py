@@ -1,4 +1,4 @@
-"""Files that people keep are whole under their name, or not there."""
+"""Files are written atomically: complete under their name, or absent."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def test_a_full_disk_leaves_nothing_and_the_error_names_the_file(
 
 
 @pytest.mark.parametrize("links", [True, False])
-def test_what_is_there_is_never_overwritten_also_without_links(
+def test_an_existing_file_is_never_overwritten_even_without_hard_links(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, links: bool
 ) -> None:
     if not links:

@@ -37,7 +37,7 @@ def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_e
         ("one".encode("utf-16")[:-1], "is truncated"),
     ],
 )
-def test_what_is_no_text_is_said_to_be_what_it_is(data: bytes, says: str) -> None:
+def test_binary_formats_are_named_in_the_error(data: bytes, says: str) -> None:
     with pytest.raises(NotUnderstood, match=says):
         text_of(data)
 
@@ -48,7 +48,7 @@ def test_a_wrong_byte_after_a_very_long_line_is_found_at_once() -> None:
 
 
 @given(st.binary(max_size=60))
-def test_whatever_the_bytes_are_only_one_error_comes_of_them(data: bytes) -> None:
+def test_any_bytes_raise_at_most_one_class_of_error(data: bytes) -> None:
     for read in (text_of, json_of, lambda raw: TomlText(raw).values, lambda raw: list(json_lines_of(raw))):
         try:
             read(data)
@@ -76,13 +76,13 @@ def test_whatever_the_bytes_are_only_one_error_comes_of_them(data: bytes) -> Non
         ("[" * 100_000, "is nested too deeply"),
     ],
 )
-def test_what_is_wrong_with_json_is_said_with_its_line_and_field(text: str, says: str) -> None:
+def test_json_errors_name_the_line_and_field(text: str, says: str) -> None:
     with pytest.raises(NotUnderstood) as caught:
         json_of(text)
     assert says in str(caught.value)
 
 
-def test_a_fraction_of_noughts_is_a_whole_number() -> None:
+def test_a_fraction_of_zeros_is_an_integer() -> None:
     assert json_of('{"mass_g": 24500000.0, "n": -3.00}') == {"mass_g": 24_500_000, "n": -3}
 
 
@@ -106,7 +106,7 @@ def test_the_line_of_a_field_is_found_at_once_behind_a_list_with_wide_gaps() -> 
     assert TomlText("x = [\n[" + " " * 100_000 + "1],\n]\ny = 2\n").line_of("y") == 4
 
 
-def test_empty_lines_between_lines_of_json_are_none() -> None:
+def test_empty_lines_in_json_lines_are_skipped() -> None:
     assert list(json_lines_of(b'\xef\xbb\xbf{"a": 1}\r\n\r\n{"a": 2}\r\n \r\n')) == [(1, {"a": 1}), (3, {"a": 2})]
     assert list(json_lines_of(b'[{"a": 1},\n {"a": 2}]')) == [(1, {"a": 1}), (2, {"a": 2})]
     with pytest.raises(NotUnderstood, match="line 3, column 7: is not JSON"):
@@ -156,7 +156,7 @@ def test_a_table_is_the_same_however_it_is_separated_and_headed(text: str) -> No
         ('code,name\n02,"Meat" fresh\n', "line 2: ',' expected after"),
     ],
 )
-def test_what_is_wrong_with_a_table_is_said_with_its_line(text: str, says: str) -> None:
+def test_table_errors_name_the_line(text: str, says: str) -> None:
     with pytest.raises(NotUnderstood) as caught:
         list(table_of(text.encode(), COLUMNS, ("code", "name")))
     assert says.replace(".code.", "(code)").replace(".name or description.", "(name or description)") in str(
@@ -176,7 +176,7 @@ def test_what_is_wrong_with_a_table_is_said_with_its_line(text: str, says: str) 
         ("０４０２２１", "040221"),
     ],
 )
-def test_a_code_is_the_same_in_groups_and_with_what_keeps_spreadsheets_from_counting(written: str, digits: str) -> None:
+def test_a_code_is_the_same_with_separators_and_spreadsheet_text_markers(written: str, digits: str) -> None:
     assert code_digits(written, (6, 10)) == digits
 
 
@@ -199,7 +199,7 @@ def test_a_hash_is_taken_as_programs_print_it() -> None:
         ("TOTAL", "expected a code of digits, got 'TOTAL'"),
     ],
 )
-def test_a_code_that_a_spreadsheet_has_spoilt_is_refused_with_what_may_be_missing(written: str, says: str) -> None:
+def test_a_code_that_a_spreadsheet_has_damaged_is_refused_with_advice(written: str, says: str) -> None:
     with pytest.raises(NotUnderstood) as caught:
         code_digits(written, (6, 10))
     assert says in str(caught.value)

@@ -1,4 +1,4 @@
-"""One value, one spelling: RFC 8949 section 4.2.1, against its examples, cbor2, and a decoder of nothing but rules."""
+"""Deterministic CBOR (RFC 8949 section 4.2.1), checked against the RFC's examples, cbor2 and the strict decoder."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ APPENDIX_A: list[tuple[Any, str]] = [
 
 
 @pytest.mark.parametrize(("value", "spelling"), APPENDIX_A)
-def test_values_are_spelt_as_in_the_rfc(value: Any, spelling: str) -> None:
+def test_values_are_encoded_as_in_the_rfc(value: Any, spelling: str) -> None:
     assert cbor.encode(value).hex() == spelling
     assert cbor.decode(bytes.fromhex(spelling)) == value
     assert cbor.decode_strictly(bytes.fromhex(spelling)) == value
@@ -126,7 +126,7 @@ REFUSED = [
 
 
 @pytest.mark.parametrize(("spelling", "code", "what"), REFUSED, ids=[what for _, _, what in REFUSED])
-def test_every_other_spelling_is_refused_with_its_code(spelling: str, code: str, what: str) -> None:
+def test_every_non_canonical_encoding_is_refused_with_its_code(spelling: str, code: str, what: str) -> None:
     with pytest.raises(Malformed) as caught:
         cbor.decode(bytes.fromhex(spelling))
     assert caught.value.code == code
@@ -171,7 +171,7 @@ def test_items_are_counted_before_any_is_built(monkeypatch: pytest.MonkeyPatch) 
     assert refused.value.code == "too_many"
 
 
-def test_as_many_statements_as_a_block_may_hold_are_not_too_many_items() -> None:
+def test_the_statements_of_a_full_block_are_within_the_item_limit() -> None:
     value: Any = {"p": "kz-kgd-1", "s": [b"x"] * 65_536, "t": 1}
     assert cbor.decode(cbor.encode(value)) == value
 
@@ -254,7 +254,7 @@ text_keyed = st.recursive(
 
 
 @given(text_keyed)
-def test_maps_of_text_keys_alone_are_spelt_as_cbor2_canonical_spells_them(value: Any) -> None:
+def test_maps_with_only_text_keys_match_cbor2_canonical(value: Any) -> None:
     assert cbor.encode(value) == cbor2.dumps(value, canonical=True)
 
 
@@ -295,7 +295,7 @@ def test_any_bytes_are_refused_or_within_the_limit_of_items(data: bytes, max_ite
 
 
 @given(values, st.data())
-def test_any_looser_spelling_that_cbor2_writes_is_refused_or_the_same(value: Any, draw: st.DataObject) -> None:
+def test_any_looser_encoding_that_cbor2_writes_is_refused_or_identical(value: Any, draw: st.DataObject) -> None:
     data = cbor2.dumps(
         value,
         indefinite_containers=draw.draw(st.booleans()),

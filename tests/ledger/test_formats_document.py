@@ -143,7 +143,7 @@ def key_history() -> str:
     return ledger.trust().history_note.decode().rstrip("\n")
 
 
-def test_the_statement_of_the_examples_is_one_that_the_contracts_take() -> None:
+def test_the_contracts_accept_the_example_statement() -> None:
     """Whoever writes a signer in another language starts from it."""
     validate_signable(corridor.STATEMENT.kind, corridor.STATEMENT.sub, corridor.STATEMENT.payload)
 
@@ -181,13 +181,13 @@ def test_every_limit_in_the_document_is_the_one_in_the_code() -> None:
         assert defined == {int(value.replace(" ", ""))}, name
 
 
-def test_the_example_of_evidence_holds() -> None:
+def test_the_example_evidence_is_valid() -> None:
     report = check_evidence([corridor.policy_text("kz")], two_roots().encode())
     assert report.accused == ("cn-gacc-2",)
 
 
 @pytest.mark.parametrize("name", ["statement", "proof", "evidence"])
-def test_the_examples_say_the_same_every_time(name: str) -> None:
+def test_the_examples_are_deterministic(name: str) -> None:
     assert examples()[name] == examples()[name]
 
 

@@ -86,7 +86,7 @@ def test_roots_are_the_published_ones() -> None:
             frontier.append(leaf_hash(bytes.fromhex(PUBLISHED_LEAVES[size])))
 
 
-def test_leaves_and_nodes_are_hashed_apart() -> None:
+def test_leaf_and_node_hashes_are_domain_separated() -> None:
     left, right = LEAVES[:2]
     assert merkle.node_hash(left, right) != leaf_hash(left + right)
 
@@ -110,7 +110,7 @@ def test_a_tile_of_level_two_is_completed_by_its_last_leaf() -> None:
     assert [len(frontier.append(LEAVES[0])), frontier.size] == [2, 65_536]
 
 
-def test_a_copy_grows_on_its_own() -> None:
+def test_a_copied_frontier_is_independent() -> None:
     frontier = Frontier()
     frontier.append(LEAVES[0])
     copy = frontier.copy()
@@ -170,7 +170,7 @@ def spoiled(proof: list[bytes]) -> list[list[bytes]]:
 
 
 @pytest.mark.parametrize(("index", "size"), [(0, 2), (6, 7), (255, 257), (300, 1000), (999, 1000)])
-def test_a_spoiled_inclusion_proof_is_refused(index: int, size: int) -> None:
+def test_a_corrupted_inclusion_proof_is_refused(index: int, size: int) -> None:
     proof, root = merkle.inclusion_proof(index, size, read_tile), mth(0, size)
     for way in spoiled(proof):
         refused(merkle.verify_inclusion, index, size, LEAVES[index], way, root)
@@ -182,7 +182,7 @@ def test_a_spoiled_inclusion_proof_is_refused(index: int, size: int) -> None:
 @pytest.mark.parametrize(
     ("old_size", "new_size"), [(1, 2), (3, 7), (4, 7), (256, 257), (300, 1000), (999, 1000), (512, 1024)]
 )
-def test_a_spoiled_consistency_proof_is_refused(old_size: int, new_size: int) -> None:
+def test_a_corrupted_consistency_proof_is_refused(old_size: int, new_size: int) -> None:
     proof = merkle.consistency_proof(old_size, new_size, read_tile)
     old_root, new_root = mth(0, old_size), mth(0, new_size)
     for way in spoiled(proof):
@@ -209,11 +209,11 @@ def test_a_tile_of_the_wrong_length_is_malformed() -> None:
             merkle.inclusion_proof(3, 10, serving(tile))
 
 
-def test_a_wider_tile_than_asked_for_serves() -> None:
+def test_a_tile_wider_than_requested_is_accepted() -> None:
     assert merkle.root_from_tiles(10, lambda level, index, width: read_tile(level, index, 256)) == mth(0, 10)
 
 
-def test_asking_for_what_is_not_in_the_tree_is_misuse() -> None:
+def test_requesting_a_leaf_outside_the_tree_is_a_usage_error() -> None:
     for attempt in (
         lambda: merkle.inclusion_proof(10, 10, read_tile),
         lambda: merkle.inclusion_proof(-1, 10, read_tile),
@@ -224,8 +224,8 @@ def test_asking_for_what_is_not_in_the_tree_is_misuse() -> None:
             attempt()
 
 
-def test_what_is_remembered_of_subtrees_is_known_by_their_leaves_alone() -> None:
-    """Two logs that differ in one leaf, proven by turns: neither is given the other's hashes."""
+def test_cached_subtrees_are_keyed_by_their_leaves_alone() -> None:
+    """Proofs alternate between two logs that differ in one leaf; neither gets the other's hashes."""
     size = 3 * merkle.TILE_WIDTH + 77
     one = [leaf_hash(b"%d" % number) for number in range(size)]
     other = [*one[:300], leaf_hash(b"another"), *one[301:]]
@@ -250,7 +250,7 @@ def test_what_is_remembered_of_subtrees_is_known_by_their_leaves_alone() -> None
 
 @pytest.mark.parametrize("size", [1, 255, 256, 65_535, 999_999, 2**24 - 1])
 def test_the_root_of_an_old_size_takes_one_tile_a_level(size: int) -> None:
-    """Whoever names sizes at will has a validator do no more than that for each."""
+    """This bounds the work that a client can cause by requesting arbitrary sizes."""
     levels: list[int] = []
 
     def read(level: int, _index: int, width: int) -> bytes:

@@ -1,4 +1,4 @@
-"""What people are shown of a text from outside: nothing that a terminal or a browser obeys."""
+"""Untrusted text is displayed without any character that a terminal or a browser obeys."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ from comity.ledger.safe_text import plain
         ("two\nlines\t", r"two\nlines\t"),
     ],
 )
-def test_what_moves_hides_or_turns_around_other_text_is_spelled_out(text: str, shown: str) -> None:
+def test_characters_that_move_hide_or_reverse_text_are_escaped(text: str, shown: str) -> None:
     assert plain(text) == shown
 
 
-def test_what_the_caller_keeps_stays() -> None:
+def test_characters_that_the_caller_keeps_are_not_escaped() -> None:
     assert plain("two\nlines\x1b", "\n") == "two\nlines\\u001b"
 
 
@@ -43,6 +43,6 @@ def test_nothing_else_is_left_and_json_stays_the_same_json(text: str) -> None:
     assert json.loads(plain(document)) == json.loads(document)
 
 
-def test_no_character_at_all_gets_through_that_is_none() -> None:
+def test_no_control_character_gets_through() -> None:
     shown = plain("".join(map(chr, range(sys.maxunicode + 1))))
     assert not {"\x1b", "\x07", "\x9b", "\r", "\u202e", "\u2066", "\u061c", "\u200f"} & set(shown)

@@ -1,4 +1,4 @@
-"""A statement has one spelling, names its key, and says why it is refused."""
+"""A statement has one canonical encoding and names its key, and every refusal gives a reason."""
 
 from __future__ import annotations
 
@@ -270,7 +270,7 @@ def test_a_signature_moved_to_another_statement_is_untrue() -> None:
     ],
     ids=repr,
 )
-def test_signing_what_nobody_would_accept_is_misuse(changes: dict[str, Any]) -> None:
+def test_signing_an_invalid_statement_is_a_usage_error(changes: dict[str, Any]) -> None:
     with pytest.raises(Misuse):
         signed(**changes)
 
@@ -283,7 +283,7 @@ def test_statements_of_the_largest_size_are_accepted() -> None:
 @given(
     st.dictionaries(st.text(max_size=20), st.integers(cbor.MIN_INT, cbor.MAX_INT) | st.binary(max_size=300), max_size=8)
 )
-def test_any_payload_comes_back_as_it_was_signed(payload: dict[str, cbor.Encodable]) -> None:
+def test_any_payload_round_trips(payload: dict[str, cbor.Encodable]) -> None:
     made = signed(payload=payload)
     read = parse_statement(made.raw)
     assert read.payload == payload
@@ -322,9 +322,7 @@ TEXTS = {
 
 
 @given(st.fixed_dictionaries(TEXTS), st.data())
-def test_reading_a_header_by_its_positions_finds_what_reading_it_by_the_rules_finds(
-    claims: dict[str, Any], data: st.DataObject
-) -> None:
+def test_the_fast_header_parser_agrees_with_the_general_one(claims: dict[str, Any], data: st.DataObject) -> None:
     """And of a header that is altered, cut or lengthened it finds nothing, or the same."""
     good = signed(**claims)
     protected = good.raw[4 : good._protected_end]
@@ -345,13 +343,13 @@ def test_reading_a_header_by_its_positions_finds_what_reading_it_by_the_rules_fi
 
 
 @pytest.mark.parametrize("alg", [EDDSA, ES256], ids=["EdDSA", "ES256"])
-def test_a_header_of_the_usual_sort_is_read_by_its_positions_whatever_the_algorithm(alg: int) -> None:
+def test_a_typical_header_takes_the_fast_path_for_every_algorithm(alg: int) -> None:
     made = signed(alg)
     found = statement._parse_header_fast(made.raw[4 : made._protected_end])
     assert found == (alg, made.kind, made.kid, made.iss, made.sub, made.iat_s, made.cti)
 
 
-def test_the_room_for_a_payload_is_what_fits_with_the_longest_name_and_not_a_byte_more() -> None:
+def test_the_payload_limit_is_exact_for_the_longest_issuer_name() -> None:
     kind, sub = "declaration.lodge", "KZ-AGRO-2026/77"
     room = payload_room(kind, sub)
     around = len(cbor.encode({"a": bytes(room)})) - room

@@ -30,7 +30,7 @@ SIDES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))
 
 
 class Replay:
-    """What the audit is given to execute with."""
+    """The toy contracts, as a `Replay` for the audit."""
 
     def genesis_state(self, genesis: Genesis) -> dict[str, bytes]:
         return {f"registry/{authority.registrar_id}": authority.registrar_key for authority in genesis.authorities}
@@ -39,11 +39,11 @@ class Replay:
         return ToyBlock(state, time_ms)
 
     def log_keys(self, state: StateReader, authorities: Iterable[str]) -> dict[str, tuple[Tenure, ...]]:
-        """Here nobody ever replaces one."""
+        """Return the genesis log keys, which are never replaced here."""
         return {}
 
     def decided_changes(self, state: StateReader) -> list[str]:
-        """Nor is anything decided."""
+        """Return no changes, because nothing is decided here."""
         return []
 
 

@@ -1,4 +1,4 @@
-"""Crossing certificates: what they hold, and every way to forge, shorten, reorder or mix one."""
+"""Crossing certificates: their content, and every way to forge, shorten, reorder or mix one."""
 
 from __future__ import annotations
 
@@ -66,10 +66,10 @@ def changed(change: Callable[[Certificate], Certificate], record: bool = True) -
     return check(change(parse_certificate(made(record))).encode())
 
 
-# ---- what it holds
+# ---- content
 
 
-def test_a_time_limit_that_has_passed_is_told_in_the_sentence_and_in_the_facts() -> None:
+def test_an_expired_time_limit_appears_in_the_summary_and_the_facts() -> None:
     late = crossed("start")
     late.block([], step_ms=4_000_000)
     report = check(late.certificate())
@@ -104,7 +104,7 @@ def test_a_certificate_has_every_statement_of_movement_and_declaration_but_posit
 
 
 @pytest.mark.parametrize("record", [True, False])
-def test_a_certificate_holds_and_tells_state_custody_and_times(record: bool) -> None:
+def test_a_certificate_is_valid_and_reports_state_custody_and_times(record: bool) -> None:
     report = check(made(record))
     assert report.holds, report.checks
     assert [check.name for check in report.checks] == [
@@ -154,13 +154,13 @@ def test_one_authority_alone_makes_no_certificate() -> None:
         assert failing(check(ledger().certificate(cosigners=alone))) == ["quorum"]
 
 
-def test_another_log_s_policy_does_not_hold_it() -> None:
+def test_it_fails_under_the_policy_of_another_log() -> None:
     assert failing(check(made(), corridor.policy_text("cn"))) == []
     strange = corridor.policy_text("kz").replace(b"comity.example", b"comity.elsewhere")
     assert failing(check(made(), strange))[0] == "policy"
 
 
-def test_a_certificate_without_its_declarations_holds_and_says_what_it_does_not_tell() -> None:
+def test_a_certificate_without_its_declarations_is_valid_and_names_what_it_lacks() -> None:
     report = check(ledger().certificate(ucrs=()))
     assert report.holds, report.checks
     assert any(c.UCR in line for line in report.not_checked)
@@ -196,12 +196,12 @@ def test_every_truncation_and_what_follows_the_end_are_malformed() -> None:
     assert failing(check(raw + b"\x00")) == ["certificate"]
 
 
-def test_a_statement_left_out_is_missed_by_the_hashes_and_by_the_story() -> None:
+def test_an_omitted_statement_is_detected_by_the_hashes_and_by_the_history() -> None:
     certificate = parse_certificate(made())
     for index, statement in certificate.statements:
         kept = tuple(each for each in certificate.raw_entries if each[0] != index)
         assert "inclusion" in failing(check(replace(certificate, raw_entries=kept).encode())), statement.kind
-    # With hashes that fit, the story does not: every statement but the last presupposes the one before it.
+    # Even with matching hashes the history breaks: every statement but the last is needed by the next.
     entries = ledger().entries(record=True)
     for index, statement in certificate.statements:
         closing = min(at for at, _ in certificate.block_records if at > index)
@@ -252,7 +252,7 @@ def test_a_checkpoint_of_an_earlier_size_does_not_cover_it() -> None:
     assert failing(changed(lambda it: replace(it, checkpoint_note=early.note()), False)) == ["inclusion"]
 
 
-def test_a_block_record_that_is_missing_foreign_or_of_no_use_is_refused() -> None:
+def test_a_missing_foreign_or_unused_block_record_is_refused() -> None:
     book = ledger()
     entries = book.entries()
     records = [index for index, raw in entries.items() if index and raw[:1] != b"\xd2"]
@@ -271,7 +271,7 @@ def test_a_genesis_of_another_network_is_refused() -> None:
     assert failing(report) == ["inclusion", "genesis"]
 
 
-def test_a_certificate_holds_after_the_log_key_was_replaced_and_says_so() -> None:
+def test_a_certificate_is_valid_after_the_log_key_was_replaced_and_says_so() -> None:
     policy, raw = with_new_log_key(ledger())
     report = check(raw, policy)
     assert report.holds, report.checks
@@ -280,7 +280,7 @@ def test_a_certificate_holds_after_the_log_key_was_replaced_and_says_so() -> Non
     assert failing(check(raw)) == ["log"], "the new key is none of the old policy's"
 
 
-def test_two_authorities_that_vouch_for_a_tree_with_times_that_fall_are_not_believed() -> None:
+def test_a_cosigned_tree_with_decreasing_times_is_refused() -> None:
     """Nobody honest cosigns this; the certificate does not rest on it."""
     book = ledger()
     entries = dict(book.entries())
@@ -312,7 +312,7 @@ def cosigned_tree(entries: dict[int, bytes], book: RealLedger) -> bytes:
 # ---- the record
 
 
-def test_the_record_shows_what_the_statements_alone_cannot_that_the_last_one_is_there() -> None:
+def test_only_the_record_proves_that_the_last_statement_is_included() -> None:
     book = ledger()
     entries = book.entries(record=True)
     unload = max(index for index, raw in entries.items() if raw[:1] == b"\xd2")
@@ -325,7 +325,7 @@ def test_the_record_shows_what_the_statements_alone_cannot_that_the_last_one_is_
     assert failing(check(raw)) == ["record"]
 
 
-def test_an_incident_that_held_nothing_and_is_left_out_is_missed_by_the_record() -> None:
+def test_an_omitted_incident_without_a_hold_is_detected_by_the_record() -> None:
     book = crossed("start").send(("escort.incident", "kz/eseal/e-1", c.MRN, {"code": "05"}))
     entries = book.entries(record=True)
     assert check(book.certificate()).holds
@@ -338,7 +338,7 @@ def test_an_incident_that_held_nothing_and_is_left_out_is_missed_by_the_record()
 
 
 @pytest.mark.parametrize("record", [True, False])
-def test_a_suspension_left_out_is_missed_by_nothing_and_the_check_says_so(record: bool) -> None:
+def test_an_omitted_suspension_is_undetectable_and_the_report_says_so(record: bool) -> None:
     basis = next(payload for event, _, payload in c.DECLARATION_STEPS if event == "recognise")["legal_basis"]
     suspended = {"version": 1, "reason": "risk", "legal_basis": basis}
     book = crossed("start").send(("declaration.suspend_recognition", "cn-gacc/officer", c.UCR, suspended))
@@ -358,13 +358,13 @@ def test_a_record_of_another_key_of_an_older_state_or_altered_is_refused() -> No
         assert failing(changed(lambda it, record=record: replace(it, record=record))) == ["record"]  # type: ignore[misc]
 
 
-def test_a_record_whose_proof_is_spelled_as_one_of_absence_is_refused() -> None:
+def test_a_record_with_a_proof_of_absence_is_refused() -> None:
     value, proof = ledger().record()
     spelled = replace(parse_state_proof(proof), other=(b"x" * 32, b"y" * 32)).encode()
     assert failing(changed(lambda it: replace(it, record=(value, spelled)))) == ["record"]
 
 
-def test_a_record_is_not_read_before_both_authorities_vouch_for_it() -> None:
+def test_a_record_is_not_decoded_before_both_authorities_signatures_are_verified() -> None:
     raw = ledger().certificate(cosigners=("kz-kgd-1",))
     assert check(raw).checks[-1].verdict is Verdict.NOT_REACHED
 
@@ -378,7 +378,7 @@ def test_a_time_limit_that_passed_is_in_the_record_and_contradicts_no_statement(
     assert report.record.state == "overdue"
 
 
-# ---- the spelling
+# ---- the encoding
 
 
 def _with(at: int, value: object) -> bytes:
@@ -410,13 +410,13 @@ def _with(at: int, value: object) -> bytes:
     ],
     ids=str,
 )
-def test_what_is_no_certificate_is_refused_and_nothing_raises(at: int, value: object) -> None:
+def test_an_unparsable_certificate_is_refused_and_nothing_raises(at: int, value: object) -> None:
     report = check(_with(at, value))
     assert not report.holds
     assert failing(report)[0] in ("certificate", "log")
 
 
-def test_entries_that_do_not_rise_or_do_not_begin_with_the_genesis_are_malformed() -> None:
+def test_entries_that_are_unordered_or_do_not_begin_with_the_genesis_are_malformed() -> None:
     certificate = parse_certificate(made())
     first, second, *others = certificate.raw_entries
     for entries in ((second, first, *others), (first, first, second, *others), (second, *others)):

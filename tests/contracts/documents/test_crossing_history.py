@@ -1,4 +1,4 @@
-"""The story of a crossing, held against the record that the contracts themselves keep of it."""
+"""The replayed history of a crossing, compared with the record that the contracts keep."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def authority_of(iss: str) -> str:
 
 
 class Telling:
-    """A corridor whose accepted statements are told as they come."""
+    """A corridor that replays each accepted statement into a history."""
 
     def __init__(self, version: int = 2) -> None:
         self.ledger = c.Ledger.of_corridor().under("escort", version)
@@ -70,7 +70,7 @@ def told(accepted: Sequence[Accepted]) -> Story:
 
 
 def same(story: Story, record: m.Movement) -> None:
-    """What the story says is what the record says."""
+    """Assert that the history agrees with the record."""
     assert record.state in story.states_now()
     if story.states_now() == (story.state,):
         assert record.state == story.state
@@ -99,7 +99,7 @@ def same(story: Story, record: m.Movement) -> None:
 
 @pytest.mark.parametrize("version", [2, 3])
 @pytest.mark.parametrize("name", TALES)
-def test_a_tale_is_told_as_the_contracts_have_it_after_each_of_its_statements(name: str, version: int) -> None:
+def test_the_history_matches_the_contracts_after_each_statement_of_a_scenario(name: str, version: int) -> None:
     if name in TALES_3 and version == 2:
         return
     telling = Telling(version).declared()
@@ -165,7 +165,7 @@ def _random_event(telling: Telling, rng: random.Random) -> tuple[str, str, dict[
 
 @pytest.mark.parametrize("version", [2, 3])
 @pytest.mark.parametrize("seed", range(4))
-def test_any_way_that_the_contracts_let_a_movement_go_is_told_as_they_have_it(seed: int, version: int) -> None:
+def test_the_history_matches_the_contracts_on_any_path_of_a_movement(seed: int, version: int) -> None:
     rng = random.Random(seed)
     for _ in range(5):
         telling = Telling(version).declared()
@@ -183,7 +183,7 @@ def test_any_way_that_the_contracts_let_a_movement_go_is_told_as_they_have_it(se
 
 
 @pytest.mark.parametrize("disputed", [False, True], ids=["offered", "disputed"])
-def test_goods_taken_off_at_the_line_without_a_weighing_are_told_with_the_new_offer(disputed: bool) -> None:
+def test_goods_taken_off_at_the_border_without_a_weighing_appear_with_the_new_offer(disputed: bool) -> None:
     telling = Telling(3).declared()
     boxes = [c.BOX, c.make_container(2)]
     c.to_declaration_of(telling, OTHER, boxes[1:], 2)
@@ -209,7 +209,7 @@ def test_goods_taken_off_at_the_line_without_a_weighing_are_told_with_the_new_of
         same(telling.story(), telling.ledger.movement(c.MRN))
 
 
-def test_a_movement_that_was_sent_another_way_is_told_over_its_new_posts_until_that_is_taken_back() -> None:
+def test_a_rerouted_movement_shows_its_new_posts_until_that_is_undone() -> None:
     telling = Telling()
     telling.ledger = c.Ledger.of_corridor(posts="CNBKT KZ/BAKHTY CNKHG KZ/DOSTYK").under("escort", 3)
     telling.declared()
@@ -226,7 +226,7 @@ def test_a_movement_that_was_sent_another_way_is_told_over_its_new_posts_until_t
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_an_abridged_story_ends_where_the_record_is_whichever_way_the_movement_went(seed, monkeypatch) -> None:
+def test_an_abridged_history_ends_at_the_record_on_any_path(seed, monkeypatch) -> None:
     monkeypatch.setattr(certificate_selection, "SAMPLES_AT_EACH_END", 1)
     rng = random.Random(seed)
     telling = Telling(3).declared()
@@ -257,18 +257,18 @@ def happy() -> list[Accepted]:
     return [each for each in telling.accepted if told_in_a_certificate(each[1].kind)]
 
 
-def test_a_statement_that_is_left_out_of_the_way_there_ends_the_story() -> None:
+def test_an_omitted_statement_breaks_the_history() -> None:
     accepted = happy()
     kept = []
     for at, (_, statement) in enumerate(accepted):
         with suppress(Untrue):
             told(accepted[:at] + accepted[at + 1 :])
             kept.append(statement.kind)
-    # Without the last statement the story is one that is not over yet, which the record of the movement contradicts.
+    # Without the last statement the history is unfinished, which the movement's record contradicts.
     assert kept == ["escort.unload"]
 
 
-def test_statements_in_another_order_twice_or_of_another_movement_end_the_story() -> None:
+def test_reordered_duplicated_or_foreign_statements_break_the_history() -> None:
     accepted = happy()
     for at in range(len(accepted) - 1):
         swapped = [*accepted[:at], accepted[at + 1], accepted[at], *accepted[at + 2 :]]
@@ -286,19 +286,19 @@ def test_statements_in_another_order_twice_or_of_another_movement_end_the_story(
         tell_next(Story("19GBCKKCQSXV2FGVA8"), 11, accepted[at])
 
 
-def test_a_plan_on_a_declaration_that_was_not_recognised_by_then_ends_the_story() -> None:
+def test_a_plan_on_a_declaration_that_was_not_yet_recognised_breaks_the_history() -> None:
     accepted = happy()
     without = [each for each in accepted if each[1].kind != "declaration.recognise"]
     with pytest.raises(Untrue, match="recognition none"):
         told(without)
 
 
-def test_without_its_declarations_a_movement_is_told_and_names_what_is_not() -> None:
+def test_a_history_without_its_declarations_names_the_missing_ones() -> None:
     story = told([each for each in happy() if each[1].kind.startswith("escort.")])
     assert (story.state, story.not_told(), story.destination) == (m.DISCHARGED, (c.UCR,), "cn-gacc")
 
 
-def test_a_deadline_that_passed_is_told_with_the_statement_that_presupposes_it() -> None:
+def test_an_expired_deadline_is_recorded_with_the_statement_that_presupposes_it() -> None:
     telling = Telling().declared()
     for _, event, iss, payload in c.ESCORT_STEPS[:4]:
         telling.must(f"escort.{event}", iss, c.MRN, payload)
@@ -313,7 +313,7 @@ def test_a_deadline_that_passed_is_told_with_the_statement_that_presupposes_it()
     assert (story.told[-1].lapsed, story.state) == (m.OVERDUE, m.STARTED)
 
 
-def test_a_new_content_is_the_one_in_force_and_has_to_be_recognised_anew() -> None:
+def test_a_new_content_is_in_force_and_must_be_recognised_again() -> None:
     telling = Telling()
     for event, iss, payload in c.DECLARATION_STEPS[:3]:
         telling.must(f"declaration.{event}", iss, c.UCR, payload)

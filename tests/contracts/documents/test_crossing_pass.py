@@ -1,4 +1,4 @@
-"""A crossing pass: both authorities say what holds, a gate verifies it with a policy file, and every trick shows."""
+"""Crossing passes: both authorities sign the facts, a gate verifies them with a policy file, and forgeries fail."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_a_pass_of_both_authorities_lets_a_movement_on_its_way_through() -> None
     assert verify_pass(parse_pass(RAW), PARSED, AT_S) == SIGNERS
 
 
-def test_it_says_what_the_state_says() -> None:
+def test_a_pass_has_the_facts_of_the_state() -> None:
     movement = c.at("started").movement(c.MRN)
     assert (FACTS.mrn, FACTS.state, FACTS.vehicle, FACTS.truck) == (c.MRN, "started", movement.vehicle, movement.truck)
     assert FACTS.seals == movement.seals_in_force()
@@ -92,7 +92,7 @@ def test_a_pass_whose_list_of_dangerous_goods_is_full_says_that_there_may_be_mor
         assert any("further dangerous goods" in line for line in said.not_checked) is warned
 
 
-def test_a_driver_whose_vehicle_has_no_computer_shows_a_pass_for_which_the_carrier_answers() -> None:
+def test_the_carrier_is_the_bearer_of_a_pass_if_the_vehicle_has_no_computer() -> None:
     ledger = c.to_declaration(today.ledger(), "recognise")
     manned = {name: value for name, value in c.plan(manned=True, vehicle="KZ/123ABC02").items() if name != "truck"}
     ledger.must("escort.plan", "kz-kgd/system", c.MRN, manned)
@@ -117,12 +117,12 @@ def test_a_driver_whose_vehicle_has_no_computer_shows_a_pass_for_which_the_carri
     "dangerous",
     [(("1203", "3", ""),) * 2, (("12", "3", ""),), (("1203", "3", "IIIII"),), (("1203", "3", ""), ("1202", "", ""))],
 )
-def test_dangerous_goods_have_one_spelling(dangerous: tuple[tuple[str, str, str], ...]) -> None:
+def test_dangerous_goods_have_one_canonical_encoding(dangerous: tuple[tuple[str, str, str], ...]) -> None:
     with pytest.raises(Malformed, match="dangerous"):
         parse_facts(replace(FACTS, dangerous=dangerous).encode())
 
 
-def test_what_a_gate_knows_of_the_contracts_without_their_modules_is_what_they_have() -> None:
+def test_the_constants_copied_from_the_contracts_are_equal_to_theirs() -> None:
     rule = PARAMETERS["pass_minutes"]
     assert isinstance(rule, IntegerParameter)
     assert rule.highest == crossing_pass.MAX_PASS_MINUTES
@@ -132,7 +132,7 @@ def test_what_a_gate_knows_of_the_contracts_without_their_modules_is_what_they_h
     assert crossing_pass.PASSING == (mv.STARTED, mv.AT_BORDER, mv.OFFERED, mv.HANDED_OVER, mv.SENT_BACK)
 
 
-def test_it_counts_for_the_governed_minutes() -> None:
+def test_a_pass_is_valid_for_the_governed_minutes() -> None:
     assert FACTS.until_s - FACTS.as_of_s == 60 * int(PARAMETERS["pass_minutes"].default)
     records = dict(c.at("started").state.records)
     records[parameter_key("pass_minutes")] = encode_parameter(5)
@@ -140,7 +140,7 @@ def test_it_counts_for_the_governed_minutes() -> None:
     assert shorter.until_s - shorter.as_of_s == 300
 
 
-def test_there_is_none_of_a_movement_that_there_is_not() -> None:
+def test_an_unknown_movement_has_no_pass() -> None:
     facts = pass_facts(
         started().state.get, c.make_mrn(77), origin=corridor.ORIGIN, size=1, root=bytes(32), as_of_s=AT_S
     )
@@ -210,10 +210,10 @@ OBJECTIONS: list[tuple[str, PassFacts, str]] = [
 
 
 @pytest.mark.parametrize(("what", "facts", "says"), OBJECTIONS, ids=[each[0] for each in OBJECTIONS])
-def test_nothing_passes_with_a_declaration_or_truck_that_may_not(what: str, facts: PassFacts, says: str) -> None:
+def test_a_blocked_declaration_or_truck_prevents_passing(what: str, facts: PassFacts, says: str) -> None:
     with pytest.raises(Misuse, match=says):
         sign_pass(corridor.COSIGNERS["kz-kgd-1"], facts)
-    # And a gate does not rely on that nobody signs it.
+    # A gate checks this too, even if the pass is signed.
     with pytest.raises(Untrue, match=f"may_not_pass.*{says}"):
         verify_pass(forged(facts), PARSED, AT_S)
 
@@ -244,7 +244,7 @@ def test_a_truck_passes_on_a_declaration_corrected_since_until_the_partner_refus
         (0, "pass_not_yet_valid"),
     ],
 )
-def test_it_counts_from_when_it_was_signed_until_it_expires(at_s: int, code: str) -> None:
+def test_a_pass_is_valid_from_its_signing_until_it_expires(at_s: int, code: str) -> None:
     if code:
         assert code_of(GOOD, at_s) == code
     else:
@@ -266,13 +266,13 @@ def test_one_side_alone_cannot_issue_one() -> None:
     assert code_of(signed(FACTS, ("cn-gacc-1",))) == "quorum_not_met"
 
 
-def test_a_stranger_counts_for_nothing_and_spoils_nothing() -> None:
+def test_a_signature_of_an_unknown_key_is_ignored() -> None:
     assert code_of(CrossingPass(FACTS, (stranger_signed(FACTS),))) == "quorum_not_met"
     more = CrossingPass(FACTS, (stranger_signed(FACTS), *GOOD.signatures))
     assert verify_signatures(more, PARSED) == SIGNERS
 
 
-def test_a_bad_signature_of_a_known_key_spoils_it_though_the_others_are_enough() -> None:
+def test_an_invalid_signature_of_a_known_key_invalidates_a_pass_though_the_others_are_enough() -> None:
     third = (kid_of(corridor.COSIGNERS["kz-kgd-2"].public_key), bytes(64))
     assert code_of(CrossingPass(FACTS, (*GOOD.signatures, third))) == "bad_signature"
 
@@ -317,7 +317,7 @@ def test_no_fact_can_be_changed_after_it_was_signed(name: str) -> None:
     assert code_of(changed) == ("unknown_log" if name == "origin" else "bad_signature")
 
 
-def test_a_copied_pass_on_another_vehicle_or_with_other_seals_shows() -> None:
+def test_a_copied_pass_on_another_vehicle_or_with_other_seals_is_detected() -> None:
     check_seen("vehicle", (FACTS.vehicle,), (FACTS.vehicle,))
     check_seen("seals", ("B", "A"), ("A", "B"))
     for what, seen in (("vehicle", ("KZ/999XXX02",)), ("seals", ()), ("containers", (c.make_container(77),))):
@@ -334,7 +334,7 @@ def test_every_altered_byte_every_length_and_every_repetition_is_refused() -> No
     assert survivors(RAW, lambda altered: verify_pass(parse_pass(altered), PARSED, AT_S)) == []
 
 
-def test_what_parses_is_its_one_spelling() -> None:
+def test_only_the_canonical_encoding_parses() -> None:
     for _, altered in mutations(RAW):
         try:
             found = parse_pass(altered)
@@ -343,7 +343,7 @@ def test_what_parses_is_its_one_spelling() -> None:
         assert found.encode() == altered
 
 
-def test_what_is_too_large_is_refused_before_it_is_parsed() -> None:
+def test_oversized_input_is_refused_before_it_is_parsed() -> None:
     with pytest.raises(Malformed, match="too_large"):
         parse_pass(bytes(MAX_PASS_BYTES + 1))
 
@@ -367,7 +367,7 @@ BROKEN: dict[str, Any] = {
 
 
 @pytest.mark.parametrize("what", BROKEN)
-def test_what_breaks_a_rule_of_the_format_is_never_made(what: str) -> None:
+def test_a_pass_that_breaks_the_format_cannot_be_encoded(what: str) -> None:
     with pytest.raises(Misuse):
         BROKEN[what].encode()
 

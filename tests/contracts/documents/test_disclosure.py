@@ -1,4 +1,4 @@
-"""Disclosures: one field shown, the others closed, and nothing put in the place of anything else passes."""
+"""Disclosures reveal one field and hide the others, and no substituted part passes verification."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def failing(raw: bytes, policy: bytes = POLICY) -> list[str]:
     return [check.name for check in report.checks if check.verdict.value == "fails"]
 
 
-def test_one_field_is_shown_and_holds_with_the_policy_alone() -> None:
+def test_one_field_is_revealed_and_verifies_with_the_policy_alone() -> None:
     raw = disclose(STATEMENT.raw, PROOF, OPENINGS, ["consignee"]).encode()
     report = check_disclosure(POLICY, raw)
     assert report.holds
@@ -65,7 +65,7 @@ def test_one_field_is_shown_and_holds_with_the_policy_alone() -> None:
     assert "consignee; 1 more stay hidden" in report.checks[-1].detail
 
 
-def test_what_is_not_shown_is_nowhere_in_the_file() -> None:
+def test_hidden_fields_are_nowhere_in_the_file() -> None:
     raw = disclose(STATEMENT.raw, PROOF, OPENINGS, ["consignee"]).encode()
     value = next(opening for opening in OPENINGS if opening.name == "value")
     assert value.salt not in raw
@@ -124,7 +124,7 @@ def test_a_statement_made_to_deceive_its_reader_fails_and_nothing_of_it_reaches_
 
 @settings(max_examples=30, deadline=None)
 @given(st.data())
-def test_a_bit_turned_anywhere_is_found(data: st.DataObject) -> None:
+def test_a_flipped_bit_anywhere_is_found(data: st.DataObject) -> None:
     raw = bytearray(disclose(STATEMENT.raw, PROOF, OPENINGS, ["consignee"]).encode())
     raw[data.draw(st.integers(0, len(raw) - 1))] ^= 1 << data.draw(st.integers(0, 7))
     report = check_disclosure(POLICY, bytes(raw))
@@ -132,7 +132,7 @@ def test_a_bit_turned_anywhere_is_found(data: st.DataObject) -> None:
         assert [(o.name, o.value) for o in report.fields] == [("consignee", "Tacheng Flour Mill")]
 
 
-def test_one_who_discloses_is_told_at_once_of_openings_that_are_not_the_statements() -> None:
+def test_disclosing_with_openings_of_another_statement_fails_at_once() -> None:
     with pytest.raises(Untrue, match="commitment_differs"):
         disclose(STATEMENT.raw, PROOF, OTHER_OPENINGS, ["consignee"])
     with pytest.raises(Misuse, match="expected fields among consignee, value, got price"):
@@ -148,7 +148,7 @@ def test_one_who_discloses_is_told_at_once_of_openings_that_are_not_the_statemen
         *([2, b"", b"", []], [True, b"", b"", []], [1, b"", b""], [1, "", b"", []], [1, b"", b"", []]),
     ],
 )
-def test_what_is_no_disclosure_is_malformed_and_fails_with_number_0(value: Any) -> None:
+def test_an_unparsable_disclosure_is_malformed_and_fails_with_number_0(value: Any) -> None:
     with pytest.raises(Malformed):
         parse_disclosure(encode(value))
     report = check_disclosure(POLICY, encode(value))

@@ -1,4 +1,4 @@
-"""One table of all that can be verified: each file told by its content, damaged ones by their name."""
+"""The table of verifiable files: each is detected by its content, and damaged ones by their name."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_no_two_kinds_share_a_name_or_a_suffix() -> None:
     assert len({kind.name for kind in KINDS}) == len({kind.suffix for kind in KINDS}) == len(KINDS)
 
 
-def test_a_kind_looks_at_no_more_than_its_format_allows() -> None:
+def test_the_size_limit_of_each_kind_is_that_of_its_format() -> None:
     limits = {kind.name: kind.max_bytes for kind in KINDS}
     assert limits["tlog-proof"] == proof.MAX_PROOF_BYTES
     assert limits["transparent-statement"] == receipt.MAX_TRANSPARENT_BYTES
@@ -64,7 +64,7 @@ def test_a_file_is_known_by_its_content_whatever_it_is_called() -> None:
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
-def test_what_is_of_no_kind_by_its_content_is_told_what_is_wrong_with_it_by_its_name(kind: Kind) -> None:
+def test_an_unrecognised_file_is_diagnosed_by_its_name(kind: Kind) -> None:
     for data in (b"", b"\x00", b"\xff" * 100, b"{}"):
         found = verify_file(data, f"a{kind.suffix}", context())
         assert not found.holds
@@ -72,7 +72,7 @@ def test_what_is_of_no_kind_by_its_content_is_told_what_is_wrong_with_it_by_its_
 
 
 @pytest.mark.parametrize("save", [lambda text: b"\xef\xbb\xbf" + text.encode(), lambda text: text.encode("utf-16")])
-def test_a_proof_that_an_editor_has_saved_under_another_name_is_told_what_happened(
+def test_a_proof_that_an_editor_has_saved_under_another_name_is_diagnosed(
     save: Callable[[str], bytes],
 ) -> None:
     found = verify_file(save(PROOF.decode()), "proof.txt", context())
@@ -81,14 +81,14 @@ def test_a_proof_that_an_editor_has_saved_under_another_name_is_told_what_happen
 
 
 @pytest.mark.parametrize("pack", [gzip.compress, zipped], ids=["gzip", "zip"])
-def test_a_packed_file_is_to_be_unpacked(pack: Callable[[bytes], bytes]) -> None:
+def test_a_compressed_file_gets_advice_to_unpack_it(pack: Callable[[bytes], bytes]) -> None:
     for data in (pack(PROOF), pack(pack(PROOF))):
         found = verify_file(data, "proofs.zip", context())
         assert not found.holds
         assert "unpack it first" in found.checks[0].detail
 
 
-def test_what_is_of_no_kind_at_all_does_not_hold_and_says_what_could_be() -> None:
+def test_an_unknown_kind_fails_and_lists_the_supported_kinds() -> None:
     found = verify_file(b"\x89PNG", "holiday.jpg", context())
     assert not found.holds
     assert found.kind == "unknown"
@@ -96,36 +96,36 @@ def test_what_is_of_no_kind_at_all_does_not_hold_and_says_what_could_be() -> Non
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
-def test_a_file_longer_than_its_kind_may_be_is_not_looked_at(kind: Kind) -> None:
+def test_an_oversized_file_is_not_parsed(kind: Kind) -> None:
     found = verify_file(bytes(kind.max_bytes + 1), f"a{kind.suffix}", context())
     assert [check.name for check in found.checks] == ["size"]
     assert not found.holds
 
 
-def test_a_proof_without_the_statement_that_it_is_about_does_not_hold() -> None:
+def test_a_proof_without_its_statement_fails() -> None:
     found = verify_file(PROOF, "a.tlog-proof", context(None))
     assert not found.holds
     assert "name it" in found.checks[0].detail
 
 
-def test_a_proof_holds_for_its_statement_with_receipts_in_it_too() -> None:
+def test_a_proof_is_also_valid_for_its_statement_with_receipts_attached() -> None:
     transparent = receipt.format_transparent(corridor.STATEMENT.raw, [started().receipt("kz-kgd-1")])
     found = verify_file(PROOF, "a.tlog-proof", context(transparent))
     assert found.holds, found.checks
     assert found.checks == verify_file(PROOF, "a.tlog-proof", context()).checks
-    # Whatever stands in that header: nothing vouches for it.
+    # The content of that header does not matter, because it is not signed.
     items = cbor.decode(corridor.STATEMENT.raw[1:])
     assert isinstance(items, list)
     noted = b"\xd2" + cbor.encode([items[0], {394: [b"of another service"], 4711: "seen"}, *items[2:]])
     assert verify_file(PROOF, "a.tlog-proof", context(noted)).holds
 
 
-def test_the_proof_of_another_statement_does_not_hold_and_says_which_check() -> None:
+def test_the_proof_of_another_statement_fails_and_names_the_check() -> None:
     found = verify_file(PROOF, "a.tlog-proof", context(corridor.STATEMENT.raw[:-1] + b"\x01"))
     assert [check.name for check in found.checks if check.verdict is not Verdict.HOLDS] == ["inclusion"]
 
 
-def test_nothing_checked_is_nothing_that_holds() -> None:
+def test_a_verification_without_checks_does_not_pass() -> None:
     assert not Verification("tlog-proof").holds
 
 
@@ -141,6 +141,6 @@ def test_checks_are_numbered_as_they_are_made() -> None:
     ]
 
 
-def test_what_was_not_checked_of_several_files_is_said_once() -> None:
+def test_unchecked_items_of_several_files_are_listed_once() -> None:
     found = [Verification("a", not_checked=("x", "y")), Verification("b", not_checked=("y", "z"))]
     assert all_not_checked(found) == ["x", "y", "z"]

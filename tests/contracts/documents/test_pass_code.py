@@ -1,4 +1,4 @@
-"""A pass as a QR code has it: text that comes through every reader."""
+"""A pass as the text of a QR code, which every reader can deliver."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ def test_the_text_is_that_of_the_examples_of_rfc_9285(data: bytes, text: str) ->
     assert code_of(data) == text
 
 
-def test_a_reader_that_hands_on_text_hands_on_the_whole_pass() -> None:
-    """Those of phones give nothing for bytes that are no UTF-8, and a pass never is."""
+def test_a_text_only_reader_delivers_the_complete_pass() -> None:
+    """Phone readers return nothing for bytes that are not UTF-8, and a raw pass never is."""
     with pytest.raises(UnicodeDecodeError):
         PASS.decode()
     assert CODE.isascii()
@@ -45,7 +45,7 @@ def test_a_reader_that_hands_on_text_hands_on_the_whole_pass() -> None:
         assert verify_file(typed, "", Context(POLICY, AT_S)).holds
 
 
-def test_every_length_comes_back() -> None:
+def test_every_length_round_trips() -> None:
     draw = random.Random(45)
     for length in range(2, 40):
         data = PASS[:2] + draw.randbytes(length - 2)
@@ -71,7 +71,7 @@ def test_a_damaged_text_is_refused_and_does_not_raise_when_it_is_verified(damage
     assert (found.kind, found.holds) == ("pass", False)
 
 
-def test_a_russian_keyboard_is_told_from_a_damaged_pass() -> None:
+def test_a_russian_keyboard_is_distinguished_from_a_damaged_pass() -> None:
     russian = CODE.decode().translate(str.maketrans({to: key for key, to in RUSSIAN_KEYS.items()}))
     for typed in (russian, russian.lower()):
         assert kind_of(typed.encode()) is kind_of(PASS)
@@ -79,7 +79,7 @@ def test_a_russian_keyboard_is_told_from_a_damaged_pass() -> None:
             pass_of(typed.encode())
 
 
-def test_what_is_no_text_of_a_code_stays_as_it_is() -> None:
+def test_other_data_is_returned_unchanged() -> None:
     assert pass_of(PASS) == PASS
     assert parse_pass(pass_of(PASS)).facts == FACTS
     assert pass_of(b"") == b""

@@ -1,4 +1,4 @@
-"""`comity verify` of transparent statements, status proofs and passes: what holds, and what was not checked."""
+"""`comity verify` of transparent statements, status proofs and passes: what passes, and what was not checked."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def failing(found: Verification) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("kind", FILES)
-def test_a_good_file_is_known_by_its_content_and_holds_and_says_what_was_not_checked(kind: str) -> None:
+def test_a_valid_file_is_detected_by_content_passes_and_lists_what_was_not_checked(kind: str) -> None:
     found = verified(FILES[kind])
     assert found.kind == kind
     assert found.holds, failing(found)
@@ -47,7 +47,7 @@ def test_a_good_file_is_known_by_its_content_and_holds_and_says_what_was_not_che
 
 
 @pytest.mark.parametrize("kind", FILES)
-def test_no_altered_file_holds_and_none_raises(kind: str) -> None:
+def test_no_altered_file_passes_and_none_raises(kind: str) -> None:
     step = {"transparent-statement": 3, "status-proof": 9, "pass": 3}[kind]
     ignored = started().note.split(b"\n")[5]  # of the other authority's log key, unknown to this policy
     for what, altered in mutations(FILES[kind], step=step):
@@ -60,7 +60,7 @@ def test_no_altered_file_holds_and_none_raises(kind: str) -> None:
 
 
 @pytest.mark.parametrize("kind", FILES)
-def test_under_a_policy_of_other_keys_nothing_holds(kind: str) -> None:
+def test_under_a_policy_of_other_keys_nothing_passes(kind: str) -> None:
     other = corridor.policy_text("kz").replace(b"quorum both", b"quorum kz-kgd-2")
     assert "quorum_not_met" in " ".join(failing(verified(FILES[kind], Context(other, AT_S))).values())
 
@@ -73,7 +73,7 @@ def test_without_a_policy_each_check_that_needs_one_says_so(kind: str) -> None:
     assert not found.holds
 
 
-def test_a_statement_by_itself_is_told_to_fetch_its_proof() -> None:
+def test_a_bare_statement_gets_advice_to_fetch_its_proof() -> None:
     found = verify_file(corridor.STATEMENT.raw, "a.cose", CONTEXT)
     assert found.kind == "transparent-statement"
     assert "proves nothing" in failing(found)["statement"]
@@ -98,7 +98,7 @@ def test_a_single_receipt_is_checked_with_its_statement_and_is_enough_only_for_a
     assert "name it" in failing(verified(single))["statement"]
 
 
-def test_no_altered_receipt_holds_nor_does_one_of_another_statement() -> None:
+def test_no_altered_receipt_passes_nor_one_of_another_statement() -> None:
     single = started().receipt("kz-kgd-1").encode()
     one_side = Context(POLICY.replace(b"quorum both", b"quorum kz"), AT_S, corridor.STATEMENT.raw)
     assert verify_file(single, "a.receipt", one_side).holds
@@ -108,7 +108,7 @@ def test_no_altered_receipt_holds_nor_does_one_of_another_statement() -> None:
     assert list(failing(verified(single, other))) == ["receipts"]
 
 
-def test_index_and_size_of_a_receipt_are_not_told_for_nobody_signed_them() -> None:
+def test_index_and_size_of_a_receipt_are_not_reported_because_they_are_unsigned() -> None:
     """Another index in a tree of another size leads to the same root by the same hashes."""
     leaf = leaf_hash(corridor.STATEMENT.raw)
     own = started().receipt(SIGNERS[0])
@@ -131,7 +131,7 @@ def test_index_and_size_of_a_receipt_are_not_told_for_nobody_signed_them() -> No
 # --- status ----------------------------------------------------------------------------------------------------------
 
 
-def test_a_status_is_said_in_a_sentence() -> None:
+def test_a_status_is_summarised_in_a_sentence() -> None:
     sentences = {
         MOVEMENT: f"movement {c.MRN} is started, in the custody of kz-kgd",
         f"declaration/{c.UCR}": f"declaration {c.UCR} is released in version 1; its recognition is recognised",
@@ -146,8 +146,8 @@ def test_a_status_is_said_in_a_sentence() -> None:
         assert "as of 2026-" in found.summary
 
 
-def test_what_does_not_hold_is_not_said_in_a_sentence() -> None:
-    """It would be the last line that is read, and its maker's."""
+def test_a_failed_verification_has_no_summary() -> None:
+    """The summary is the last line that people read, and the file's author would control it."""
     one_side = Proven(c.at("started").state.records, signers=("kz-kgd-1",)).status(f"declaration/{c.UCR}").encode()
     alone = signed(FACTS, signers=("kz-kgd-1",)).encode()
     for file in (one_side, alone, PASS):
@@ -156,7 +156,7 @@ def test_what_does_not_hold_is_not_said_in_a_sentence() -> None:
 
 
 @pytest.mark.parametrize("state", ["suspended", "revoked"])
-def test_a_participant_none_of_whose_keys_counts_is_not_said_to_just_have_its_roles(state: str) -> None:
+def test_a_participant_without_a_usable_key_is_reported_as_such(state: str) -> None:
     records = c.at("started").state.records
     key = participant_key("kz/truck/t-001")
     record = decode_participant(records[key])
@@ -166,7 +166,7 @@ def test_a_participant_none_of_whose_keys_counts_is_not_said_to_just_have_its_ro
     assert found.summary.endswith("participant kz/truck/t-001 of kz-kgd has no key in force; its roles are truck")
 
 
-def test_a_record_that_no_program_can_read_does_not_hold_though_it_is_proven() -> None:
+def test_an_unreadable_record_fails_though_it_is_proven() -> None:
     odd = Proven({**c.at("started").state.records, "escort/odd": b"\x80"}).status("escort/odd")
     assert list(failing(verified(odd.encode()))) == ["reading"]
 
@@ -205,8 +205,8 @@ def forgeries(record: list[cbor.Value]) -> Iterator[list[cbor.Value]]:
         ("Declaration/", "0123456789"),
     ],
 )
-def test_that_there_is_no_record_under_what_only_looks_like_a_key_is_refused(start: str, signs: str) -> None:
-    """The proof holds to the last hash: the text was chosen for its place, beside the one record that its maker has."""
+def test_proof_of_absence_under_a_look_alike_key_is_refused(start: str, signs: str) -> None:
+    """Every hash is valid: the text was chosen for its position, next to the one record that the attacker has."""
     fake = beside(started().status(MOVEMENT), start, signs)
     verify_status_proof(fake, PARSED)
     found = verified(fake.encode())
@@ -226,7 +226,7 @@ def test_a_key_that_a_terminal_would_obey_is_not_shown() -> None:
 SEEN = Context(POLICY, AT_S, vehicle=FACTS.vehicle, containers=FACTS.containers, seals=FACTS.seals)
 
 
-def test_what_the_gate_sees_is_compared_and_what_it_does_not_say_it_saw_is_named_as_not_checked() -> None:
+def test_gate_observations_are_compared_and_missing_ones_are_listed_as_not_checked() -> None:
     found = verified(PASS, SEEN)
     assert found.holds
     assert not any("--vehicle" in line or "--seal" in line for line in found.not_checked)
@@ -249,7 +249,7 @@ def test_another_vehicle_other_seals_or_another_time_is_a_clear_answer(context: 
     assert says in failing(verified(PASS, context))[name]
 
 
-def test_a_pass_for_what_may_not_pass_says_why_though_both_sides_signed_it() -> None:
+def test_a_pass_for_a_blocked_movement_fails_with_the_reason_though_both_sides_signed_it() -> None:
     declaration = FACTS.declarations[0]
     for changed, name, says in (
         (replace(FACTS, state="held"), "movement", "is held"),
@@ -262,7 +262,7 @@ def test_a_pass_for_what_may_not_pass_says_why_though_both_sides_signed_it() -> 
         assert not found.holds
 
 
-def test_a_pass_of_an_empty_truck_names_no_declaration_and_holds() -> None:
+def test_a_pass_of_an_empty_truck_names_no_declaration_and_is_valid() -> None:
     found = verified(forged(replace(FACTS, declarations=())).encode(), SEEN)
     assert found.holds
     assert next(check.detail for check in found.checks if check.name == "goods").startswith("none")

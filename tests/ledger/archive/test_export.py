@@ -29,7 +29,7 @@ class Directory:
 
 
 class Source:
-    """A chain that counts what is asked of it, fails when told to, and may lie."""
+    """A chain that counts requests, fails on demand, and may return wrong data."""
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -84,7 +84,7 @@ def test_exporting_again_fetches_only_what_is_new_and_removes_what_is_outgrown(w
 
 
 @pytest.mark.parametrize("fail_after", range(7))
-def test_an_interrupted_export_leaves_the_former_archive_and_can_be_taken_up(
+def test_an_interrupted_export_leaves_the_former_archive_and_can_be_resumed(
     world: World, tmp_path: Path, fail_after: int
 ) -> None:
     export_archive(world.chain, tmp_path, world.policy(), at_size(world, 20))
@@ -133,7 +133,7 @@ def test_a_checkpoint_that_is_not_final_is_not_exported(world: World, tmp_path: 
 
 
 @pytest.mark.parametrize("lie", [b"", b"x", bytes(8191), bytes(8193), bytes(100_000)])
-def test_a_source_that_answers_with_something_else_is_found_out(world: World, tmp_path: Path, lie: bytes) -> None:
+def test_a_source_that_returns_wrong_data_is_detected(world: World, tmp_path: Path, lie: bytes) -> None:
     source = Source(world)
     source.lie = lie
     with pytest.raises(Malformed):
@@ -163,7 +163,7 @@ def other_entries(world: World, differing: int) -> list[bytes]:
     [entries_path(0), entries_path(2, 93), tile_path(0, 0), tile_path(0, 2, 93), tile_path(1, 0, 2)],
 )
 @pytest.mark.parametrize("position", [0, 40, -1])
-def test_a_hash_or_entry_that_is_not_of_the_checkpoint_is_refused_before_it_is_in_its_place(
+def test_a_hash_or_entry_that_does_not_match_the_checkpoint_is_refused_before_it_is_written(
     world: World, tmp_path: Path, path: str, position: int
 ) -> None:
     class Liar(Source):
@@ -218,7 +218,7 @@ def export_of(world: World, directory: Path, height: int) -> Path:
     return directory
 
 
-def test_without_looking_at_everything_again_only_what_is_new_is_read(world: World, tmp_path: Path) -> None:
+def test_without_recheck_only_new_files_are_read(world: World, tmp_path: Path) -> None:
     source = Source(world)
     export_of(world, tmp_path / "a", 55)
     steps: list[tuple[int, int]] = []
@@ -250,7 +250,7 @@ def test_a_tree_of_three_levels_of_tiles_grows_over_their_edges(
     assert files(tmp_path / "a") == files(tmp_path / "longer")
 
 
-def test_an_archive_is_for_whoever_made_it_until_the_folder_is_opened(world: World, tmp_path: Path) -> None:
+def test_an_archive_is_private_to_its_owner_until_the_folder_is_opened(world: World, tmp_path: Path) -> None:
     """It has the data of everybody on the ledger."""
     before = os.umask(0o022)
     try:

@@ -40,7 +40,7 @@ def test_a_statement_is_proven_by_its_id_alone(world: World, folder: ArchiveFold
     assert verify_proof(parse_proof(format_proof(proof)), leaf_hash(raw), policy).size == world.chain.size
 
 
-def test_what_is_not_in_the_log_is_not_proven(world: World, folder: ArchiveFolder) -> None:
+def test_a_statement_that_is_not_in_the_log_is_not_proven(world: World, folder: ArchiveFolder) -> None:
     policy = parse_policy(world.policy())
     with pytest.raises(Untrue, match="is not among"):
         prove_statement(folder, folder.checkpoint(), policy, leaf_hash(b"never sent"))
@@ -48,7 +48,9 @@ def test_what_is_not_in_the_log_is_not_proven(world: World, folder: ArchiveFolde
         prove_statement(folder, folder.checkpoint(), policy, b"short")
 
 
-def test_a_hash_across_two_others_is_no_statement(world: World, folder: ArchiveFolder, tmp_path: Path) -> None:
+def test_a_match_that_straddles_two_hashes_is_not_a_statement(
+    world: World, folder: ArchiveFolder, tmp_path: Path
+) -> None:
     tile = (tmp_path / "tile/0/000").read_bytes()
     with pytest.raises(Untrue, match="is not among"):
         prove_statement(folder, folder.checkpoint(), parse_policy(world.policy()), tile[16:48])

@@ -1,4 +1,4 @@
-"""An audit says whose further cosignatures both authorities have agreed on, and whether the checkpoint has them."""
+"""An audit reports the agreed extra cosigners, and whether the checkpoint has their cosignatures."""
 
 from __future__ import annotations
 
@@ -41,18 +41,20 @@ def line(world: World) -> NoteSignature:
     return COSIGNER.cosign("cn-gacc-1", Checkpoint(ORIGIN, world.chain.size, world.chain.root), 0)
 
 
-def test_a_checkpoint_that_lacks_what_was_agreed_is_remarked_on_and_holds(world: World, tmp_path: Path) -> None:
+def test_a_checkpoint_without_the_agreed_cosignatures_passes_with_a_remark(world: World, tmp_path: Path) -> None:
     export_archive(world.chain, tmp_path / "plain", world.policy(), world.note())
     report = audit_archive(tmp_path / "plain", world.policy(), Agreeing(), 1)
     assert report.holds
     assert report.further_cosigners == AGREED
     assert str(report.further_cosigners) == "pq from height 2 on by kz-kgd/1"
     (remark,) = report.remarks
-    assert "lacks further cosignatures that both authorities have agreed on, of pq" in remark
+    assert "lacks extra cosignatures that both authorities have agreed on, from pq" in remark
     assert audit_archive(tmp_path / "plain", world.policy(), world.replay, 1).remarks == ()
 
 
-def test_one_that_has_them_holds_under_the_policy_that_demands_them(world: World, tmp_path: Path) -> None:
+def test_a_checkpoint_with_the_agreed_cosignatures_passes_under_the_policy_that_requires_them(
+    world: World, tmp_path: Path
+) -> None:
     policy = format_policy(with_agreed(parse_policy(world.policy()), parse_agreed(AGREED.text)))
     export_archive(world.chain, tmp_path / "all", archive_policy(parse_policy(policy)), cosigned(world, line(world)))
     report = audit_archive(tmp_path / "all", policy, Agreeing(), 1)
@@ -61,7 +63,7 @@ def test_one_that_has_them_holds_under_the_policy_that_demands_them(world: World
     assert not audit_archive(tmp_path / "all", policy, Agreeing(), 1).holds
 
 
-def test_a_validators_own_cosignature_is_no_further_one(world: World, tmp_path: Path) -> None:
+def test_a_validators_own_cosignature_does_not_count_as_an_extra_one(world: World, tmp_path: Path) -> None:
     """Two are agreed on and one is enough: of a validator's key and another, only the other can be it."""
     key = parse_policy(world.policy()).witnesses[0].key
     own = f"witness own {format_vkey(key)} https://witness.invalid/\n"
@@ -73,4 +75,4 @@ def test_a_validators_own_cosignature_is_no_further_one(world: World, tmp_path: 
 
     export_archive(world.chain, tmp_path / "plain", world.policy(), world.note())
     (remark,) = audit_archive(tmp_path / "plain", world.policy(), Both(), 1).remarks
-    assert "agreed on, of pq" in remark
+    assert "agreed on, from pq" in remark

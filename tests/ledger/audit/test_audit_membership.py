@@ -25,7 +25,7 @@ LEFT = "kz-kgd-2"
 
 @dataclass(frozen=True)
 class Archive:
-    """Of a log in which one validator joined, made a block, cosigned the end, and another was removed."""
+    """A log in which one validator joined, made a block and cosigned the end, and another was removed."""
 
     directory: Path
     world: World
@@ -36,7 +36,7 @@ class Archive:
         return audit_archive(self.directory, self.policy, self.world.replay)
 
     def told(self, changes: bytes | None) -> set[Check]:
-        """What is told of the archive with these changes beside it."""
+        """Return the audit's findings for the archive with these membership changes."""
         path = self.directory / MEMBERSHIP
         if changes is None:
             path.unlink()
@@ -90,17 +90,17 @@ def archive(tmp_path_factory: pytest.TempPathFactory) -> Archive:
     return make_archive(tmp_path_factory.mktemp("joined") / "archive")
 
 
-def test_blocks_and_cosignatures_of_who_joined_hold_by_the_signed_changes(archive: Archive) -> None:
+def test_blocks_and_cosignatures_of_new_members_are_valid_by_the_signed_changes(archive: Archive) -> None:
     report = archive.audit()
     assert report.faults == ()
     assert JOINED in report.signed
 
 
-def test_without_the_changes_nobody_knows_who_joined(archive: Archive) -> None:
+def test_without_the_changes_new_members_are_unknown(archive: Archive) -> None:
     assert archive.told(None) == {Check.GENESIS, Check.BLOCKS}
 
 
-def test_changes_that_end_before_somebody_joined_do_not_let_him_in(archive: Archive) -> None:
+def test_changes_that_end_before_a_member_joined_do_not_admit_it(archive: Archive) -> None:
     assert archive.told(b"") >= {Check.GENESIS, Check.BLOCKS}
 
 

@@ -24,7 +24,7 @@ def world() -> World:
 
 
 @pytest.mark.parametrize("damage", ["none", "an entry", "a length", "the tile is missing", "nobody is enrolled"])
-def test_a_chunk_comes_out_of_its_packing_as_it_went_in(world: World, tmp_path: Path, damage: str) -> None:
+def test_a_chunk_round_trips_through_packing(world: World, tmp_path: Path, damage: str) -> None:
     export_archive(world.chain, tmp_path, world.policy(), world.note())
     bundle = tmp_path / tile_path(ENTRIES, 0, tile_width(0, 0, world.chain.size))
     if damage == "an entry":

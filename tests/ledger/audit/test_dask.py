@@ -1,4 +1,4 @@
-"""The same report from a cluster as from one process, whatever the archive holds and whatever becomes of a worker."""
+"""A cluster gives the same report as one process, for any archive and even if workers fail."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def archive(world: World, tmp_path: Path) -> Path:
 
 
 class Synchronous:
-    """What `Cluster` asks of a client, done at once; some submissions never come back."""
+    """A synchronous fake of the Dask client that `Cluster` uses. Some submissions never return."""
 
     def __init__(self, lost: frozenset[int] = frozenset(), garbled: Callable[[bytes], bytes] | None = None) -> None:
         self._lost = lost
@@ -101,7 +101,7 @@ def test_a_cluster_finds_what_one_process_finds(world: World, archive: Path, los
     ],
     ids=["nothing", "cut", "of another shape", "of another bundle"],
 )
-def test_what_a_worker_gives_back_and_cannot_be_read_is_done_here(
+def test_an_unreadable_worker_result_is_recomputed_locally(
     world: World, archive: Path, garbled: Callable[[bytes], bytes]
 ) -> None:
     client = Synchronous(garbled=garbled)
@@ -139,7 +139,7 @@ def test_a_cluster_executes_segments_and_finds_what_one_process_finds(
 
 
 class Workers:
-    """What `check_workers` asks of a client: who is there, and what each runs."""
+    """A fake of the Dask client that `check_workers` uses: its workers, and the release that each runs."""
 
     def __init__(self, **said: object) -> None:
         self._said = said
@@ -176,7 +176,7 @@ def test_a_task_is_the_same_whether_its_files_are_read_or_come_with_it(world: Wo
         assert process(with_contents(task), KnownKeys(keys)) == process(task, KnownKeys(keys))
 
 
-def test_nobody_at_the_address_is_said(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unreachable_scheduler_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("distributed")
     monkeypatch.setattr(audit_dask, "CONNECT_TIMEOUT_S", 0.5)
     with pytest.raises(ClusterUnavailable, match="no scheduler answers"), on_cluster("tcp://127.0.0.1:9"):

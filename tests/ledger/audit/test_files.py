@@ -8,7 +8,7 @@ from comity.ledger.audit.files import FileCheck
 from comity.ledger.audit.report import FaultList
 
 
-def test_what_a_file_manager_has_left_in_an_archive_is_told_from_what_somebody_has_put_there(tmp_path: Path) -> None:
+def test_files_left_by_a_file_manager_are_distinguished_from_other_unexpected_files(tmp_path: Path) -> None:
     (tmp_path / "tile").mkdir()
     for name in (".DS_Store", "tile/._0", "Thumbs.db", "notes.txt"):
         (tmp_path / name).write_bytes(b"")

@@ -1,4 +1,4 @@
-"""Blocks executed again on a part of the state come to what they came to on the whole; a part that lies is no help."""
+"""Blocks give the same result on a partial state as on the full one, and a forged partial state is detected."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from comity.ledger.audit.partial_state import HASH, NOTHING, OTHER_RECORD, PAGE,
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.state.stateproof import leaf_hash
 
-# Keys that part late, so that pages with one record and one page below them come and go.
+# Keys with a long common path, so that pages with one record and one child page appear and disappear.
 _BY_PATH = sorted((f"escort/{number}" for number in range(6000)), key=lambda key: sha256(key.encode()).digest())
 KEYS = st.integers(0, 50).map(lambda number: _BY_PATH[number])
 VALUES = st.none() | st.binary(max_size=6)
@@ -51,7 +51,7 @@ def test_a_part_is_enough_for_the_blocks_that_it_was_made_for(before: Blocks, fi
 def test_a_record_that_is_passed_off_as_a_page_never_leads_to_another_state(
     before: Blocks, blocks: Blocks, random
 ) -> None:
-    """Its hash is right, and so is the root: what was hidden must be missed, or must not have mattered."""
+    """Its hash and the root are right, so the hidden record must either be reported as missing or not matter."""
     whole = RecordingState()
     try:
         run(whole, before)
@@ -70,7 +70,7 @@ def test_a_record_that_is_passed_off_as_a_page_never_leads_to_another_state(
 
 
 def hide(part: bytes, random: Random) -> bytes:
-    """Every other record for which a coin falls so has only its hash there, as a page has."""
+    """Replace randomly chosen unused records by their hash, as if they were pages."""
     out, at = [], 0
 
     def take(count: int) -> bytes:
@@ -116,7 +116,7 @@ def test_no_byte_of_a_part_can_be_altered() -> None:
             PartialState(wrong, root)
 
 
-def test_what_was_left_out_is_not_taken_for_what_is_not_there() -> None:
+def test_an_omitted_record_is_not_mistaken_for_an_absent_one() -> None:
     part, root = made()
     state = PartialState(part, root)
     assert state.get("escort/none") is None
@@ -131,8 +131,8 @@ def test_what_was_left_out_is_not_taken_for_what_is_not_there() -> None:
         state.apply({f"escort/{number}": b"" for number in range(300)})
 
 
-def test_a_place_with_nothing_in_it_is_not_passed_off_as_used() -> None:
-    """The root is the same; but a page that looks fuller than it is would not give way when it should."""
+def test_an_empty_slot_cannot_be_marked_as_used() -> None:
+    """The root is the same, but a page that looks fuller than it is would not collapse when it should."""
     whole = RecordingState()
     whole.apply({"escort/1": b"1", "escort/2": b"2"})
     whole.begin()

@@ -1,4 +1,4 @@
-"""The same report from several processes as from one, whatever becomes of them."""
+"""Several processes give the same report as one, even if they are killed."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from comity.ledger.merkle import TILE_WIDTH
 from tests.ledger.toy import World
 
 
-def test_the_work_of_a_process_that_is_killed_is_done_all_the_same(tmp_path: Path) -> None:
+def test_the_work_of_a_killed_process_is_still_done(tmp_path: Path) -> None:
     world, archive = World(), tmp_path / "archive"
     while world.chain.size < 4 * MAX_PENDING_BUNDLES_PER_JOB * TILE_WIDTH:  # more than two have on their way
         world.grow(10, 50)

@@ -1,4 +1,4 @@
-"""The audit against archives that were tampered with, and against logs that were never right."""
+"""Audits of archives that were tampered with, and of logs that were invalid from the start."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def world() -> World:
 
 @pytest.fixture(autouse=True)
 def signatures_checked_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The same few hundred statements are audited a thousand times over: the outcome of each check is remembered."""
+    """Cache signature checks, because the same few hundred statements are audited a thousand times."""
     monkeypatch.setattr(audit_chunks, "verify_statement", remembered)
 
 
@@ -74,11 +74,13 @@ def entries(report: AuditReport, check: Check) -> list[int | None]:
     return [fault.entry for fault in report.faults if fault.check is check]
 
 
-# --- what is right ---------------------------------------------------------------------------------------------------
+# --- valid archives ---
 
 
 @pytest.mark.parametrize("authority", ["kz-kgd", "cn-gacc"])
-def test_a_true_archive_holds_under_the_policy_of_either_authority(world: World, archive: Path, authority: str) -> None:
+def test_a_valid_archive_passes_under_the_policy_of_either_authority(
+    world: World, archive: Path, authority: str
+) -> None:
     steps: list[tuple[int, int]] = []
     report = audit_archive(archive, world.policy(authority), world.replay, 1, lambda *step: steps.append(step))
     assert report.faults == ()
@@ -102,20 +104,20 @@ def test_several_processes_find_what_one_finds(world: World, archive: Path, monk
     assert len(checks(found)) >= 3
 
 
-def test_one_missing_validator_is_told_and_is_no_fault(world: World, archive: Path) -> None:
+def test_one_missing_validator_is_reported_but_is_not_a_fault(world: World, archive: Path) -> None:
     (archive / "checkpoint").write_bytes(world.note(without=("cn-gacc-2",)))
     report = audit(archive, world)
     assert report.holds
     assert report.missing == ("cn-gacc-2",)
 
 
-def test_a_log_of_nothing_but_its_genesis_holds(tmp_path: Path) -> None:
+def test_a_log_with_only_its_genesis_passes(tmp_path: Path) -> None:
     world = World()
     write_archive(tmp_path, entries_of(world), world)
     assert audit(tmp_path, world).holds
 
 
-def test_a_log_without_even_a_genesis_does_not_hold_whoever_signed_it(world: World, tmp_path: Path) -> None:
+def test_a_log_without_a_genesis_fails_whoever_signed_it(world: World, tmp_path: Path) -> None:
     write_archive(tmp_path, [], world)
     empty = Checkpoint(ORIGIN, 0, naive_root([]))
     (tmp_path / "checkpoint").write_bytes(world.note(empty, without=("cn-gacc",)))
@@ -130,7 +132,7 @@ def test_the_report_can_be_given_as_json(world: World, archive: Path) -> None:
     assert all("entry" in each for each in found["faults"])  # type: ignore[attr-defined]
 
 
-def test_an_audit_of_nothing_is_misuse(world: World, tmp_path: Path) -> None:
+def test_auditing_a_missing_directory_is_a_usage_error(world: World, tmp_path: Path) -> None:
     for directory, jobs in ((tmp_path / "no", 1), (tmp_path, 0), (tmp_path, 1000)):
         with pytest.raises(Misuse):
             audit_archive(directory, world.policy(), world.replay, jobs)
@@ -158,7 +160,7 @@ def test_a_flipped_byte_in_any_file_is_a_fault_and_in_a_bundle_names_its_entry(w
     assert audit(archive, world).holds
 
 
-def test_every_length_in_a_bundle_may_be_altered_and_only_that_entry_is_told(world: World, archive: Path) -> None:
+def test_an_altered_length_in_a_bundle_is_reported_for_that_entry_only(world: World, archive: Path) -> None:
     path = archive / "tile/entries/000"
     data = path.read_bytes()
     start = 0
@@ -171,7 +173,7 @@ def test_every_length_in_a_bundle_may_be_altered_and_only_that_entry_is_told(wor
         start += 2 + int.from_bytes(data[start : start + 2], "big")
 
 
-def test_one_flip_is_few_faults_and_later_faults_are_still_told(world: World, archive: Path) -> None:
+def test_one_flip_gives_few_faults_and_later_faults_are_still_reported(world: World, archive: Path) -> None:
     first, second = archive / "tile/entries/000", next(archive.glob("tile/entries/001.p/*"))
     position = len(first.read_bytes()) // 2
     entry = entry_at(first.read_bytes(), position)
@@ -186,7 +188,7 @@ def test_one_flip_is_few_faults_and_later_faults_are_still_told(world: World, ar
     assert {fault.entry for fault in both.faults} == {entry, later}
 
 
-def test_an_altered_tile_is_told_from_an_altered_entry(world: World, archive: Path) -> None:
+def test_an_altered_tile_is_distinguished_from_an_altered_entry(world: World, archive: Path) -> None:
     edit(archive / "tile/0/000", flip(32 * 10))
     report = audit(archive, world)
     assert [(fault.check, fault.entry, fault.file) for fault in report.faults] == [(Check.TILES, 10, "tile/0/000")]
@@ -212,7 +214,7 @@ def test_an_entry_altered_together_with_its_tile_shows_in_the_hash_above_and_in_
 # --- files -----------------------------------------------------------------------------------------------------------
 
 
-def test_every_missing_file_is_told(world: World, archive: Path) -> None:
+def test_every_missing_file_is_reported(world: World, archive: Path) -> None:
     for path in sorted(each for each in archive.rglob("*") if each.is_file()):
         data = path.read_bytes()
         path.unlink()
@@ -221,7 +223,7 @@ def test_every_missing_file_is_told(world: World, archive: Path) -> None:
         path.write_bytes(data)
 
 
-def test_every_file_cut_short_or_grown_is_told(world: World, archive: Path) -> None:
+def test_every_truncated_or_extended_file_is_reported(world: World, archive: Path) -> None:
     for path in sorted(each for each in archive.rglob("*") if each.is_file()):
         data = path.read_bytes()
         for wrong in (b"", data[:-1], data + b"\x00", data + data):
@@ -249,7 +251,7 @@ def test_a_run_of_missing_bundles_is_one_fault_and_the_rest_is_still_audited(tmp
     assert Check.ROOT in checks(audit(tmp_path, world))
 
 
-def test_whatever_else_lies_in_the_directory_is_told_and_never_waited_for(world: World, archive: Path) -> None:
+def test_unexpected_files_are_reported_and_never_waited_for(world: World, archive: Path) -> None:
     (archive / "extra").write_bytes(b"")
     (archive / "tile/0/009").write_bytes(bytes(8192))
     (archive / "tile/0/000.p").mkdir()
@@ -279,24 +281,22 @@ def test_whatever_else_lies_in_the_directory_is_told_and_never_waited_for(world:
         (("kz-kgd", "kz-kgd-1", "kz-kgd-2"), {Check.LOG_SIGNATURE, Check.QUORUM}),
     ],
 )
-def test_a_checkpoint_without_who_must_sign_is_told(
+def test_a_checkpoint_without_the_required_signers_is_reported(
     world: World, archive: Path, without: tuple[str, ...], expected: set[Check]
 ) -> None:
     (archive / "checkpoint").write_bytes(world.note(without=without))
     assert checks(audit(archive, world)) == expected
 
 
-def test_a_checkpoint_that_an_editor_has_saved_with_a_mark_is_told_so(world: World, archive: Path) -> None:
-    """Nobody else is to be suspected: without this, it was signed by no log of the policy."""
+def test_a_checkpoint_saved_with_a_byte_order_mark_is_reported_as_such(world: World, archive: Path) -> None:
+    """Otherwise the report would wrongly say that no log of the policy had signed it."""
     edit(archive / "checkpoint", lambda data: b"\xef\xbb\xbf" + data)
     (fault,) = audit(archive, world).faults
     assert fault.check is Check.LOG_SIGNATURE
     assert "an editor or a mail program has changed the file: it begins with a byte order mark" in fault.message
 
 
-def test_cosigners_that_are_no_validators_count_where_the_auditors_policy_names_them(
-    world: World, archive: Path
-) -> None:
+def test_cosigners_that_are_not_validators_count_if_the_auditors_policy_names_them(world: World, archive: Path) -> None:
     """A validator's ML-DSA key, which the genesis record has not, and a third party's witness, named with its URL."""
     quantum_safe, third = MlDsaCosigner(bytes(32)), NoteSigner(bytes(range(32)))
     vkeys = (quantum_safe.verifier("kz-kgd-1"), third.verifier("witness.example/w1", COSIGNATURE_V1))
@@ -338,7 +338,7 @@ def test_a_validator_cannot_have_cosigned_before_the_last_block(world: World, ar
     assert Check.SIGNATURE_LINES not in checks(audit(archive, world))
 
 
-def test_a_time_long_after_the_last_block_is_remarked_on_and_no_fault(world: World, archive: Path) -> None:
+def test_a_time_long_after_the_last_block_is_a_remark_and_not_a_fault(world: World, archive: Path) -> None:
     for late_s, remarks in ((LATE_S, 0), (LATE_S + 1, 4), (1 << 61, 4)):
         (archive / "checkpoint").write_bytes(world.note(time_s=world.time_ms // 1000 + late_s))
         report = audit(archive, world)
@@ -352,7 +352,7 @@ def test_an_audit_lets_a_clock_be_as_far_behind_a_block_as_a_validator_does() ->
     assert MAX_AHEAD_MS == execution.MAX_AHEAD_MS
 
 
-def test_signature_lines_of_strangers_repeated_or_bad_are_told(world: World, archive: Path) -> None:
+def test_unknown_repeated_or_invalid_signature_lines_are_reported(world: World, archive: Path) -> None:
     note = parse_note(world.note())
     stranger = parse_note(World(seed="strangers").note()).signatures[0]
     bad = replace(note.signatures[3], signature=note.signatures[4].signature)
@@ -361,7 +361,9 @@ def test_signature_lines_of_strangers_repeated_or_bad_are_told(world: World, arc
         assert Check.SIGNATURE_LINES in checks(audit(archive, world))
 
 
-def test_a_checkpoint_of_another_size_or_root_is_told_and_a_huge_size_ends(world: World, archive: Path) -> None:
+def test_a_checkpoint_of_another_size_or_root_is_reported_and_a_huge_size_terminates(
+    world: World, archive: Path
+) -> None:
     wrong = [
         Checkpoint(ORIGIN, world.chain.size - 1, world.chain.root_at(world.chain.size - 1)),
         Checkpoint(ORIGIN, world.chain.size, bytes(32)),
@@ -380,7 +382,7 @@ def test_a_checkpoint_of_another_size_or_root_is_told_and_a_huge_size_ends(world
         assert not audit(archive, world).holds
 
 
-def test_a_policy_that_is_not_the_auditors_is_told(world: World, archive: Path) -> None:
+def test_a_policy_that_is_not_the_auditors_is_reported(world: World, archive: Path) -> None:
     other = World(seed="other")
     (archive / "policy").write_bytes(archive_policy(parse_policy(other.policy())))
     assert checks(audit(archive, world)) == {Check.ARCHIVE_POLICY}
@@ -392,7 +394,7 @@ def test_a_policy_that_is_not_the_auditors_is_told(world: World, archive: Path) 
     assert Check.ARCHIVE_POLICY in checks(audit(archive, world))
 
 
-# --- logs that were never right: hashes and signatures of the checkpoint are all in order ----------------------------
+# --- invalid logs whose hashes and checkpoint signatures are all correct ---
 
 
 def rewritten(world: World, tmp_path: Path, change: dict[int, bytes], insert: dict[int, bytes] | None = None) -> Path:
@@ -410,7 +412,7 @@ def record_index(world: World, height: int) -> int:
     return record.first + record.count
 
 
-def test_a_statement_that_its_author_never_signed_is_told(world: World, tmp_path: Path) -> None:
+def test_a_statement_that_its_author_never_signed_is_reported(world: World, tmp_path: Path) -> None:
     index = world.chain.block(30).first
     raw = world.chain.entry(index)
     report = audit(rewritten(world, tmp_path, {index: raw[:-1] + bytes((raw[-1] ^ 1,))}), world)
@@ -418,7 +420,7 @@ def test_a_statement_that_its_author_never_signed_is_told(world: World, tmp_path
     assert entries(report, Check.OUTCOMES) == [index]
 
 
-def test_a_statement_of_a_key_that_nobody_enrolled_is_told(world: World, tmp_path: Path) -> None:
+def test_a_statement_of_a_key_that_nobody_enrolled_is_reported(world: World, tmp_path: Path) -> None:
     outsider = World(seed="outside")
     outsider.keys["kz/truck/0"] = PrivateKey.generate()
     index = world.chain.block(30).first
@@ -427,7 +429,7 @@ def test_a_statement_of_a_key_that_nobody_enrolled_is_told(world: World, tmp_pat
     assert entries(report, Check.OUTCOMES) == [index]
 
 
-def test_a_statement_of_a_revoked_key_is_told_where_it_stands_and_not_before(tmp_path: Path) -> None:
+def test_a_statement_of_a_revoked_key_is_reported_only_after_the_revocation(tmp_path: Path) -> None:
     world = World()
     world.append(world.enrol("kz/truck/1"))
     world.append(world.add("kz/truck/1", "c1"))
@@ -441,14 +443,14 @@ def test_a_statement_of_a_revoked_key_is_told_where_it_stands_and_not_before(tmp
     assert Check.SIGNATURES not in checks(report)
 
 
-def test_a_statement_that_stands_twice_is_told(world: World, tmp_path: Path) -> None:
+def test_a_duplicate_statement_is_reported(world: World, tmp_path: Path) -> None:
     first, again = world.chain.block(20).first, world.chain.block(60).first
     report = audit(rewritten(world, tmp_path, {again: world.chain.entry(first)}), world)
     assert entries(report, Check.UNIQUE) == [again]
     assert str(first) in next(fault.message for fault in report.faults if fault.check is Check.UNIQUE)
 
 
-def test_a_cti_that_its_issuer_used_before_is_told(tmp_path: Path) -> None:
+def test_a_reused_cti_is_reported(tmp_path: Path) -> None:
     world = World()
     world.append(world.enrol("kz/truck/1"))
     one = world.add("kz/truck/1", "c1")
@@ -477,7 +479,7 @@ def test_a_cti_that_its_issuer_used_before_is_told(tmp_path: Path) -> None:
         ("proposer", "stranger"),
     ],
 )
-def test_a_block_record_with_anything_wrong_is_told_there(
+def test_any_error_in_a_block_record_is_reported_at_that_entry(
     world: World, tmp_path: Path, member: str, value: object
 ) -> None:
     index = record_index(world, 30)
@@ -488,7 +490,7 @@ def test_a_block_record_with_anything_wrong_is_told_there(
     assert len(report.faults) <= 5
 
 
-def test_the_first_block_of_another_state_is_told_and_no_later_one_but_later_forgeries_are(
+def test_only_the_first_differing_state_root_is_reported_but_later_forgeries_still_are(
     world: World, tmp_path: Path
 ) -> None:
     index, later = record_index(world, 30), world.chain.block(70).first
@@ -500,7 +502,7 @@ def test_the_first_block_of_another_state_is_told_and_no_later_one_but_later_for
     assert entries(report, Check.SIGNATURES) == [later]
 
 
-def test_entries_out_of_place_are_told(world: World, tmp_path: Path) -> None:
+def test_misplaced_entries_are_reported(world: World, tmp_path: Path) -> None:
     raw = entries_of(world)
     cases = {
         "no genesis": raw[1:],
@@ -519,7 +521,7 @@ def test_entries_out_of_place_are_told(world: World, tmp_path: Path) -> None:
         assert len(report.faults) < 12, name
 
 
-def test_a_genesis_of_other_keys_is_told(world: World, tmp_path: Path) -> None:
+def test_a_genesis_with_other_keys_is_reported(world: World, tmp_path: Path) -> None:
     other = World(seed="other")
     genesis = parse_entry(entries_of(world)[0])
     assert isinstance(genesis, Genesis)
@@ -548,25 +550,25 @@ class Careless(Replay):
         return block
 
 
-def test_contracts_that_do_not_ask_for_the_signature_are_told(world: World, archive: Path) -> None:
+def test_contracts_that_do_not_check_the_signature_are_reported(world: World, archive: Path) -> None:
     report = audit_archive(archive, world.policy(), Careless())
     assert len(entries(report, Check.SIGNATURES)) == min(report.statements, MAX_FAULTS_PER_CHECK)
 
 
-def test_contracts_that_break_end_the_comparison_and_not_the_audit(world: World, archive: Path) -> None:
+def test_a_crashing_contract_stops_the_comparison_but_not_the_audit(world: World, archive: Path) -> None:
     report = audit_archive(archive, world.policy(), Careless(RecursionError("deep")))
     assert entries(report, Check.OUTCOMES) == [1]
     assert (report.not_comparable_from, report.entries) == (1, world.chain.size)
 
 
 class Exhausted(Replay):
-    """Of a machine that has no room for the state with which the log begins."""
+    """A replay on a machine that has no room for the genesis state."""
 
     def genesis_state(self, genesis: Genesis) -> dict[str, bytes]:
         raise StoreUnavailable("no room")
 
 
-def test_what_the_machine_lacks_is_no_fault_of_the_archive(world: World, archive: Path) -> None:
+def test_a_failure_of_the_machine_is_not_a_fault_of_the_archive(world: World, archive: Path) -> None:
     with pytest.raises(MemoryError):
         audit_archive(archive, world.policy(), Careless(MemoryError()))
     with pytest.raises(StoreUnavailable):
@@ -576,7 +578,7 @@ def test_what_the_machine_lacks_is_no_fault_of_the_archive(world: World, archive
 def test_a_folder_or_file_that_the_auditor_may_not_read_is_not_missing(
     world: World, archive: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """An archive that somebody else has copied: nothing was looked at, so that nobody is to be accused."""
+    """An archive that somebody else has copied: nothing could be read, so nobody may be accused."""
     scandir, access = os.scandir, os.access
 
     def closed(path: str) -> object:

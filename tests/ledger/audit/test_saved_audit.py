@@ -1,4 +1,4 @@
-"""Going on from an earlier audit: the same verdict as from the beginning, and no archive or file that is believed."""
+"""Resuming a saved audit gives the same verdict as a full audit, and trusts neither the archive nor the file."""
 
 from __future__ import annotations
 
@@ -44,9 +44,7 @@ def exported(world: World, directory: Path) -> Path:
 
 
 @pytest.mark.parametrize(("blocks", "statements"), [(1, 3), (62, 3), (70, 7)])
-def test_going_on_comes_to_what_an_audit_from_the_beginning_comes_to(
-    tmp_path: Path, blocks: int, statements: int
-) -> None:
+def test_a_resumed_audit_gives_the_same_result_as_a_full_one(tmp_path: Path, blocks: int, statements: int) -> None:
     world = world_of(blocks, statements)
     first = audit(exported(world, tmp_path / "a"), world, save=tmp_path / "saved")
     assert first.holds
@@ -59,7 +57,7 @@ def test_going_on_comes_to_what_an_audit_from_the_beginning_comes_to(
         assert went_on.before == first.size
         assert went_on.entries == whole.entries - first.size
         assert replace(went_on, before=0, entries=whole.entries) == whole
-        # And leaves what the other leaves, byte for byte: so audits can go on from one another for years.
+        # It also saves the same bytes, so audits can be chained for years.
         assert (tmp_path / "again").read_bytes() == (tmp_path / "anew").read_bytes()
         (tmp_path / "again").replace(tmp_path / "saved")
         first = whole
@@ -79,7 +77,7 @@ def test_entries_audited_before_are_not_read_again_and_their_files_still_have_to
     assert [fault.check for fault in missing.faults] == [Check.FILES]
 
 
-def test_a_fault_in_what_is_new_is_found_where_it_is(tmp_path: Path) -> None:
+def test_a_fault_in_new_entries_is_found_at_its_entry(tmp_path: Path) -> None:
     world = world_of(70, 7)
     archive = exported(world, tmp_path / "a")
     audit(archive, world, save=tmp_path / "saved")
@@ -90,7 +88,7 @@ def test_a_fault_in_what_is_new_is_found_where_it_is(tmp_path: Path) -> None:
     forged[size + 1] = again
     write_archive(tmp_path / "b", forged, world)
     found = audit(tmp_path / "b", world, since=tmp_path / "saved")
-    # A statement of what was audited before stands again in what is new.
+    # An already audited statement is repeated in the new entries.
     assert [(fault.entry, fault.other) for fault in found.faults if fault.check is Check.UNIQUE] == [
         (size + 1, size - 2)
     ]
@@ -99,8 +97,8 @@ def test_a_fault_in_what_is_new_is_found_where_it_is(tmp_path: Path) -> None:
     assert not (tmp_path / "none").exists(), "only an audit without a fault is saved"
 
 
-def test_a_repetition_is_found_though_its_first_place_was_altered_since(tmp_path: Path) -> None:
-    """The earlier entries are not read again: who repeats one could otherwise hide it by altering that file."""
+def test_a_duplicate_is_found_though_the_original_was_altered_since(tmp_path: Path) -> None:
+    """The earlier entries are not read again, so an attacker could otherwise hide a duplicate by altering that file."""
     world = world_of(12, 24)
     archive = exported(world, tmp_path / "a")
     audit(archive, world, save=tmp_path / "saved")
@@ -118,7 +116,7 @@ def test_a_repetition_is_found_though_its_first_place_was_altered_since(tmp_path
         assert [(fault.check, fault.entry) for fault in told] == [(Check.UNIQUE, first)]
 
 
-def test_an_archive_that_rewrites_what_was_audited_is_told_and_audited_from_the_beginning(tmp_path: Path) -> None:
+def test_an_archive_that_rewrites_audited_entries_is_reported_and_audited_from_the_beginning(tmp_path: Path) -> None:
     world = world_of(70, 7)
     audit(exported(world, tmp_path / "a"), world, save=tmp_path / "saved")
     world.grow(4)
@@ -131,7 +129,7 @@ def test_an_archive_that_rewrites_what_was_audited_is_told_and_audited_from_the_
     assert any(fault.entry == 5 and fault.check is Check.SIGNATURES for fault in found.faults)
 
 
-def test_an_honest_archive_of_another_log_is_no_continuation(tmp_path: Path) -> None:
+def test_an_honest_archive_of_another_log_is_not_a_continuation(tmp_path: Path) -> None:
     world, other = world_of(40), World(seed="other")
     audit(exported(world, tmp_path / "a"), world, save=tmp_path / "saved")
     other.grow(80)
@@ -174,7 +172,7 @@ def test_every_byte_of_the_file_counts(tmp_path: Path) -> None:
             audit_archive(archive, policy, world.replay, since=SavedAudit(tmp_path / "bad"))
 
 
-def test_another_program_or_policy_begins_anew(tmp_path: Path) -> None:
+def test_another_program_or_policy_must_audit_from_the_beginning(tmp_path: Path) -> None:
     world = world_of(4)
     audit(exported(world, tmp_path / "a"), world, save=tmp_path / "saved")
     saved = SavedAudit(tmp_path / "saved")
@@ -186,7 +184,7 @@ def test_another_program_or_policy_begins_anew(tmp_path: Path) -> None:
 
 
 def test_a_forged_file_whose_hash_is_right_cannot_bring_in_another_state(tmp_path: Path) -> None:
-    """Who alters the file may say that nothing was wrong before; the state is not his to choose."""
+    """A forger can claim that the earlier entries had no fault, but cannot choose the state."""
     world = world_of(10)
     archive = exported(world, tmp_path / "a")
     audit(archive, world, save=tmp_path / "saved")
@@ -227,7 +225,7 @@ def test_a_forged_file_whose_hash_is_right_cannot_bring_in_other_counts(tmp_path
 
 
 @pytest.mark.parametrize("key", [b"", b"\xa0", b"\x01", b"\xff" * 40], ids=bytes.hex)
-def test_a_forged_file_with_what_is_no_key_is_misuse(tmp_path: Path, key: bytes) -> None:
+def test_a_forged_file_with_an_invalid_key_is_a_usage_error(tmp_path: Path, key: bytes) -> None:
     world = world_of(10)
     archive = exported(world, tmp_path / "a")
     audit(archive, world, save=tmp_path / "saved")
@@ -258,7 +256,7 @@ def test_the_header_is_read_back_as_it_was_written_and_nothing_else_is(tmp_path:
             Header.decode(replace(header, **change).encode())
 
 
-def test_a_file_that_cannot_be_written_is_said_and_leaves_nothing(tmp_path: Path) -> None:
+def test_a_failed_save_is_reported_and_leaves_no_file(tmp_path: Path) -> None:
     world = world_of(4)
     archive = exported(world, tmp_path / "a")
     with pytest.raises(OSError, match="No such file"):
@@ -271,7 +269,7 @@ def test_a_file_that_cannot_be_written_is_said_and_leaves_nothing(tmp_path: Path
 
 
 def test_an_archive_that_grows_meanwhile_is_audited_as_it_was(tmp_path: Path) -> None:
-    """As a mirror lets it grow: the partial tiles of the size before are gone at once."""
+    """The archive grows as under a mirror, which removes the earlier partial tiles at once."""
     world = world_of(30, 20)
     archive = exported(world, tmp_path / "a")
     whole = audit(archive, world, save=tmp_path / "whole")
@@ -289,7 +287,7 @@ def test_an_archive_that_grows_meanwhile_is_audited_as_it_was(tmp_path: Path) ->
     assert (tmp_path / "saved").read_bytes() == (tmp_path / "whole").read_bytes()
 
 
-def test_what_an_export_that_is_under_way_has_left_for_a_moment_is_no_fault(tmp_path: Path) -> None:
+def test_temporary_files_of_a_running_export_are_not_a_fault(tmp_path: Path) -> None:
     world = world_of(4)
     archive = exported(world, tmp_path / "a")
     left = archive / "tile/entries/000.p/7"
@@ -300,7 +298,9 @@ def test_what_an_export_that_is_under_way_has_left_for_a_moment_is_no_fault(tmp_
     assert audit(archive, world).holds
 
 
-def test_an_archive_whose_checkpoint_never_rests_is_not_judged(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_archive_whose_checkpoint_keeps_changing_gets_no_verdict(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     world = world_of(4)
     archive = exported(world, tmp_path / "a")
     read = run.read_edge

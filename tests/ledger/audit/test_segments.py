@@ -1,4 +1,6 @@
-"""An audit of segments side by side says what one in one go says, whatever is wrong with the archive or the states."""
+"""A parallel audit of segments reports the same as a sequential one, whatever is wrong with the archive or the
+states.
+"""
 
 from __future__ import annotations
 
@@ -130,7 +132,7 @@ def test_segments_are_long_enough_to_use_what_they_decode_and_short_enough_for_m
             assert len(ends) >= min(64, entries // 8192), "fewer processes than could be at work"
 
 
-def test_segments_side_by_side_come_to_the_report_of_one_go(
+def test_parallel_segments_give_the_report_of_a_sequential_audit(
     world: World, archive: Path, folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     begun = executed(monkeypatch)
@@ -166,7 +168,9 @@ def test_the_last_state_is_read_while_segments_are_executed_and_not_after_them(
     assert len(set(read_at)) > len(begun) // 2
 
 
-def test_a_longer_archive_uses_what_there_is_and_adds_to_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_longer_archive_reuses_the_saved_states_and_adds_to_them(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     world, folder = grown(30), tmp_path / "states"
     archive = exported(world, tmp_path / "archive")
     with_states(archive, world, folder)
@@ -196,7 +200,7 @@ def test_a_longer_archive_uses_what_there_is_and_adds_to_it(tmp_path: Path, monk
     ],
     ids=["empty", "cut", "longer", "flipped", "gone"],
 )
-def test_damaged_states_are_named_and_made_anew(
+def test_damaged_states_are_named_and_rebuilt(
     world: World, archive: Path, folder: Path, name: str, damage: Callable[[bytes], bytes] | None
 ) -> None:
     good = states(folder)
@@ -232,14 +236,14 @@ def rehashed(data: bytes) -> bytes:
     return data[:-32] + sha256(data[:-32]).digest()
 
 
-def test_a_forged_whole_state_whose_hash_is_right_is_found(world: World, archive: Path, folder: Path) -> None:
+def test_a_forged_full_state_with_a_correct_checksum_is_found(world: World, archive: Path, folder: Path) -> None:
     good = states(folder)
     at = good["states"].index(b"counter/c7") + len(b"counter/c7") + 4 + 7
     edit(folder / "states", lambda data: rehashed(flip(at, 2)(data)))
     report, told = with_states(archive, world, folder)
     assert same(report, in_one_go(archive, world))
     assert len(told) == 1
-    assert f"the full state after entry {world.chain.size - 1} is not that which the log records there" in told[0]
+    assert f"the full state after entry {world.chain.size - 1} does not match the root that the log records there" in told[0]
     assert states(folder) == good
 
 
@@ -259,7 +263,7 @@ def test_segments_that_do_not_begin_where_a_block_ends_are_found(
     assert states(folder) == good
 
 
-def test_segments_that_do_not_fit_together_are_not_put_together(world: World, archive: Path, folder: Path) -> None:
+def test_mismatched_segments_are_not_merged(world: World, archive: Path, folder: Path) -> None:
     """As when a file of the archive changes between two of them."""
     outcomes: list[Executed] = []
 
@@ -303,7 +307,7 @@ def test_states_of_another_log_are_named_and_stay_as_they_are(tmp_path: Path, fo
     assert states(folder) == before
 
 
-def test_states_of_a_shorter_archive_are_not_asked_of_it(tmp_path: Path, world: World, folder: Path) -> None:
+def test_states_beyond_the_end_of_the_archive_are_not_used(tmp_path: Path, world: World, folder: Path) -> None:
     before, entries = states(folder), entries_of(world)
     size = max(number for number in range(400) if entries[number][:1] != b"\xd2") + 1
     write_archive(tmp_path / "older", entries[:size], world)
@@ -313,8 +317,8 @@ def test_states_of_a_shorter_archive_are_not_asked_of_it(tmp_path: Path, world: 
     assert states(folder) == before
 
 
-def test_states_of_a_history_that_was_rewritten_are_not_taken(tmp_path: Path, world: World, folder: Path) -> None:
-    """The same genesis record, other blocks, as many: each state is held to the log that is audited."""
+def test_states_of_a_rewritten_history_are_not_used(tmp_path: Path, world: World, folder: Path) -> None:
+    """The same genesis record and as many blocks, but different ones: each state is checked against the audited log."""
     other = copy.copy(world)
     other.keys = {name: key for name, key in world.keys.items() if name.endswith("registrar")}
     other.chain, other.time_ms = Chain.open(MemoryStore()), START_MS
@@ -355,7 +359,7 @@ def stranger(archive: Path) -> None:
 @pytest.mark.parametrize(
     "damage", [damaged_entry, damaged_tile, damaged_upper_tile, missing_bundle, missing_tile, stranger]
 )
-def test_every_fault_of_an_archive_is_told_as_in_one_go(
+def test_every_fault_of_an_archive_is_reported_as_in_a_sequential_audit(
     world: World, archive: Path, folder: Path, damage: Callable[[Path], None]
 ) -> None:
     good = states(folder)
@@ -366,7 +370,7 @@ def test_every_fault_of_an_archive_is_told_as_in_one_go(
     assert states(folder) == good
 
 
-def test_a_block_that_was_never_right_is_told_as_in_one_go(tmp_path: Path, world: World, folder: Path) -> None:
+def test_an_invalid_block_is_reported_as_in_a_sequential_audit(tmp_path: Path, world: World, folder: Path) -> None:
     """Hashes and signatures are all in order: only executing it shows that it does not follow."""
     good = states(folder)
     forged = entries_of(world)
@@ -382,7 +386,7 @@ def test_a_block_that_was_never_right_is_told_as_in_one_go(tmp_path: Path, world
     assert states(folder) == good
 
 
-def test_the_entries_are_shown_once_and_in_order(world: World, archive: Path, folder: Path) -> None:
+def test_entries_are_observed_once_and_in_order(world: World, archive: Path, folder: Path) -> None:
     def shown(**how: object) -> list[object]:
         seen: list[object] = []
 
@@ -417,7 +421,7 @@ def test_several_processes_execute_segments(
     assert len(begun) == len(states(folder))
 
 
-def test_a_state_that_swells_beyond_the_limit_is_not_unpacked(
+def test_a_state_that_decompresses_beyond_the_limit_is_refused(
     world: World, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     good = states(folder)
@@ -439,14 +443,14 @@ def test_a_pipe_among_the_states_is_not_waited_for(world: World, archive: Path, 
 
 
 def test_a_folder_with_other_things_in_it_is_refused(tmp_path: Path, archive: Path) -> None:
-    with pytest.raises(Misuse, match="holds other things, such as checkpoint"):
+    with pytest.raises(Misuse, match="contains other files, such as checkpoint"):
         KeptStates(archive, print)
     (tmp_path / "file").write_text("")
     with pytest.raises(Misuse, match="is not a folder"):
         KeptStates(tmp_path / "file", print)
 
 
-def test_what_is_kept_is_said_in_numbers_and_not_in_true_and_false() -> None:
+def test_the_header_refuses_booleans_in_place_of_numbers() -> None:
     header = Header(bytes(32), (0, 1), 2, 1)
     assert Header.decode(header.encode()) == header
     for wrong in ([bytes(32), [False, 1], 2, 1], [bytes(32), [0, True], 2, 1], [bytes(32), [0, 1], 2, True]):

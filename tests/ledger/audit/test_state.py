@@ -1,4 +1,4 @@
-"""The audit's state against the map that validators keep, with so little room that everything goes to the scratch."""
+"""The audit's state compared with a validator's state map, with so little memory that everything spills to disk."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from comity.ledger.errors import Misuse
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, StateMap
 from comity.ledger.store.interface import MemoryStore, StoreUnavailable
 
-# Few keys, so that they are set again and taken out; many blocks of them, so that they are put away in between.
+# Few keys, so that they are overwritten and removed; many blocks, so that they spill in between.
 KEYS = st.integers(0, 60).map(lambda number: f"escort/{number}")
 VALUES = st.none() | st.binary(min_size=0, max_size=6)
 BLOCKS = st.lists(st.dictionaries(KEYS, VALUES, max_size=12), max_size=25)
@@ -29,7 +29,7 @@ def test_the_root_and_every_value_are_those_of_the_map_of_a_validator(
     audited = AuditState(held_values=held, held_pages=held)
     try:
         for changes in blocks:
-            # A block reads what it changes, and more: reading must not hide what is put away.
+            # A block reads more than it changes, and reading must not hide spilled values.
             for key in list(changes)[::2]:
                 assert audited.get(key) == dumb.get(key)
             update = dumb.update(changes)
@@ -43,7 +43,7 @@ def test_the_root_and_every_value_are_those_of_the_map_of_a_validator(
         audited.close()
 
 
-def test_what_was_put_away_and_taken_out_since_does_not_come_back() -> None:
+def test_a_spilled_value_that_was_removed_does_not_come_back() -> None:
     state = AuditState(held_values=2, held_pages=2)
     state.apply({"a": b"1", "b": b"2", "c": b"3"})
     state.apply({"d": b"4"})
@@ -56,7 +56,7 @@ def test_what_was_put_away_and_taken_out_since_does_not_come_back() -> None:
     state.close()
 
 
-def test_a_key_that_no_state_may_hold_is_refused_as_a_validator_refuses_it() -> None:
+def test_an_invalid_key_is_refused_as_a_validator_refuses_it() -> None:
     with pytest.raises(Misuse, match="state key is too long"):
         AuditState().apply({"k" * (MAX_STATE_KEY_BYTES + 1): b""})
 
@@ -70,7 +70,7 @@ class _Full(Scratch):
         return database
 
 
-def test_a_full_disk_is_said_to_be_one() -> None:
+def test_a_full_disk_is_reported_as_such() -> None:
     scratch = _Full()
     with pytest.raises(StoreUnavailable, match=r"scratch file: .* make room for temporary files"):
         scratch.put([(number.to_bytes(2, "big"), bytes(3000)) for number in range(100)])
@@ -79,7 +79,7 @@ def test_a_full_disk_is_said_to_be_one() -> None:
 
 @given(st.lists(st.integers(0, 2**64 - 1), max_size=40), st.integers(1, 9))
 @settings(deadline=None)
-def test_numbers_come_back_in_their_order_however_few_are_held(numbers: list[int], held: int) -> None:
+def test_numbers_keep_their_order_however_few_stay_in_memory(numbers: list[int], held: int) -> None:
     kept = Numbers(held)
     for number in numbers:
         kept.append(number)

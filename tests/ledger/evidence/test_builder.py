@@ -1,4 +1,4 @@
-"""From the faults of an audit to bundles for somebody who has no archive."""
+"""Building evidence bundles from an audit's faults, for a third party without the archive."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.ledger.toy import ORIGIN
 
 
 def found(directory: Path) -> dict[Claim, int]:
-    """How many bundles of each claim the audit of an archive comes to; each of them holds."""
+    """Count the bundles of each claim that an archive's audit gives, and check that each is valid."""
     report = audit_archive(directory, WORLD.policy(), WORLD.replay)
     bundles = list(evidence_in_archive(directory, WORLD.policy(), report))
     for each in bundles:
@@ -42,7 +42,9 @@ def found(directory: Path) -> dict[Claim, int]:
     ],
     ids=lambda value: value.value if isinstance(value, Claim) else "",
 )
-def test_a_fault_that_can_be_shown_without_the_archive_is(claim: Claim, entries: list[bytes], tmp_path: Path) -> None:
+def test_a_fault_that_is_provable_without_the_archive_gives_evidence(
+    claim: Claim, entries: list[bytes], tmp_path: Path
+) -> None:
     write_archive(tmp_path, entries, WORLD)
     assert found(tmp_path) == {claim: 1}
 
@@ -64,7 +66,7 @@ def test_an_honest_archive_and_one_that_was_altered_afterwards_prove_nothing(tmp
     assert found(tmp_path) == {}
 
 
-def test_a_wrong_state_root_is_for_an_audit_to_show(tmp_path: Path) -> None:
+def test_a_wrong_state_root_needs_an_audit_and_gives_no_bundle(tmp_path: Path) -> None:
     write_archive(tmp_path, with_record(state_root=bytes(32)), WORLD)
     assert not audit_archive(tmp_path, WORLD.policy(), WORLD.replay).holds
     assert found(tmp_path) == {}
@@ -85,13 +87,13 @@ def of_a_stranger() -> bytes:
         WORLD.keys.update(keys)
 
 
-def test_a_log_full_of_repetitions_comes_to_a_bounded_number_of_bundles(tmp_path: Path) -> None:
+def test_a_log_full_of_duplicates_gives_a_bounded_number_of_bundles(tmp_path: Path) -> None:
     again = [raw for raw in ENTRIES if raw[:1] == b"\xd2"] * 6
     write_archive(tmp_path, [*ENTRIES, *again], WORLD)
     assert found(tmp_path) == {Claim.CTI_TWICE: MAX_BUNDLES}
 
 
-def test_two_archives_of_one_log_that_went_apart_prove_it_at_any_sizes(tmp_path: Path) -> None:
+def test_two_diverged_archives_of_one_log_give_evidence_at_any_sizes(tmp_path: Path) -> None:
     write_archive(tmp_path / "one", with_record(proposer="cn-gacc-1"), WORLD)
     tree = ArchiveTree(tmp_path / "one")
     for size in (3, LAST - 2, LAST + 1):

@@ -1,4 +1,4 @@
-"""The format of evidence: one spelling, every limit, nothing raised but Malformed."""
+"""The evidence format: canonical encoding, every limit, and no exception but Malformed."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def test_a_file_of_another_kind_is_not_taken_for_evidence() -> None:
 
 
 @pytest.mark.parametrize("claim", list(Claim), ids=lambda claim: claim.value)
-def test_a_bundle_cut_short_grown_or_relabelled_is_malformed(claim: Claim) -> None:
+def test_a_truncated_extended_or_relabelled_bundle_is_malformed(claim: Claim) -> None:
     raw = BUNDLES[claim].encode()
     for wrong in (raw[:-1], raw + b"\x00", raw[1:], b"\xa9" + raw[1:]):
         with pytest.raises(Malformed):
@@ -60,7 +60,7 @@ def test_a_bundle_cut_short_grown_or_relabelled_is_malformed(claim: Claim) -> No
 
 @settings(max_examples=150, deadline=None)
 @given(st.sampled_from(list(Claim)), st.integers(0, 10**6), st.integers(1, 255))
-def test_a_flipped_byte_is_malformed_or_another_bundle_of_one_spelling(claim: Claim, place: int, mask: int) -> None:
+def test_a_flipped_byte_is_malformed_or_another_canonical_bundle(claim: Claim, place: int, mask: int) -> None:
     raw = bytearray(BUNDLES[claim].encode())
     raw[place % len(raw)] ^= mask
     try:
@@ -87,12 +87,12 @@ def members(claim: Claim) -> dict[str, object]:
         ({"heads": [{"note": b"x" * (MAX_NOTE_BYTES + 1), "entries": []}] * 2}, "note is too long"),
         ({"heads": [{"note": b"x", "entries": [], "more": 1}] * 2}, "wrong members"),
         ({"surprise": 1}, "wrong members"),
-        ({"key": b"k"}, "is shown by its heads"),
-        ({"prefix_root": bytes(32), "path": []}, "is shown by its heads"),
+        ({"key": b"k"}, "needs only its heads"),
+        ({"prefix_root": bytes(32), "path": []}, "needs only its heads"),
         ({"prefix_root": bytes(31), "path": []}, "must be 32 bytes"),
     ],
 )
-def test_what_breaks_a_rule_of_the_format_is_told(change: dict[str, object], says: str) -> None:
+def test_every_broken_rule_of_the_format_is_reported(change: dict[str, object], says: str) -> None:
     with pytest.raises(Malformed, match=says):
         decode_evidence(cbor.encode({**members(Claim.TWO_ROOTS), **change}))  # type: ignore[arg-type]
 
@@ -105,7 +105,7 @@ def test_too_large_a_bundle_is_refused_before_it_is_parsed() -> None:
         decode_evidence(cbor.encode(many))  # type: ignore[arg-type]
 
 
-def test_the_heads_of_a_conflict_stand_in_one_order() -> None:
+def test_the_heads_of_a_conflict_have_one_order() -> None:
     for claim in (Claim.TWO_ROOTS, Claim.INCONSISTENT_TREES):
         evidence = BUNDLES[claim]
         with pytest.raises(Misuse, match=r"not in order|wrong sizes"):
@@ -121,7 +121,7 @@ def test_a_head_of_an_empty_tree_is_named_and_not_called_out_of_order() -> None:
         Evidence(Claim.INCONSISTENT_TREES, (nothing, SignedHead(larger.note)), prefix_root=bytes(32)).encode()
 
 
-def test_entries_stand_in_order_and_within_their_tree() -> None:
+def test_entries_are_ordered_and_within_their_tree() -> None:
     evidence = BUNDLES[Claim.CTI_TWICE]
     one, other = evidence.heads[0].entries
     beyond = replace(other, index=evidence.heads[0].checkpoint.size)

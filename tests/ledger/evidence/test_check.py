@@ -1,4 +1,4 @@
-"""What evidence holds, and what does not: liars, and honest signatures in every disguise."""
+"""Evidence is valid against dishonest signers, and never against any combination of honest signatures."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def judged(evidence: Evidence | bytes, *policies: bytes) -> EvidenceReport:
 
 
 def failed(report: EvidenceReport) -> str:
-    """The first check that does not hold."""
+    """Return the first check that does not pass."""
     return next(check.name for check in report.checks if check.verdict is Verdict.FAILS)
 
 
@@ -64,7 +64,7 @@ def test_who_signed_both_heads_is_named_and_nobody_else() -> None:
     assert report.signers[0].final is not report.signers[1].final
 
 
-def test_two_honest_validators_led_apart_are_not_said_to_have_lied() -> None:
+def test_two_honest_validators_given_different_histories_are_not_accused() -> None:
     """What the model found: two liars of one side, each of which cosigns one history with another honest validator."""
     other = Forged(with_record(state_root=bytes(32)))
     one = SignedHead(WORLD.note(without=("kz-kgd-2", "cn-gacc-2")))
@@ -78,7 +78,7 @@ def test_two_honest_validators_led_apart_are_not_said_to_have_lied() -> None:
     assert "none of the validators that share this key signed both" in report.words
 
 
-def test_the_record_in_which_two_last_blocks_differ_is_said() -> None:
+def test_the_difference_between_two_last_blocks_is_reported() -> None:
     check = judged(two_roots()).checks[-1]
     assert "block" in check.detail
     assert bytes(32).hex() in check.detail
@@ -97,7 +97,7 @@ def test_two_sides_of_which_nobody_signed_both_are_set_against_each_other() -> N
     assert "nobody here signed both" in report.words
 
 
-def test_the_two_sides_of_a_divergence_join_what_each_of_them_knows() -> None:
+def test_the_bundles_of_both_sides_of_a_divergence_can_be_merged() -> None:
     whole = two_roots()
     (one, other) = whole.heads
     without = [
@@ -110,7 +110,7 @@ def test_the_two_sides_of_a_divergence_join_what_each_of_them_knows() -> None:
         joined(whole, BUNDLES[Claim.INCONSISTENT_TREES])
 
 
-def test_lines_join_and_each_signer_keeps_one() -> None:
+def test_merged_bundles_keep_one_line_per_signer() -> None:
     whole = two_roots()
     notes = [parse_note(head.note) for head in whole.heads]
     parts = [
@@ -127,7 +127,7 @@ def test_lines_join_and_each_signer_keeps_one() -> None:
 # --- what is no evidence ---------------------------------------------------------------------------------------------
 
 
-def test_honest_heads_of_all_sizes_never_make_a_bundle_that_holds() -> None:
+def test_honest_heads_of_all_sizes_never_make_a_valid_bundle() -> None:
     """Whatever prefix and path somebody makes up: a log that only grew contradicts itself nowhere."""
     sizes = [RECORDS[1] + 1, RECORDS[3] + 1, LAST + 1]
     heads = {size: SignedHead(WORLD.note(Checkpoint(ORIGIN, size, WORLD.chain.root_at(size)))) for size in sizes}
@@ -186,7 +186,7 @@ def test_an_entry_that_this_release_cannot_read_is_evidence_of_nothing() -> None
                 assert failed(judged(bad_entry(WORLD, claim, [*ENTRIES, strange], *indexes))) == "claim"
 
 
-def test_a_block_of_nothing_and_the_first_block_are_as_they_should_be() -> None:
+def test_an_empty_block_and_the_first_block_are_not_violations() -> None:
     world = World()
     world.append()
     world.append()
@@ -199,14 +199,14 @@ def test_a_block_of_nothing_and_the_first_block_are_as_they_should_be() -> None:
 # --- who signed ------------------------------------------------------------------------------------------------------
 
 
-def test_strangers_signatures_prove_nothing() -> None:
+def test_signatures_of_unknown_keys_prove_nothing() -> None:
     strangers = grown(seed="strangers")
     report = check_evidence([strangers.policy()], BUNDLES[Claim.TWO_ROOTS].encode())
     assert failed(report) == "signers"
     assert report.words == "this proves nothing against anybody"
 
 
-def test_a_head_that_only_a_stranger_signed_proves_nothing_against_the_signers_of_the_other() -> None:
+def test_a_head_signed_only_by_an_unknown_key_proves_nothing_against_the_other_signers() -> None:
     lie = Checkpoint(ORIGIN, WORLD.chain.size, bytes(range(32)))
     strangers = World(seed="strangers")
     note = strangers.note(lie)
@@ -215,7 +215,7 @@ def test_a_head_that_only_a_stranger_signed_proves_nothing_against_the_signers_o
     assert failed(judged(evidence)) == "signers"
 
 
-def test_who_looks_from_outside_counts_for_two_heads_and_for_no_entry_and_is_named() -> None:
+def test_a_third_party_witness_counts_for_conflicting_heads_but_not_for_entries() -> None:
     policy = "".join(
         f"{line} https://{line.split()[1]}.invalid/\n" if line.startswith("witness ") else f"{line}\n"
         for line in KZ.decode().splitlines()
@@ -235,7 +235,7 @@ def test_who_looks_from_outside_counts_for_two_heads_and_for_no_entry_and_is_nam
     assert "signed only by cn-gacc-1, from outside" in report.checks[2].detail
 
 
-def test_a_bad_signature_of_a_known_key_spoils_a_bundle() -> None:
+def test_an_invalid_signature_of_a_known_key_invalidates_a_bundle() -> None:
     evidence = two_roots()
     for number, head in enumerate(evidence.heads):
         note = parse_note(head.note)
@@ -296,7 +296,7 @@ def test_without_a_policy_nothing_is_proven(policies: tuple[bytes, ...]) -> None
 
 
 @pytest.mark.parametrize("bundle", [b"", b"\xa3", b"x" * 2_000_000, WORLD.note()], ids=["empty", "map", "huge", "note"])
-def test_what_is_no_bundle_is_told_and_every_check_has_its_line(bundle: bytes) -> None:
+def test_an_invalid_bundle_is_reported_and_every_check_has_its_line(bundle: bytes) -> None:
     report = judged(bundle)
     assert failed(report) == "bundle"
     assert [check.number for check in report.checks] == [1, 2, 3, 4, 5, 6]
@@ -312,7 +312,7 @@ def test_every_byte_of_a_bundle_counts() -> None:
         assert not report.holds, place
 
 
-def test_what_cannot_be_told_is_said() -> None:
+def test_the_report_lists_what_was_not_checked() -> None:
     assert len(NOT_CHECKED) == 4
     assert "which of two histories is the right one" in NOT_CHECKED[0]
 

@@ -1,4 +1,4 @@
-"""Keys in a token: signatures that others verify, a token that goes and comes back, PINs that are wrong."""
+"""Keys in a hardware token: valid signatures, a token that is removed and reinserted, and wrong PINs."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ def test_a_key_is_made_in_the_token_and_signs_as_one_in_a_file(soft_token: SoftT
         key.to_pem()
 
 
-def test_a_p256_key_gives_the_one_spelling_of_its_signatures(soft_token: SoftToken) -> None:
+def test_a_p256_key_gives_canonical_signatures(soft_token: SoftToken) -> None:
     key = make_token_key(parse_token_uri(soft_token.uri("device")), ES256)
-    # Every second signature of the hardware has the other spelling.
+    # Half of the hardware's signatures have a high s.
     for number in range(16):
         message = number.to_bytes(2, "big")
         es256.check_signature_spelling(key.sign(message))
@@ -67,11 +67,11 @@ def test_a_smart_card_gets_its_pin_for_every_signature_and_a_wrong_one_once(soft
 
 
 def test_an_empty_attribute_matches_only_a_token_that_has_it_empty(soft_token: SoftToken) -> None:
-    with pytest.raises(KeyUnavailable, match="not there"):
+    with pytest.raises(KeyUnavailable, match="not present"):
         describe_token(parse_token_uri("pkcs11:token=kz;serial="))
 
 
-def test_a_key_is_never_made_in_the_place_of_another(soft_token: SoftToken) -> None:
+def test_an_existing_key_is_never_overwritten(soft_token: SoftToken) -> None:
     uri = parse_token_uri(soft_token.uri("log"))
     before = make_token_key(uri, EDDSA).public
     with pytest.raises(Malformed, match="this key already exists"):
@@ -88,7 +88,7 @@ def test_a_key_is_made_by_a_process_that_has_read_another_before(soft_token: Sof
         key.public.verify(b"1", key.sign(b"1"))
 
 
-def test_a_token_that_is_away_is_said_so_and_signs_again_when_it_is_back(soft_token: SoftToken) -> None:
+def test_an_absent_token_is_reported_and_signs_again_when_it_is_back(soft_token: SoftToken) -> None:
     key = make_token_key(parse_token_uri(soft_token.uri("log")), EDDSA)
     other = make_token_key(parse_token_uri(soft_token.uri("cosigner")), EDDSA)
     soft_token.take_away()
@@ -97,7 +97,7 @@ def test_a_token_that_is_away_is_said_so_and_signs_again_when_it_is_back(soft_to
             key.sign(b"1")
     soft_token.put_back()
     key.public.verify(b"2", key.sign(b"2"))
-    # It knew nothing of the token's absence, and what it held is void.
+    # This signer did not notice the token's absence, and its handles are invalid.
     other.public.verify(b"3", other.sign(b"3"))
 
 
@@ -113,18 +113,14 @@ def test_a_wrong_pin_is_tried_once(soft_token: SoftToken) -> None:
     assert private_key(soft_token.uri("log")).sign(b"1")
 
 
-def test_what_the_token_signs_is_checked_before_it_leaves(
-    soft_token: SoftToken, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_signature_is_verified_before_it_is_returned(soft_token: SoftToken, monkeypatch: pytest.MonkeyPatch) -> None:
     key = make_token_key(parse_token_uri(soft_token.uri("log")), EDDSA)
     monkeypatch.setattr(token.TokenSigner, "_sign", lambda *_: bytes(64))
     with pytest.raises(KeyUnavailable, match="does not verify"):
         key.sign(b"1")
 
 
-def test_a_token_that_does_not_answer_holds_nobody_up_for_long(
-    soft_token: SoftToken, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_an_unresponsive_token_blocks_nobody_for_long(soft_token: SoftToken, monkeypatch: pytest.MonkeyPatch) -> None:
     key = make_token_key(parse_token_uri(soft_token.uri("log")), EDDSA)
     monkeypatch.setattr(token, "ANSWER_S", 0.05)
     with monkeypatch.context() as slow:
@@ -132,7 +128,7 @@ def test_a_token_that_does_not_answer_holds_nobody_up_for_long(
         with pytest.raises(KeyUnavailable, match="has not responded"):
             key.sign(b"1")
     with pytest.raises(KeyUnavailable, match="has not responded"):
-        key.sign(b"2")  # the thread is still with the first
+        key.sign(b"2")  # the thread is still busy with the first call
     monkeypatch.setattr(token, "ANSWER_S", 5.0)
     assert key.sign(b"3")
 
@@ -140,7 +136,7 @@ def test_a_token_that_does_not_answer_holds_nobody_up_for_long(
 def test_a_key_or_a_token_that_is_not_there_is_named(soft_token: SoftToken) -> None:
     with pytest.raises(Malformed, match="no such private key"):
         private_key(soft_token.uri("log"))
-    with pytest.raises(KeyUnavailable, match="the token is not there; there is kz"):
+    with pytest.raises(KeyUnavailable, match="the token is not present; found kz"):
         private_key("pkcs11:token=cn;object=log")
     with pytest.raises(Malformed, match="names a token and no key"):
         private_key(soft_token.uri())
@@ -148,6 +144,6 @@ def test_a_key_or_a_token_that_is_not_there_is_named(soft_token: SoftToken) -> N
         private_key("pkcs11:object=log?module-path=/usr/lib/none.so")
 
 
-def test_a_token_says_what_it_can_do_without_a_pin(soft_token: SoftToken) -> None:
+def test_a_token_reports_its_capabilities_without_a_pin(soft_token: SoftToken) -> None:
     said = describe_token(parse_token_uri("pkcs11:token=kz"))
     assert (said.label, said.signs, said.makes) == ("kz", (EDDSA, ES256), (EDDSA, ES256))

@@ -1,4 +1,4 @@
-"""PKCS #11 URIs: what RFC 7512 writes is read, what would not be heeded is refused, and no PIN is ever printed."""
+"""PKCS #11 URIs: RFC 7512 is parsed, unsupported attributes are refused, and no PIN is ever printed."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_a_uri_is_written_as_it_is_read(uri: TokenUri) -> None:
         ("pkcs11:token=a;token=b", "twice"),
         ("pkcs11:token", "expected text"),
         ("pkcs11:object=", "expected text"),
-        ("pkcs11:token=a b", "blanks"),
+        ("pkcs11:token=a b", "percent-encoded"),
         ("pkcs11:token=%zz", "percent-encoded"),
         ("pkcs11:token=%ff", "UTF-8"),
         ("pkcs11:library-version=1", "got library-version"),
@@ -61,7 +61,7 @@ def test_a_uri_is_written_as_it_is_read(uri: TokenUri) -> None:
         ("pkcs11:" + "a" * 5000, "too long"),
     ],
 )
-def test_what_would_not_be_heeded_is_refused(text: str, why: str) -> None:
+def test_unsupported_attributes_are_refused(text: str, why: str) -> None:
     with pytest.raises(Malformed, match=why):
         parse_token_uri(text)
 
@@ -75,7 +75,7 @@ def test_no_pin_is_printed() -> None:
         assert "s3cret" not in str(raised.value)
 
 
-def test_the_pin_is_of_the_file_else_of_the_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_pin_comes_from_the_file_or_else_the_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(PIN_VARIABLE, "from-environment")
     file = tmp_path / "pin"
     # As Notepad saves it.
@@ -90,13 +90,13 @@ def test_the_pin_is_of_the_file_else_of_the_environment(tmp_path: Path, monkeypa
         parse_token_uri(f"pkcs11:object=a?pin-source={file}").pin()
 
 
-def test_without_a_module_it_is_said_where_to_name_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_module_error_says_where_to_name_one(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv(MODULE_VARIABLE, raising=False)
     with pytest.raises(Malformed, match=MODULE_VARIABLE):
         parse_token_uri("pkcs11:object=a").module()
 
 
-def test_all_else_is_a_file(tmp_path: Path) -> None:
+def test_anything_else_is_a_file_path(tmp_path: Path) -> None:
     assert key_place("log.key", tmp_path) == tmp_path / "log.key"
     assert key_place("/x/log.key", tmp_path) == Path("/x/log.key")
     assert isinstance(key_place("pkcs11:object=a", tmp_path), TokenUri)

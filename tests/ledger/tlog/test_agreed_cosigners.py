@@ -1,4 +1,4 @@
-"""What both authorities agree on about further cosigners, and the policy that it makes with any validators."""
+"""The extra cosigners that both authorities agree on, merged with the policy of any validators."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_a_file_of_witness_lines_alone_demands_all_of_them() -> None:
         ),
     ],
 )
-def test_what_no_policy_could_be_made_of_is_refused(text: str, why: str) -> None:
+def test_an_invalid_list_of_cosigners_is_refused(text: str, why: str) -> None:
     with pytest.raises(Malformed, match=why):
         parse_agreed(text)
 
@@ -56,7 +56,7 @@ def test_both_quorums_have_to_be_met() -> None:
     assert both.quorum_met_by(validators | {"kz-kgd-1-gost", "cn-gacc-1-sm2"})
 
 
-def test_a_validator_that_is_called_as_a_further_cosigner_stands_in_no_way() -> None:
+def test_a_validator_may_have_the_same_name_as_an_extra_cosigner() -> None:
     members = parse_policy(World().policy())
     name = members.witnesses[0].name
     text = (
@@ -79,7 +79,7 @@ def own_key(policy: Policy, name: str) -> str:
     return f"witness {name} {format_vkey(key)} {URL}\n"
 
 
-def test_the_key_of_a_validator_counts_once_and_is_no_further_cosigner() -> None:
+def test_a_validators_key_counts_once_and_not_as_an_extra_cosigner() -> None:
     members = parse_policy(World().policy())
     name = members.witnesses[0].name
     text = own_key(members, name) + f"witness w {gost('w')}\ngroup further all {name} w\nquorum further\n"
@@ -88,14 +88,14 @@ def test_the_key_of_a_validator_counts_once_and_is_no_further_cosigner() -> None
     assert {each.name for each in made.witnesses} == validators | {"w"}
     assert not made.quorum_met_by(validators)
     assert made.quorum_met_by(validators | {"w"})
-    # Of two that are enough out of three, the validator's own is none.
+    # With a threshold of two out of three, the validator's own key does not count.
     text = own_key(members, name) + f"witness w {gost('w')}\nwitness v {sm2('v')}\ngroup two 2 {name} v w\nquorum two\n"
     made = parse_policy(format_policy(with_agreed(members, parse_agreed(text))))
     assert not made.quorum_met_by(validators | {"w"})
     assert made.quorum_met_by(validators | {"v", "w"})
 
 
-def test_where_validators_alone_are_agreed_on_nothing_more_is_demanded() -> None:
+def test_agreeing_only_on_validators_adds_no_requirement() -> None:
     members = parse_policy(World().policy())
     name = members.witnesses[0].name
     assert with_agreed(members, parse_agreed(own_key(members, name) + f"quorum {name}\n")) == members

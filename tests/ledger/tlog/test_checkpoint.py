@@ -1,4 +1,4 @@
-"""Checkpoints: three lines in one spelling, signed under the origin."""
+"""Checkpoints: three canonical lines, signed under the origin."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def test_the_example_of_the_specification_is_read_and_written() -> None:
 
 
 @given(st.integers(0, MAX_TREE_SIZE), st.binary(min_size=32, max_size=32))
-def test_any_checkpoint_comes_back(size: int, root: bytes) -> None:
+def test_any_checkpoint_round_trips(size: int, root: bytes) -> None:
     checkpoint = Checkpoint("comity.example/x", size, root)
     assert parse_checkpoint(checkpoint_body(checkpoint)) == checkpoint
 
@@ -71,7 +71,7 @@ def test_the_log_signs_under_its_origin() -> None:
     key.verify(checkpoint_body(checkpoint).encode(), line.signature)
 
 
-def test_what_is_no_checkpoint_is_misuse() -> None:
+def test_formatting_an_invalid_checkpoint_is_a_usage_error() -> None:
     for checkpoint in (
         Checkpoint("", 0, EMPTY_ROOT),
         Checkpoint("a b", 0, EMPTY_ROOT),

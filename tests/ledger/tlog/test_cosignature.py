@@ -52,7 +52,7 @@ def test_every_flipped_bit_is_caught_the_time_included() -> None:
             verify_cosignature(KEY, BODY, NoteSignature(LINE.name, LINE.key_id, bytes(data)))
 
 
-def test_a_cosignature_holds_for_its_checkpoint_and_its_key_alone() -> None:
+def test_a_cosignature_is_valid_only_for_its_checkpoint_and_key() -> None:
     other = NoteSigner.generate()
     log_line = log_signature(SIGNER, CHECKPOINT)
     larger = checkpoint_body(Checkpoint(CHECKPOINT.origin, CHECKPOINT.size + 1, CHECKPOINT.root))

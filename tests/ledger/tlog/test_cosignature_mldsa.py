@@ -78,7 +78,7 @@ def test_another_implementation_of_the_standard_accepts_ours_and_we_accept_its()
     assert verify_cosignature(KEY, BODY, NoteSignature(KEY.name, KEY.key_id, theirs)) == TIME_S
 
 
-def test_signing_again_gives_another_signature_that_is_as_good() -> None:
+def test_signing_again_gives_another_valid_signature() -> None:
     again = COSIGNER.cosign("kz-kgd-1", CHECKPOINT, TIME_S)
     assert again.signature != LINE.signature
     assert verify_cosignature(KEY, BODY, again) == TIME_S
@@ -97,7 +97,7 @@ def test_a_flipped_bit_is_caught_the_time_included(position: int) -> None:
         verify_cosignature(KEY, BODY, replace(LINE, signature=bytes(data)))
 
 
-def test_a_cosignature_holds_for_its_checkpoint_its_key_and_its_name_alone() -> None:
+def test_a_cosignature_is_valid_only_for_its_checkpoint_key_and_name() -> None:
     larger = checkpoint_body(replace(CHECKPOINT, size=CHECKPOINT.size + 1))
     elsewhere = checkpoint_body(replace(CHECKPOINT, origin="example.com/other"))
     other_root = checkpoint_body(replace(CHECKPOINT, root=bytes(32)))
@@ -108,7 +108,7 @@ def test_a_cosignature_holds_for_its_checkpoint_its_key_and_its_name_alone() -> 
             verify_cosignature(key, body, LINE)
 
 
-def test_names_and_origins_cannot_flow_into_one_another() -> None:
+def test_the_boundary_between_name_and_origin_is_unambiguous() -> None:
     """Each is after its length: bytes of the one cannot be read as bytes of the other."""
     one = subtree_message("ab", 0, Checkpoint("c", 1, bytes(32)))
     two = subtree_message("a", 0, Checkpoint("bc", 1, bytes(32)))
@@ -174,7 +174,7 @@ def test_a_policy_may_demand_both_kinds_of_cosignature() -> None:
             verify_checkpoint(note_with(*fewer), policy)
 
 
-def test_whoever_asks_for_classical_cosignatures_alone_ignores_the_others() -> None:
+def test_a_policy_with_only_classical_cosigners_ignores_the_others() -> None:
     other = replace(corridor.CHECKPOINT, root=bytes(32))
     note = note_with("kz-kgd-1", "cn-gacc-1", body=other)
     assert verify_checkpoint(note, parse_policy(corridor.policy_text("kz"))) == corridor.CHECKPOINT
@@ -196,14 +196,14 @@ def test_a_log_may_sign_with_ml_dsa_and_counts_for_its_own_origin() -> None:
         opened("example.com/other")
 
 
-def test_no_key_stands_twice_in_a_policy_whatever_its_type() -> None:
+def test_no_key_may_occur_twice_in_a_policy_whatever_its_type() -> None:
     vkey = format_vkey(PQ_KEYS["kz-kgd-1"].verifier("a"))
     again = format_vkey(PQ_KEYS["kz-kgd-1"].verifier("b"))
     with pytest.raises(Malformed, match="is listed twice"):
         parse_policy(f"witness a {vkey}\nwitness b {again}\nquorum none\n".encode())
 
 
-def test_a_key_of_a_plain_log_is_no_witness() -> None:
+def test_a_plain_log_key_cannot_be_a_witness() -> None:
     vkey = format_vkey(NoteSigner(bytes(32)).verifier("a", 1))
     with pytest.raises(Malformed, match="expected 0x04 or 0x06"):
         parse_policy(f"witness a {vkey}\nquorum none\n".encode())
@@ -217,7 +217,7 @@ def test_sixty_four_lines_of_this_type_fit_a_note() -> None:
     assert log_signature(NoteSigner(bytes(32)), corridor.CHECKPOINT).signature
 
 
-def test_a_cosigner_of_a_tree_that_was_not_the_newest_is_not_told_to_have_signed_in_1970() -> None:
+def test_a_cosignature_without_a_time_is_not_shown_as_1970() -> None:
     note = parse_note(corridor.cosigned(corridor.CHECKPOINT, "kz-kgd-1", "cn-gacc-1"))
     timeless = PQ_KEYS["kz-kgd-1"].cosign("kz-kgd-1", corridor.CHECKPOINT, 0)
     told = parse_policy(QUANTUM_SAFE).check(Note(note.text, (*note.signatures, timeless))).told

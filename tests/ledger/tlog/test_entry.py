@@ -1,4 +1,4 @@
-"""The three kinds of leaf are told apart, have one spelling, and refuse what cannot be."""
+"""The three kinds of entry are distinguishable, canonical, and refuse invalid values."""
 
 from __future__ import annotations
 
@@ -64,14 +64,14 @@ GENESIS = Genesis(
 WITNESSED = replace(GENESIS, witnesses=(GenesisWitness("harbour-1", "harbour-trust", b"a certificate"),))
 
 
-def test_a_genesis_record_without_a_witness_is_spelled_as_it_always_was() -> None:
+def test_a_genesis_record_without_a_witness_keeps_its_original_encoding() -> None:
     assert b"witnesses" not in GENESIS.encode()
     assert parse_entry(WITNESSED.encode()) == WITNESSED
     with pytest.raises(Malformed):
         Genesis.decode(cbor.encode({**cbor.decode(GENESIS.encode()), "witnesses": []}))  # type: ignore[dict-item]
 
 
-def test_each_kind_comes_back_as_itself() -> None:
+def test_each_kind_round_trips() -> None:
     for entry, raw in ((BLOCK, BLOCK.encode()), (GENESIS, GENESIS.encode()), (STATEMENT, STATEMENT.raw)):
         assert parse_entry(raw) == entry
         assert type(parse_entry(raw)) is type(entry)
@@ -103,7 +103,7 @@ def test_a_largest_genesis_record_fits_a_bundle_and_a_larger_one_is_misuse() -> 
     ],
     ids=repr,
 )
-def test_a_block_record_that_cannot_be_is_misuse_to_write_and_malformed_to_read(change: dict[str, Any]) -> None:
+def test_an_invalid_block_record_is_a_usage_error_to_write_and_malformed_to_read(change: dict[str, Any]) -> None:
     with pytest.raises(Misuse):
         replace(BLOCK, **change).encode()
     members: Any = cbor.decode(BLOCK.encode())
@@ -185,7 +185,7 @@ REGISTRAR = PrivateKey.generate().public
     ],
     ids=["ca of an authority", "log key", "cosigner key", "second spelling"],
 )
-def test_what_earlier_releases_stored_opens_and_is_in_no_new_genesis_record(
+def test_genesis_records_of_earlier_releases_still_load_but_are_refused_as_new_ones(
     said: str, genesis: Genesis, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with pytest.raises(Misuse, match=re.escape(said)):
@@ -198,7 +198,7 @@ def test_what_earlier_releases_stored_opens_and_is_in_no_new_genesis_record(
     assert isinstance(stored, Genesis)
     assert pickle.loads(pickle.dumps(stored)).encode() == stored.encode() == raw
     assert Register.of_genesis(stored).network == sha256(raw).digest()
-    # Whoever makes another of it makes a new one.
+    # A modified copy counts as a new record.
     with pytest.raises(Misuse, match=re.escape(said)):
         replace(stored, time_ms=1).encode()
 
@@ -225,7 +225,7 @@ def test_a_registrar_key_of_no_known_algorithm_is_refused() -> None:
         (bytes(MAX_ENTRY_BYTES + 1), "too_large"),
     ],
 )
-def test_what_is_no_entry_is_malformed(raw: bytes, code: str) -> None:
+def test_bytes_that_are_not_an_entry_are_malformed(raw: bytes, code: str) -> None:
     with pytest.raises(Malformed) as caught:
         parse_entry(raw)
     assert caught.value.code == code
@@ -263,7 +263,7 @@ def numbers(least, most):
         proposer=st.from_regex(r"[a-z0-9][a-z0-9._-]{0,63}", fullmatch=True),
     )
 )
-def test_a_usual_block_record_is_read_as_any_other(record):
+def test_the_fast_path_parses_a_block_record_like_the_general_parser(record):
     raw = record.encode()
     usual = max(record.height, record.first) < 2**32 and record.count < 2**16 and 2**40 <= record.time_ms < 2**47
     assert BlockRecord._parse(raw) == BlockRecord.decode(raw) == parse_entry(raw) == record
@@ -273,7 +273,7 @@ def test_a_usual_block_record_is_read_as_any_other(record):
 @pytest.mark.parametrize(
     ("count", "first", "height", "proposer"), [(0, 24, 1, "j"), (256, 65_536, 23, "v" * 24), (24, 256, 2**24, "v" * 64)]
 )
-def test_no_byte_of_a_usual_block_record_can_be_so_that_it_is_read_otherwise(count, first, height, proposer):
+def test_no_altered_byte_makes_the_fast_path_disagree_with_the_general_parser(count, first, height, proposer):
     raw = replace(BLOCK, time_ms=2**40, count=count, first=first, height=height, proposer=proposer).encode()
     changes = [b"", *(bytes((value,)) for value in range(256))]
     altered = {raw[:at] + new + raw[at + gone :] for at in range(len(raw) + 1) for new in changes for gone in (0, 1)}

@@ -53,7 +53,7 @@ def demote(name: str) -> Step:
     return Step(Verb.DEMOTE, name)
 
 
-def test_a_key_that_is_to_sign_changes_is_taken_in_its_one_spelling(two: Two) -> None:
+def test_a_key_that_signs_changes_must_be_canonical(two: Two) -> None:
     key = two.registrars["kz-kgd"].public
     assert signer_key("kz-kgd/registrar", key.cose_key).public_key == key.material
     assert refused(lambda: signer_key("kz-kgd/registrar", spelled_loosely(key))) == "bad_key"
@@ -62,7 +62,7 @@ def test_a_key_that_is_to_sign_changes_is_taken_in_its_one_spelling(two: Two) ->
 # --- what people read ------------------------------------------------------------------------------------------------
 
 
-def test_a_change_is_text_that_people_can_read_to_each_other(two: Two) -> None:
+def test_a_change_is_human_readable_text(two: Two) -> None:
     change = two.register.change([two.add("kz-kgd-3"), Step(Verb.REMOVE, "cn-gacc-2")])
     lines = change.text().split("\n")
     assert lines[0] == HEADER
@@ -74,14 +74,14 @@ def test_a_change_is_text_that_people_can_read_to_each_other(two: Two) -> None:
     assert lines[6:] == ["remove cn-gacc-2", ""]
 
 
-def test_both_signatures_make_a_change_hold_whoever_signs_first(two: Two) -> None:
+def test_both_signatures_make_a_change_valid_in_either_signing_order(two: Two) -> None:
     change = two.register.change([two.add("kz-kgd-3")])
     notes = {two.sign(change, "kz-kgd", "cn-gacc"), two.sign(change, "cn-gacc", "kz-kgd")}
     assert len(notes) == 1
     assert verify_change(two.genesis, notes.pop()) == change
 
 
-def test_a_newcomer_observes_then_votes_and_leaves_for_good(two: Two) -> None:
+def test_a_new_member_observes_then_votes_and_leaves_permanently(two: Two) -> None:
     first = two.register.after(two.register.change([two.add("kz-kgd-3")]))
     assert first.members["kz-kgd-3"].role is Role.OBSERVER
     second = first.after(first.change([promote("kz-kgd-3"), remove("kz-kgd-2")]))
@@ -145,7 +145,7 @@ def test_the_signatures_of_two_sides_cannot_be_swapped(two: Two) -> None:
     assert refused(lambda: verify_change(two.genesis, b"\n".join(crossed))) == "unknown_signer"
 
 
-def test_a_strangers_key_signs_nothing(two: Two) -> None:
+def test_an_unknown_key_cannot_sign(two: Two) -> None:
     change = two.register.change([two.add("kz-kgd-3")])
     stranger = Two()
     assert refused(lambda: sign_change(change.text().encode(), PrivateKey.generate(), two.genesis)) == "not_a_registrar"
@@ -153,7 +153,7 @@ def test_a_strangers_key_signs_nothing(two: Two) -> None:
     assert refused(lambda: verify_change(two.genesis, forged)) == "unknown_signer"
 
 
-def test_a_registrar_whose_key_notes_do_not_know_is_told_so() -> None:
+def test_a_registrar_key_that_is_not_ed25519_gives_a_clear_error() -> None:
     two = Two(alg=ES256)
     change = two.register.change([two.add("kz-kgd-3")])
     assert refused(lambda: two.sign(change)) == "registrar_key_unsuitable"
@@ -225,7 +225,7 @@ def test_a_change_with_any_byte_altered_is_refused(two: Two, data: st.DataObject
         ([f"remove a-{number}" for number in range(MAX_STEPS + 1)], "bad_membership_change"),
     ],
 )
-def test_what_a_change_may_not_do(two: Two, steps: list[str], code: str) -> None:
+def test_forbidden_changes_are_refused(two: Two, steps: list[str], code: str) -> None:
     def fill(line: str) -> str:
         for kind, signer in (("key", NoteSigner.generate()), ("old", two.signers["kz-kgd-1"])):
             start = line.find("{" + kind + ":")
@@ -264,7 +264,7 @@ CERTIFICATE = b"kz-kgd"  # what the genesis record has the hash of
         ("ca", "add harbour-1: its CA is the CA of kz-kgd: generate a new one for it"),
     ],
 )
-def test_what_earlier_releases_stored_opens_and_is_in_no_new_change(two: Two, kind: str, said: str) -> None:
+def test_changes_of_earlier_releases_still_load_but_are_refused_as_new_changes(two: Two, kind: str, said: str) -> None:
     def comes(key: bytes) -> Step:
         return newcomer("kz-kgd-9", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-9", COSIGNATURE_V1, key)))
 
@@ -310,14 +310,14 @@ def test_a_validator_is_replaced_in_one_change_by_one_with_a_new_key(two: Two) -
         lambda text: "",
     ],
 )
-def test_a_change_has_one_spelling(two: Two, spoil: Callable[[str], str]) -> None:
+def test_a_change_has_one_canonical_form(two: Two, spoil: Callable[[str], str]) -> None:
     text = two.register.change([Step(Verb.DEMOTE, "kz-kgd-2")]).text()
     assert parse_change(text).text() == text
     with pytest.raises(Malformed):
         parse_change(spoil(text))
 
 
-def test_a_note_that_is_no_change_is_refused(two: Two) -> None:
+def test_a_note_that_is_not_a_change_is_refused(two: Two) -> None:
     assert refused(lambda: split_change(b"a text\n\n\xe2\x80\x94 a AAAAAAAA\n")) == "bad_membership_change"
     assert refused(lambda: split_change(b"\xff")) == "bad_membership_change"
     assert refused(lambda: split_change(b"x" * 40_000)) == "too_large"

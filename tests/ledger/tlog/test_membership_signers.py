@@ -1,4 +1,4 @@
-"""Which keys sign changes of the membership: a deputy's beside the registrar's, a new one for one that is lost."""
+"""The keys that sign membership changes: adding a deputy's key, and replacing a lost one."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def after(two: Two, *steps: Step, on: Register | None = None) -> Register:
     return register.after(register.change(steps))
 
 
-def test_as_long_as_no_key_was_changed_the_text_of_a_register_is_as_it_always_was(two: Two) -> None:
+def test_the_register_text_is_unchanged_while_no_signing_key_has_changed(two: Two) -> None:
     assert "signer" not in two.register.text()
     assert "signer" not in after(two, two.add("kz-kgd-3")).text()
     lines = after(two, two.add("kz-kgd-3"), trust()).text().splitlines()
@@ -48,7 +48,7 @@ def test_as_long_as_no_key_was_changed_the_text_of_a_register_is_as_it_always_wa
     ]
 
 
-def test_a_change_of_keys_is_one_spelling_too(two: Two) -> None:
+def test_a_change_of_keys_has_a_canonical_form(two: Two) -> None:
     change = two.register.change([two.add("kz-kgd-3"), trust()])
     assert parse_change(change.text()) == change
     assert change.text().splitlines()[-1].startswith("trust kz-kgd kz-kgd/deputy+")
@@ -88,7 +88,7 @@ def test_a_key_trusted_by_a_change_does_not_sign_that_very_change(two: Two) -> N
     assert refused(lambda: verify_chain(two.genesis, [note])) == "unknown_signer"
 
 
-def test_what_may_not_be(two: Two) -> None:
+def test_invalid_key_changes_are_refused(two: Two) -> None:
     member = two.add("kz-kgd-3")
     own, other = two.registrars["kz-kgd"], two.registrars["cn-gacc"]
     for steps, code in (
@@ -110,7 +110,7 @@ def test_an_authority_has_a_bounded_number_of_keys(two: Two) -> None:
     assert refused(lambda: register.change([remove("kz-kgd-3"), keys[-1]])) == "too_many_signers"
 
 
-def test_only_a_key_that_notes_know_can_sign(two: Two) -> None:
+def test_only_an_ed25519_key_can_sign_changes(two: Two) -> None:
     key = PrivateKey.generate(ES256).public.cose_key
     assert refused(lambda: signer_key("kz-kgd/deputy", key)) == "registrar_key_unsuitable"
     text = two.register.change([two.add("kz-kgd-3"), trust()]).text()

@@ -22,7 +22,7 @@ def leaves_of(size: int) -> Leaves:
 
 
 class Tiles:
-    """Tiles of a list of leaves, computed the slow way, that says what was read."""
+    """Tiles of a list of leaves, computed naively. Records which tiles were read."""
 
     def __init__(self, leaves: Leaves) -> None:
         self._levels = [leaves]
@@ -149,7 +149,7 @@ def test_a_node_of_the_tree_is_not_taken_for_a_leaf() -> None:
     verify_multiproof({0: node}, 2, [sha256(b"\x01" + leaves[2] + leaves[3]).digest()], naive_root(leaves))
 
 
-def test_what_no_proof_can_be_made_of_is_misuse_and_hashes_of_other_lengths_are_malformed() -> None:
+def test_invalid_indexes_are_a_usage_error_and_hashes_of_other_lengths_are_malformed() -> None:
     tiles = Tiles(leaves_of(4))
     for indexes in ((), (4,), (1, 1), (2, 1), (-1,)):
         with pytest.raises(Misuse):

@@ -1,4 +1,4 @@
-"""Signed notes: the published example, one spelling, and nothing believed of a tampered one."""
+"""Signed notes: the published example, the canonical form, and tampering."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def test_the_published_example_parses_and_verifies() -> None:
     assert format_vkey(key) == EXAMPLE_VKEY
 
 
-def test_text_may_hold_empty_lines_and_any_script() -> None:
+def test_text_may_contain_empty_lines_and_any_script() -> None:
     note = Note("Ognuno sta solo\n\ned è subito sera.\n", (SIGNATURE, SIGNATURE))
     assert parse_note(format_note(note)) == note
     assert parse_note(b"\n\n" + format_note(Note("x\n", (SIGNATURE,)))).text == "\n\nx\n"
@@ -110,13 +110,13 @@ signature_lines = st.builds(NoteSignature, names, st.binary(min_size=4, max_size
 
 
 @given(texts.map(lambda text: text + "\n"), st.lists(signature_lines, min_size=1, max_size=5).map(tuple))
-def test_any_note_comes_back_as_it_was_formatted(text: str, signatures: tuple[NoteSignature, ...]) -> None:
+def test_any_note_round_trips(text: str, signatures: tuple[NoteSignature, ...]) -> None:
     note = Note(text, signatures)
     assert parse_note(format_note(note)) == note
 
 
 @given(st.data())
-def test_whatever_parses_is_its_own_format(draw: st.DataObject) -> None:
+def test_only_the_canonical_form_parses(draw: st.DataObject) -> None:
     data = bytearray(EXAMPLE_NOTE)
     for _ in range(draw.draw(st.integers(1, 3))):
         data[draw.draw(st.integers(0, len(data) - 1))] = draw.draw(st.integers(0, 255))
@@ -142,7 +142,7 @@ def test_every_flipped_bit_of_a_note_is_malformed_or_untrue_or_another_key() -> 
                 key.verify(note.text.encode(), line.signature)
 
 
-def test_what_no_note_can_hold_is_misuse() -> None:
+def test_formatting_an_invalid_note_is_a_usage_error() -> None:
     for note in (
         Note("no newline", (SIGNATURE,)),
         Note("text\n", ()),
@@ -226,7 +226,9 @@ def test_a_signer_survives_pem_and_hides_its_secret() -> None:
     ],
     ids=lambda value: str(value)[:20],
 )
-def test_a_number_that_is_too_large_is_told_from_one_that_is_spelled_wrongly(text: str, says: str | None) -> None:
+def test_a_number_that_is_too_large_and_one_that_is_not_canonical_give_different_errors(
+    text: str, says: str | None
+) -> None:
     if says is None:
         assert parse_decimal(text, "size", 100) == int(text)
     else:
@@ -234,7 +236,7 @@ def test_a_number_that_is_too_large_is_told_from_one_that_is_spelled_wrongly(tex
             parse_decimal(text, "size", 100)
 
 
-def test_the_characters_that_no_key_name_may_hold_are_plus_controls_and_the_space_of_every_script() -> None:
+def test_key_names_exclude_plus_controls_and_the_spaces_of_every_script() -> None:
     for number in range(sys.maxunicode + 1):
         character = chr(number)
         barred = character == "+" or character < " " or character.isspace() or 0xD800 <= number <= 0xDFFF

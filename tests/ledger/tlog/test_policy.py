@@ -234,7 +234,7 @@ def test_a_quorum_is_met_exactly_when_its_definition_says_so(draw: st.DataObject
     assert policy.quorum_met_by(signed) == by_definition(groups, quorum, signed)
 
 
-def test_every_subset_of_cosigners_is_weighed_by_both_authorities() -> None:
+def test_every_subset_of_cosigners_is_checked_against_both_authorities() -> None:
     for count in range(5):
         for signers in combinations(VALIDATORS, count):
             result = KZ.check(parse_note(cosigned(CHECKPOINT, *signers)))
@@ -267,7 +267,7 @@ def test_each_authoritys_policy_knows_its_own_log_key_and_ignores_the_other_of_t
             verify_checkpoint(cosigned(CHECKPOINT, "kz-kgd-1", "cn-gacc-1", logs=(other,)), policy)
 
 
-def test_a_bad_signature_of_a_known_key_spoils_the_note_even_if_the_quorum_is_met_without_it() -> None:
+def test_an_invalid_signature_of_a_known_key_invalidates_the_note_even_if_the_quorum_is_met() -> None:
     good = parse_note(cosigned(CHECKPOINT, *VALIDATORS))
     for position, line in enumerate(good.signatures):
         spoiled = NoteSignature(line.name, line.key_id, line.signature[:-1] + bytes((line.signature[-1] ^ 1,)))
@@ -309,7 +309,7 @@ def test_one_validator_under_the_name_of_another_does_not_make_two() -> None:
     assert (result.signed, dict(result.timestamps)) == (("kz-kgd-1",), {"kz-kgd-1": TIME_S})
 
 
-def test_a_log_key_vouches_for_its_own_origin_alone() -> None:
+def test_a_log_key_is_valid_only_for_its_own_origin() -> None:
     elsewhere = Checkpoint("comity.example/elsewhere", CHECKPOINT.size, CHECKPOINT.root)
     body = checkpoint_body(elsewhere)
     key = LOG_KEYS["kz"].verifier(ORIGIN, 1)
@@ -321,7 +321,7 @@ def test_a_log_key_vouches_for_its_own_origin_alone() -> None:
         verify_checkpoint(format_note(Note(body, lines)), KZ)
 
 
-def test_quorum_none_asks_for_the_log_alone() -> None:
+def test_quorum_none_requires_only_the_log_signature() -> None:
     policy = parse_policy(text(policy_text("kz").decode().split("\n")[0], "quorum none"))
     verify_checkpoint(cosigned(CHECKPOINT), policy)
     with pytest.raises(Untrue, match="log_signature_missing"):

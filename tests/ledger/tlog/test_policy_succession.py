@@ -1,4 +1,4 @@
-"""An old policy is led on to the present validators by changes that both authorities signed, and by nothing less."""
+"""An old policy is updated to the current validators only by changes that both authorities signed."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def exchanged() -> Exchanged:
     return Exchanged()
 
 
-def test_a_checkpoint_that_only_newcomers_cosigned_is_final_by_the_policy_that_the_old_one_leads_to(
+def test_a_checkpoint_cosigned_only_by_new_members_is_final_under_the_successor_policy(
     exchanged: Exchanged,
 ) -> None:
     world, note = exchanged.world, exchanged.note()
@@ -34,7 +34,7 @@ def test_a_checkpoint_that_only_newcomers_cosigned_is_final_by_the_policy_that_t
     assert parse_policy(found) == parse_policy(of_members.encode())
 
 
-def test_each_policy_on_the_way_is_of_the_voters_of_its_time_and_leads_on_by_itself(exchanged: Exchanged) -> None:
+def test_each_successor_policy_names_the_voters_of_its_time_and_can_be_updated_further(exchanged: Exchanged) -> None:
     world = exchanged.world
     policies = succeeding_policies(world.policy(), world.genesis, exchanged.changes)
     named = [{witness.name for witness in parse_policy(each).witnesses} for each in policies]
@@ -44,14 +44,14 @@ def test_each_policy_on_the_way_is_of_the_voters_of_its_time_and_leads_on_by_its
 
 
 def test_old_and_new_validators_together_make_nothing_final(exchanged: Exchanged) -> None:
-    """KZ's of before and CN's of after were voters together; CN's of before and KZ's of after never were."""
+    """KZ's old and CN's new validators were voters together; CN's old and KZ's new ones never were."""
     world = exchanged.world
     policy_that_takes(exchanged.note(("kz-kgd-1", "cn-gacc-3")), world.policy(), world.genesis, exchanged.changes)
     with pytest.raises(Untrue, match="quorum_not_met"):
         policy_that_takes(exchanged.note(("kz-kgd-3", "cn-gacc-1")), world.policy(), world.genesis, exchanged.changes)
 
 
-def test_what_the_holder_wants_of_each_side_and_of_third_parties_it_wants_of_newcomers_too(
+def test_thresholds_and_third_party_witnesses_carry_over_to_the_successor_policy(
     exchanged: Exchanged,
 ) -> None:
     world = exchanged.world
@@ -72,8 +72,8 @@ def test_what_the_holder_wants_of_each_side_and_of_third_parties_it_wants_of_new
     assert (last.logs, last.quorum) == (policy.logs, "all-three")
 
 
-def test_a_genesis_record_with_other_registrars_leads_nowhere(exchanged: Exchanged) -> None:
-    """Anybody can write one that names the same validators: the one that the holder has is what counts."""
+def test_a_genesis_record_with_other_registrars_is_refused(exchanged: Exchanged) -> None:
+    """Anybody can write one that names the same validators: only the verifier's own copy counts."""
     world = exchanged.world
     registrars = {name: PrivateKey.generate() for name in world.registrars}
     forged = replace(
@@ -95,7 +95,7 @@ def test_a_genesis_record_with_other_registrars_leads_nowhere(exchanged: Exchang
         policy_that_takes(exchanged.note(), world.policy(), world.genesis, changes)
 
 
-def test_changes_that_one_side_signed_or_that_are_altered_reordered_or_cut_off_lead_nowhere(
+def test_half_signed_altered_reordered_or_truncated_changes_are_refused(
     exchanged: Exchanged,
 ) -> None:
     world, note, good = exchanged.world, exchanged.note(), exchanged.changes
@@ -113,7 +113,7 @@ def test_changes_that_one_side_signed_or_that_are_altered_reordered_or_cut_off_l
             policy_that_takes(note, world.policy(), world.genesis, changes)
 
 
-def test_a_policy_that_followed_from_no_members_is_left_to_its_author(exchanged: Exchanged) -> None:
+def test_a_custom_policy_is_not_updated(exchanged: Exchanged) -> None:
     world = exchanged.world
     policy = parse_policy(world.policy())
     alone = replace(
@@ -129,7 +129,7 @@ def test_a_policy_that_followed_from_no_members_is_left_to_its_author(exchanged:
             policy_that_takes(exchanged.note(), own, world.genesis, exchanged.changes)
 
 
-def test_a_log_key_that_the_policy_does_not_name_is_not_led_on_to(exchanged: Exchanged) -> None:
+def test_a_log_key_that_the_policy_does_not_name_is_not_adopted(exchanged: Exchanged) -> None:
     world = exchanged.world
     other = parse_policy(Exchanged().world.policy()).logs
     policy = format_policy(

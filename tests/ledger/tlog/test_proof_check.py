@@ -1,4 +1,4 @@
-"""Every check of a proof is made and named; what cannot be checked says so."""
+"""Every check of a proof is run and named, or reported as not reached."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def verdicts(report: ProofReport) -> list[str]:
 H, F, N = Verdict.HOLDS.value, Verdict.FAILS.value, Verdict.NOT_REACHED.value
 
 
-def test_a_proof_cosigned_by_both_authorities_holds() -> None:
+def test_a_proof_cosigned_by_both_authorities_is_valid() -> None:
     report = check_proof(POLICY, proof_of(STATEMENT, ("kz-kgd-1", "cn-gacc-2")), STATEMENT)
     assert report.holds
     assert verdicts(report) == [H] * 6
@@ -41,7 +41,7 @@ def test_a_proof_cosigned_by_both_authorities_holds() -> None:
         ("nothing at all", b"\xff", b"\xff", b"\xff", [F, F, F, N, N, N]),
     ],
 )
-def test_what_does_not_hold_is_named_and_the_rest_is_still_checked(
+def test_a_failed_check_is_named_and_the_rest_still_run(
     what: str, policy: bytes, proof: bytes, statement: bytes, expected: list[str]
 ) -> None:
     report = check_proof(policy, proof, statement)

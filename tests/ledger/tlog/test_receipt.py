@@ -1,4 +1,4 @@
-"""Transparent statements: the statement as it stands on the log, and receipts that hold for it and nothing else."""
+"""Transparent statements: the statement as stored in the log, with receipts that are valid only for it."""
 
 from __future__ import annotations
 
@@ -42,11 +42,11 @@ def receipt_by(key: NoteSigner, name: str, origin: str = corridor.ORIGIN, root: 
     return replace(RECEIPTS[0], signer=name, origin=origin, kid=kid_of(key.public_key), signature=signature)
 
 
-def test_a_statement_with_a_receipt_of_each_authority_is_vouched_for_by_both() -> None:
+def test_a_statement_with_a_receipt_of_each_authority_verifies() -> None:
     assert verify_transparent(parse_transparent(GOOD), PARSED) == SIGNERS
 
 
-def test_the_statement_in_it_is_byte_for_byte_what_stands_on_the_log() -> None:
+def test_the_embedded_statement_is_byte_for_byte_the_log_entry() -> None:
     found = parse_transparent(GOOD).statement
     assert found.raw == STATEMENT
     assert found.id == leaf_hash(STATEMENT)
@@ -100,19 +100,19 @@ def test_a_policy_that_demands_no_witness_still_demands_that_one_has_signed() ->
         verify_transparent(parse_transparent(strange), lenient)
 
 
-def test_a_receipt_of_an_unknown_key_counts_for_nothing_and_spoils_nothing() -> None:
+def test_a_receipt_of_an_unknown_key_is_ignored() -> None:
     for origin in (corridor.ORIGIN, "other.example/log"):
         more = format_transparent(STATEMENT, [receipt_by(STRANGER, "somebody.example", origin), *RECEIPTS])
         assert verify_transparent(parse_transparent(more), PARSED) == SIGNERS
 
 
-def test_receipts_of_another_log_alone_say_that_the_policy_is_another_ones() -> None:
+def test_receipts_only_of_another_log_report_the_wrong_policy() -> None:
     others = format_transparent(STATEMENT, [receipt_by(STRANGER, "somebody.example", "other.example/log")])
     with pytest.raises(Untrue, match=f"unknown_log: made for another log: expected {corridor.ORIGIN}, got other"):
         verify_transparent(parse_transparent(others), PARSED)
 
 
-def test_a_bad_receipt_of_a_known_key_spoils_it_all_though_the_others_are_enough() -> None:
+def test_an_invalid_receipt_of_a_known_key_fails_verification_though_the_others_are_enough() -> None:
     third = replace(started().receipt("kz-kgd-2"), signature=bytes(64))
     with pytest.raises(Untrue, match="bad_receipt: receipt of kz-kgd-2"):
         verify_transparent(parse_transparent(format_transparent(STATEMENT, [*RECEIPTS, third])), PARSED)
@@ -131,18 +131,18 @@ def test_a_bad_receipt_of_a_known_key_spoils_it_all_though_the_others_are_enough
         ("another validator's signature", replace(RECEIPTS[0], signature=RECEIPTS[1].signature), "bad_receipt"),
     ],
 )
-def test_a_receipt_with_something_else_in_it_does_not_hold(what: str, receipt: Receipt, code: str) -> None:
+def test_a_receipt_with_altered_content_is_invalid(what: str, receipt: Receipt, code: str) -> None:
     with pytest.raises(Untrue) as raised:
         verify_receipt(receipt, leaf_hash(STATEMENT), PARSED)
     assert raised.value.code == code
 
 
-def test_the_receipt_of_another_statement_does_not_hold() -> None:
+def test_the_receipt_of_another_statement_is_invalid() -> None:
     with pytest.raises(Untrue, match="bad_receipt"):
         verify_receipt(RECEIPTS[0], leaf_hash(b"another"), PARSED)
 
 
-def test_a_cosignature_is_no_receipt_and_a_receipt_no_statement() -> None:
+def test_cosignatures_receipts_and_statements_cannot_be_confused() -> None:
     """One key signs both, and what it signs can never be the same bytes."""
     message = receipt_message("kz-kgd-1", corridor.ORIGIN, bytes(32), bytes(32))
     assert message[:12] == b"\x84\x6aSignature1"
@@ -164,17 +164,17 @@ def test_no_receipt_or_too_many_are_malformed(count: int) -> None:
         format_transparent(STATEMENT, [RECEIPTS[0]] * count)
 
 
-def test_a_statement_by_itself_is_no_transparent_one() -> None:
+def test_a_bare_statement_is_not_a_transparent_statement() -> None:
     with pytest.raises(Malformed, match="receipts"):
         parse_transparent(STATEMENT)
 
 
-def test_what_is_too_large_is_refused_before_it_is_parsed() -> None:
+def test_oversized_input_is_refused_before_it_is_parsed() -> None:
     with pytest.raises(Malformed, match="too_large"):
         parse_transparent(b"\xd2" * (MAX_TRANSPARENT_BYTES + 1))
 
 
-def test_a_root_that_is_none_is_not_signed() -> None:
+def test_an_invalid_root_is_not_signed() -> None:
     with pytest.raises(Misuse):
         sign_receipt(STRANGER, "kz-kgd-1", corridor.ORIGIN, b"short")
     with pytest.raises(Misuse):
@@ -185,7 +185,7 @@ def test_every_altered_byte_every_length_and_every_repetition_is_refused() -> No
     assert survivors(GOOD, lambda altered: verify_transparent(parse_transparent(altered), PARSED)) == []
 
 
-def test_what_parses_is_its_one_spelling() -> None:
+def test_only_the_canonical_encoding_parses() -> None:
     for _, altered in mutations(GOOD):
         try:
             found = parse_transparent(altered)

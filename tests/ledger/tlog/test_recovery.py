@@ -1,4 +1,4 @@
-"""An authority that lost all its validators goes on with others: what both registrars sign, and what they cannot."""
+"""Recovery of an authority that lost all its validators: what both registrars can sign, and what they cannot."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def recovery(two: Two, on: Register | None = None, name: str = "kz-kgd-3") -> li
     return [*lost(*gone), appointed(two.add(name))]
 
 
-def test_it_is_read_out_as_any_other_change(two: Two) -> None:
+def test_a_recovery_is_readable_text_like_any_other_change(two: Two) -> None:
     change = two.register.change(recovery(two))
     lines = change.text().split("\n")
     assert lines[3] == "number 1"
@@ -38,7 +38,7 @@ def test_it_is_read_out_as_any_other_change(two: Two) -> None:
     assert parse_change(change.text()) == change
 
 
-def test_the_new_vote_at_once_and_the_lost_never_again(two: Two) -> None:
+def test_appointed_members_vote_at_once_and_lost_ones_never_again(two: Two) -> None:
     after = two.register.after(two.register.change(recovery(two)))
     assert [each.name for each in after.of(Role.VOTER)] == ["cn-gacc-1", "cn-gacc-2", "kz-kgd-3"]
     assert list(after.retired) == ["kz-kgd-1", "kz-kgd-2"]
@@ -52,7 +52,7 @@ def test_one_registrar_alone_recovers_nothing(two: Two, signer: str) -> None:
     assert refused(lambda: verify_chain(two.genesis, [note])) == "signature_missing"
 
 
-def test_it_is_for_one_ledger_as_it_was_signed_and_once(two: Two) -> None:
+def test_a_recovery_applies_once_unaltered_and_to_one_ledger(two: Two) -> None:
     change = two.register.change(recovery(two))
     note = two.sign(change)
     present = verify_chain(two.genesis, [note])[-1]
@@ -61,12 +61,12 @@ def test_it_is_for_one_ledger_as_it_was_signed_and_once(two: Two) -> None:
     altered = note.replace(b"10.0.0.3", b"10.0.0.4")
     assert refused(lambda: verify_change(two.register, altered)) == "bad_signature"
     assert refused(lambda: present.after(change)) == "out_of_turn"
-    # Signed, and then something else was changed: it has no place any more.
+    # Another change came first, so the signed one no longer applies.
     joined = two.sign(two.register.change([two.add("cn-gacc-3", "cn-gacc")]))
     assert refused(lambda: verify_chain(two.genesis, [joined, note])) == "out_of_turn"
 
 
-def test_whoever_is_left_keeps_its_voters_and_gets_no_others(two: Two) -> None:
+def test_the_surviving_authority_keeps_its_voters_and_gets_no_others(two: Two) -> None:
     new = appointed(two.add("kz-kgd-3"))
     for steps, code in (
         ([*lost("kz-kgd-1"), new], "nothing_lost"),
@@ -92,8 +92,8 @@ def test_a_key_that_was_lost_does_not_come_back_under_another_name(two: Two) -> 
     assert refused(lambda: two.register.change([*lost("kz-kgd-1", "kz-kgd-2"), appointed(again)])) == "key_used"
 
 
-def test_an_old_policy_follows_it(two: Two) -> None:
-    """Who was away, an auditor, a gate: each leads its own file on, by the signatures alone."""
+def test_an_old_policy_follows_a_recovery(two: Two) -> None:
+    """An auditor or a gate that was offline updates its own file from the signatures alone."""
     note = two.sign(two.register.change(recovery(two)))
     register = verify_chain(two.genesis, [note])[-1]
     before = policy_of_members(two.genesis, "cn-gacc", two.register.of(Role.VOTER)).encode()
@@ -105,7 +105,7 @@ def test_an_old_policy_follows_it(two: Two) -> None:
         succeeding_policies(before, two.genesis, [two.sign(two.register.change(recovery(two)), "cn-gacc")])
 
 
-def test_a_registrar_whom_a_change_let_sign_signs_it(two: Two) -> None:
+def test_a_deputy_trusted_by_an_earlier_change_can_sign_a_recovery(two: Two) -> None:
     """The key of the genesis record may be lost with the machines: a deputy's was trusted before."""
     from comity.ledger.algorithms import PrivateKey
     from comity.ledger.tlog.signed_changes import signer_key

@@ -1,4 +1,4 @@
-"""Paths and bundles of C2SP tlog-tiles: the specification's examples, and one spelling."""
+"""Paths and bundles of C2SP tlog-tiles: the specification's examples, and the canonical form."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ PATHS = [
 
 
 @pytest.mark.parametrize(("tile", "path"), PATHS)
-def test_paths_are_spelt_as_specified(tile: tuple[int, int, int], path: str) -> None:
+def test_paths_are_formatted_as_specified(tile: tuple[int, int, int], path: str) -> None:
     assert tiles.tile_path(*tile) == path
     assert tiles.parse_tile_path(path) == tile
 
@@ -86,7 +86,7 @@ def test_a_tree_of_70000_has_the_tiles_that_the_specification_counts() -> None:
 
 
 @given(st.lists(st.binary(max_size=50), min_size=1, max_size=256))
-def test_a_bundle_gives_back_its_entries_and_no_other_count(entries: list[bytes]) -> None:
+def test_a_bundle_round_trips_only_with_the_right_count(entries: list[bytes]) -> None:
     bundle = tiles.encode_entry_bundle(entries)
     assert tiles.decode_entry_bundle(bundle, len(entries)) == entries
     for count in {len(entries) - 1, len(entries) + 1} & set(range(1, 257)):
@@ -108,7 +108,7 @@ def test_a_bundle_cut_at_any_byte_is_malformed() -> None:
         tiles.decode_entry_bundle(bundle + b"\0", 3)
 
 
-def test_what_no_bundle_or_path_can_hold_is_misuse() -> None:
+def test_an_invalid_bundle_or_path_is_a_usage_error() -> None:
     for attempt in (
         lambda: tiles.encode_entry_bundle([]),
         lambda: tiles.encode_entry_bundle([b""] * 257),

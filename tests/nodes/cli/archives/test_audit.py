@@ -127,7 +127,7 @@ def test_states_need_their_own_folder(tmp_path: Path, world: World) -> None:
     short = run(tmp_path, world, "--states", tmp_path / "states")
     assert (short.exit_code, "no states are saved: the log has" in short.stderr) == (0, True)
     others = run(tmp_path, world, "--states", tmp_path)
-    assert (others.exit_code, "holds other things, such as archive" in others.output) == (2, True)
+    assert (others.exit_code, "contains other files, such as archive" in others.output) == (2, True)
     both = run(tmp_path, world, "--states", tmp_path / "states", "--since", tmp_path / "policy.txt")
     assert both.exit_code == 2, both.output
     assert not (tmp_path / "states").exists()
