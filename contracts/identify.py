@@ -204,7 +204,7 @@ def with_hint(parse: Parse, text: str, error: i.IdentifierError) -> i.Identifier
     elif made_a_number(text):
         hint = "a spreadsheet has made a number of it, and digits may be lost"
     elif kind.name == "hs" and _parses(kind, f"0{text}"):
-        hint = f"a spreadsheet may have taken away a zero: 0{text}"
+        hint = f"a spreadsheet may have removed a zero: 0{text}"
     else:
         return error
     return i.IdentifierError(error.kind, error.position, error.expected, f"{error.got}; {hint}")

@@ -243,7 +243,10 @@ def test_a_forged_full_state_with_a_correct_checksum_is_found(world: World, arch
     report, told = with_states(archive, world, folder)
     assert same(report, in_one_go(archive, world))
     assert len(told) == 1
-    assert f"the full state after entry {world.chain.size - 1} does not match the root that the log records there" in told[0]
+    assert (
+        f"the full state after entry {world.chain.size - 1} does not match the root that the log records there"
+        in told[0]
+    )
     assert states(folder) == good
 
 
