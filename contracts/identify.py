@@ -20,7 +20,7 @@ from dataclasses import dataclass, fields
 from typing import Any, TypeAlias
 
 from comity.contracts.kernel import identifiers as i
-from comity.ledger.parsing.codes import LOOK_ALIKES, RUSSIAN_KEYS, made_a_number, plainly
+from comity.ledger.parsing.codes import LOOK_ALIKES, RUSSIAN_KEYS, is_spreadsheet_number, normalise_code
 
 MAX_TEXT_CHARS = 128
 Parse: TypeAlias = Callable[[str], Any]
@@ -141,7 +141,7 @@ def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
         try:
             readings.append(ParsedIdentifier(kind, kind.parse(text)))
         except i.IdentifierError as error:
-            errors.append((kind, with_hint(kind.parse, text, error) if made_a_number(text) else error))
+            errors.append((kind, with_hint(kind.parse, text, error) if is_spreadsheet_number(text) else error))
             corrected = canonical(kind, text) or in_latin_letters(kind, text)
             if corrected is not None and (kind.certain or kinds):
                 meant.append((kind, corrected))
@@ -152,7 +152,7 @@ def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
 def canonical(kind: IdentifierKind, text: str) -> str | None:
     """Return the canonical identifier that a non-canonical text probably means, or None."""
     as_written = text if kind.name == "participant" else _upper(text)
-    candidates = [plainly(as_written)]
+    candidates = [normalise_code(as_written)]
     if kind.name in ("container", "mrn", "hs", "cn_number"):
         candidates.append(candidates[0].translate(_CUT_SEPARATORS))
     if kind.name == "vehicle":
@@ -201,7 +201,7 @@ def with_hint(parse: Parse, text: str, error: i.IdentifierError) -> i.Identifier
     corrected = canonical(kind, text) or in_latin_letters(kind, text)
     if corrected is not None:
         hint = f"{corrected} would be one"
-    elif made_a_number(text):
+    elif is_spreadsheet_number(text):
         hint = "a spreadsheet has made a number of it, and digits may be lost"
     elif kind.name == "hs" and _parses(kind, f"0{text}"):
         hint = f"a spreadsheet may have removed a zero: 0{text}"

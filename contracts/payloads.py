@@ -20,7 +20,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import PayloadError, Schema
 from comity.ledger import cbor
 from comity.ledger.errors import LedgerError
-from comity.ledger.statement import MAX_PAYLOAD_ITEMS, payload_room
+from comity.ledger.statement import MAX_PAYLOAD_ITEMS, max_payload_bytes
 
 # By statement kind, from the newest contract version that has it.
 SCHEMAS: dict[str, Schema] = {
@@ -64,7 +64,7 @@ def validate_subject(kind: str, sub: str) -> None:
 
 def validate_size(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
     """Raise PayloadError unless the payload fits in a statement of `kind` about `sub`, for any signer."""
-    room = payload_room(kind, sub)
+    room = max_payload_bytes(kind, sub)
     try:
         encoded = cbor.encode(dict(payload))
         if len(encoded) <= room:

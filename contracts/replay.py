@@ -11,9 +11,9 @@ from comity.contracts.governance.membership_decisions import decided_changes
 from comity.contracts.kernel.working_set import StateView
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.statement import Statement
-from comity.ledger.tlog.agreed_cosigners import Agreed
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.key_periods import Tenures
+from comity.ledger.tlog.key_periods import KeyPeriods
 
 
 class ReplayedBlock:
@@ -41,10 +41,10 @@ class ContractReplay:
     def begin_block(self, state: StateView, time_ms: int, height: int) -> ReplayedBlock:
         return ReplayedBlock(state, time_ms, height)
 
-    def log_keys(self, state: StateView, authorities: Iterable[str]) -> Tenures:
+    def log_keys(self, state: StateView, authorities: Iterable[str]) -> KeyPeriods:
         return read_authority_keys(state, authorities).log_keys
 
-    def further_cosigners(self, state: StateView) -> Agreed | None:
+    def further_cosigners(self, state: StateView) -> AgreedCosigners | None:
         return read_agreed_cosigners(state)
 
     def decided_changes(self, state: StateView) -> list[str]:

@@ -42,7 +42,7 @@ MAX_CBOR_DEPTH = 16  # nested arrays and maps
 # number of statements in a block.
 MAX_CBOR_ITEMS = 1 << 17
 # A map's key set is cached only if the number of keys plus their characters is at most this.
-MAX_REMEMBERED_KEYS_SIZE = 256
+MAX_CACHED_KEY_SET_SIZE = 256
 MIN_INT = -(1 << 63)
 MAX_INT = (1 << 64) - 1
 
@@ -151,14 +151,14 @@ def encode_sequence(values: Sequence[Encodable]) -> bytes:
 
 # Cache of encoded short texts (roles, states, ids of active participants). Cleared when it is full.
 _text_cache: dict[str, bytes] = {}
-MAX_SPELLED_TEXTS = 8192
-MAX_SPELLED_CHARS = 64
+TEXT_CACHE_SIZE = 8192
+MAX_CACHED_TEXT_CHARS = 64
 
 
 def _encode_and_cache_text(text: str) -> bytes:
     encoded = _encode(text, 0)
-    if len(text) <= MAX_SPELLED_CHARS:
-        if len(_text_cache) >= MAX_SPELLED_TEXTS:
+    if len(text) <= MAX_CACHED_TEXT_CHARS:
+        if len(_text_cache) >= TEXT_CACHE_SIZE:
             _text_cache.clear()
         _text_cache[text] = encoded
     return encoded
@@ -246,7 +246,7 @@ def _keys_length(value: dict[Any, object]) -> int:
             size += len(key)
         elif type(key) is not int or not MIN_INT <= key <= MAX_INT:
             raise _NeedsStrictDecoding
-    known = _ordered_keys_length if size <= MAX_REMEMBERED_KEYS_SIZE else _ordered_keys_length.__wrapped__
+    known = _ordered_keys_length if size <= MAX_CACHED_KEY_SET_SIZE else _ordered_keys_length.__wrapped__
     length = known(*value)
     if not length:
         raise _NeedsStrictDecoding
@@ -363,7 +363,7 @@ def _build(data: bytes) -> Value:
     return value
 
 
-def decode_unmeasured(data: bytes, *, max_bytes: int = MAX_CBOR_BYTES) -> Value:
+def decode_lenient(data: bytes, *, max_bytes: int = MAX_CBOR_BYTES) -> Value:
     """Decode a value without checking that its encoding is canonical. The caller must re-encode and compare."""
     if len(data) > max_bytes:
         raise Malformed("too_large", f"cbor is too large: expected at most {max_bytes} bytes, got {len(data)}")

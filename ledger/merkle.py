@@ -50,10 +50,10 @@ def perfect_root(leaves: bytes) -> bytes:
 
 # A proof for one leaf needs nearly every inner node of its tile, and most tiles are requested repeatedly. So inner
 # nodes are cached (at most 16 KB a tile). The key is the tile's content, so the cache cannot become stale.
-MAX_REMEMBERED_TILES = 512
+TILE_CACHE_SIZE = 512
 
 
-@lru_cache(MAX_REMEMBERED_TILES)
+@lru_cache(TILE_CACHE_SIZE)
 def _inner_nodes(tile: bytes) -> tuple[bytes, ...]:
     """Return the rows of a tile's subtree: the tile's own hashes, then each level of inner nodes above them."""
     rows = [tile]

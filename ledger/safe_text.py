@@ -21,7 +21,7 @@ _ESCAPED_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
 _not_printable_ascii = re.compile(r"[^ -~]+")
 
 
-def plain(text: str, keep: str = "") -> str:
+def escape_controls(text: str, keep: str = "") -> str:
     """Return the text with control and invisible characters escaped, except those in `keep`."""
 
     def shown(found: re.Match[str]) -> str:

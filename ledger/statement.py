@@ -280,7 +280,7 @@ def _parse_header(protected: bytes) -> Header:
 
 
 def _parse_labels(protected: bytes) -> tuple[int, str, bytes, cbor.Value]:
-    header = cbor.decode_unmeasured(protected, max_bytes=MAX_PROTECTED_BYTES)
+    header = cbor.decode_lenient(protected, max_bytes=MAX_PROTECTED_BYTES)
     if type(header) is not dict:
         raise Malformed("bad_header", f"protected header must be a map: got {type(header).__name__}")
     if header.keys() != _HEADER_LABELS:
@@ -415,7 +415,7 @@ def sign_statement(
         raise Misuse(f"cannot build a valid statement: {error}") from error
 
 
-def payload_room(kind: str, sub: str) -> int:
+def max_payload_bytes(kind: str, sub: str) -> int:
     """Return the largest payload size, in bytes, that fits a statement of this kind and subject for any signer."""
     longest = "x" * MAX_PARTICIPANT_ID_CHARS
     header = _format_header(

@@ -22,7 +22,7 @@ from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
 from comity.contracts.queries.route_deviation import positions_of
 from comity.ledger.errors import Malformed, Misuse
-from comity.ledger.keys.loader import KeyPlace, key_place
+from comity.ledger.keys.loader import KeyLocation, parse_key_location
 from comity.nodes.config import _read, _Table
 
 MAX_TRUCKS = 5000
@@ -181,9 +181,9 @@ def _rules(table: _Table, border_nodes: tuple[str, ...]) -> FleetRules:
     return FleetRules(frozenset(border_nodes), route, width_m, **patience)
 
 
-def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[str, KeyPlace]]:
+def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[str, KeyLocation]]:
     trucks: list[TruckConfig] = []
-    keys: dict[str, KeyPlace] = {}
+    keys: dict[str, KeyLocation] = {}
     known: dict[tuple[str, str], str] = {}
     for item in table.tables("trucks"):
         participant = item.text("participant")
@@ -194,7 +194,7 @@ def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[
         if participant in keys:
             raise item.fault("participant", f"{participant} is listed twice")
         try:
-            keys[participant] = key_place(item.text("key"), folder)
+            keys[participant] = parse_key_location(item.text("key"), folder)
         except Malformed as error:
             raise item.fault("key", str(error)) from error
         devices = {name: item.text(key) for name, key in ((VDA5050, "vda5050"), (JT808, "jt808")) if key in item}

@@ -20,9 +20,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from comity.api.runtime.tracing import TracingTarget, tracing_is_installed
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Malformed
-from comity.ledger.keys.loader import KeyPlace, key_place
+from comity.ledger.keys.loader import KeyLocation, parse_key_location
 from comity.ledger.keys.token_uri import SCHEME
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
 
 if TYPE_CHECKING:
@@ -136,8 +136,8 @@ class ValidatorConfig:
     certificate: Path
     certificate_key: Path
     # None if the node does not cosign: a witness has neither key, and an observer may lack its authority's log key.
-    cosigner_key: KeyPlace | None
-    log_key: KeyPlace | None
+    cosigner_key: KeyLocation | None
+    log_key: KeyLocation | None
     authorities: tuple[AuthorityEntry, ...]
     peers: tuple[PeerEntry, ...]
     gateways: tuple[str, ...]
@@ -147,7 +147,7 @@ class ValidatorConfig:
     # A file with the signed membership changes that were in force when this folder was created, in order.
     membership: Path | None = None
     # The key that replaces `log_key` at the height that both authorities have agreed on.
-    log_key_next: KeyPlace | None = None
+    log_key_next: KeyLocation | None = None
     log_level: str = "info"
     tuning: Tuning = field(default_factory=Tuning)
     tracing: TracingTarget | None = None
@@ -224,10 +224,10 @@ class _Table:
             raise self.fault(key, "expected a file: this key cannot be stored in a hardware token")
         return (self._path.parent / text).resolve()
 
-    def signing_key(self, key: str) -> KeyPlace:
+    def signing_key(self, key: str) -> KeyLocation:
         text = self.text(key)
         try:
-            return key_place(text, self._path.parent)
+            return parse_key_location(text, self._path.parent)
         except Malformed as error:
             raise self.fault(key, error.args[0]) from error
 
@@ -289,7 +289,7 @@ def _read(path: Path) -> _Table:
         raise ConfigError(f"{path}: too large: limit {MAX_CONFIG_BYTES} bytes, got {len(data)}")
     try:
         text = TomlText(data)
-    except NotUnderstood as error:
+    except UnparsableInput as error:
         raise ConfigError(f"{path}: {error}") from error
     return _Table(path, text, "", text.values)
 

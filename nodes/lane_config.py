@@ -18,7 +18,7 @@ from comity.api.bridge.readings import KINDS, ReaderConfig
 from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.ledger.errors import Malformed
-from comity.ledger.keys.loader import key_place
+from comity.ledger.keys.loader import parse_key_location
 from comity.nodes.bridge_config import load_fleet_config, read_broker, read_ledger, read_url
 from comity.nodes.config import _read, _Table
 
@@ -46,7 +46,7 @@ def load_lane_config(path: str | Path) -> LaneConfig:
     except IdentifierError as error:
         raise table.fault("participant", str(error)) from error
     try:
-        key = key_place(table.text("key"), file.parent)
+        key = parse_key_location(table.text("key"), file.parent)
     except Malformed as error:
         raise table.fault("key", str(error)) from error
     listen = table.address("listen") if "listen" in table else None

@@ -22,7 +22,7 @@ from typing import Any, TextIO
 
 import click
 
-from comity.ledger.safe_text import plain
+from comity.ledger.safe_text import escape_controls
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 ALLOWED_CONTROL_CHARACTERS = "\n\t"
@@ -83,7 +83,7 @@ class EscapingStream:
         return _GuardedStream(self.unfiltered.buffer, holds_result=self._holds_result)
 
     def write(self, text: str) -> int:
-        self._guarded.write(plain(text, ALLOWED_CONTROL_CHARACTERS))
+        self._guarded.write(escape_controls(text, ALLOWED_CONTROL_CHARACTERS))
         return len(text)
 
     def flush(self) -> None:

@@ -14,7 +14,7 @@ from comity.api.bridge.mqtt import Broker
 from comity.api.bridge.readings import ReaderConfig
 from comity.api.bridge.truck import FleetRules
 from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +40,7 @@ class FleetConfig:
     sources: tuple[MessageSource, ...]
     rules: FleetRules
     trucks: tuple[TruckConfig, ...]
-    keys: Mapping[str, KeyPlace]
+    keys: Mapping[str, KeyLocation]
     interface: str = ""
     maps: Mapping[str, LocalMap] = field(default_factory=dict)
     batch_s: int = 60
@@ -56,7 +56,7 @@ class LaneConfig:
     policy: Path
     data: Path
     participant: str
-    key: KeyPlace
+    key: KeyLocation
     rules: LaneRules
     readings: tuple[ReaderConfig, ...]
     barrier: Barrier

@@ -15,7 +15,7 @@ from comity.api.attachments.kinds import MAX_PHOTO_BYTES, check_photo
 from comity.api.bridge.passage import INTACT, LaneReadings
 from comity.api.bridge.report import Unreadable, parse_json_object
 from comity.contracts.documents.crossing_pass import parse_pass
-from comity.contracts.documents.pass_code import pass_of
+from comity.contracts.documents.pass_code import decode_pass_code
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal, parse_vehicle
 from comity.ledger.errors import Malformed
@@ -61,7 +61,7 @@ def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
                 check_photo(payload)
                 return DeviceReading(LaneReadings(photo_sha256=hashlib.sha256(payload).digest()), photo=payload)
             case "pass":
-                crossing_pass = pass_of(payload)
+                crossing_pass = decode_pass_code(payload)
                 parse_pass(crossing_pass)
                 return DeviceReading(LaneReadings(), crossing_pass=crossing_pass)
             case "vehicle":

@@ -14,7 +14,7 @@ from reportlab.platypus import Flowable
 
 from comity.api.certificates.translations import duration, join_translations, translate, utc
 from comity.api.certificates.typography import FAINT, FONT, INK, make_paragraph
-from comity.contracts.documents.crossing_history import Story
+from comity.contracts.documents.crossing_history import CrossingHistory
 
 # One colour per authority. Each bar is also labelled, so it is readable without colour.
 AUTHORITY_COLORS = (HexColor("#1f6f8b"), HexColor("#b5532a"), HexColor("#5b6b2f"), HexColor("#6a4a8c"))
@@ -31,7 +31,7 @@ class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
     LEAST = 54 * mm
     BELOW, ABOVE, INSET = 5 * mm, 4 * mm, 2 * mm
 
-    def __init__(self, story: Story, colors: Mapping[str, Color], languages: Sequence[str]) -> None:
+    def __init__(self, story: CrossingHistory, colors: Mapping[str, Color], languages: Sequence[str]) -> None:
         super().__init__()
         self._languages = languages
         passages = story.custody

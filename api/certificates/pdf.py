@@ -82,7 +82,7 @@ from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.documents.certificate import Certificate
 from comity.contracts.documents.certificate_check import CertificateReport, check_certificate
-from comity.contracts.documents.crossing_history import DeclarationTold, SealTold, Story, Told
+from comity.contracts.documents.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
 from comity.contracts.documents.disclosure import commitments_in, parse_disclosure
 from comity.contracts.escort.incidents import INCIDENTS, SAME
 from comity.ledger.errors import Misuse, Untrue
@@ -192,7 +192,7 @@ class _Document:
         certificate: Certificate,
         raw: bytes,
         report: CertificateReport,
-        story: Story,
+        story: CrossingHistory,
         shown: Mapping[bytes, tuple[Opening, ...]],
         languages: Sequence[str],
         policy: Policy,
@@ -336,7 +336,7 @@ class _Document:
         table.setStyle([("BACKGROUND", (0, 0), (-1, -1), BAND), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING])
         return table
 
-    def _weighed(self, told: Told, mass_g: int) -> str:
+    def _weighed(self, told: HistoryEvent, mass_g: int) -> str:
         """Describe a weighing: its step, the mass and the vehicle's tare."""
         tare_g = told.payload.get("tare_g")
 
@@ -374,7 +374,7 @@ class _Document:
             ]
         return parts
 
-    def _declaration(self, declaration: DeclarationTold) -> Table:
+    def _declaration(self, declaration: DeclarationHistory) -> Table:
         t = self._t
         content = declaration.content
         shown = self._shown.get(declaration.content_of.id, ()) if declaration.content_of is not None else ()
@@ -479,7 +479,7 @@ class _Document:
         note = self._lines(partial(translate, key="paper.line"), 7, color=FAINT)
         return [_BREAK_BEFORE_HEADING, _title(self._t("paper.told")), table, *note, Spacer(0, GAP)]
 
-    def _timeline_row(self, told: Told, countries: Sequence[str]) -> list[Any]:
+    def _timeline_row(self, told: HistoryEvent, countries: Sequence[str]) -> list[Any]:
         parts = zip(*(event_details(told, language) for language in self._languages), strict=True)
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
         what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
@@ -511,7 +511,7 @@ class _Document:
         )
         return [KeepTogether([_title(self._t("paper.seals")), table]), Spacer(0, GAP)]
 
-    def _seal(self, seal: SealTold) -> list[Any]:
+    def _seal(self, seal: SealHistory) -> list[Any]:
         t = self._t
         electronic = f", {t('paper.electronic', device=seal.device)}" if seal.device else ""
         readings = "; ".join(self._reading(told, state) for told, state in seal.readings)
@@ -533,7 +533,7 @@ class _Document:
             make_paragraph(self._in_all_languages(now), 8, color=color),
         ]
 
-    def _reading(self, told: Told, state: str) -> str:
+    def _reading(self, told: HistoryEvent, state: str) -> str:
         return self._in_all_languages(
             lambda each: labelled(each, event_title(told, each), word(each, "seal.state", state))
         )
@@ -545,7 +545,7 @@ class _Document:
         rows = [(utc(told.block_time_ms), self._incident(told)) for told in self._story.incidents]
         return [KeepTogether([title, _pairs(rows, 32 * mm)]), Spacer(0, GAP)]
 
-    def _incident(self, told: Told) -> str:
+    def _incident(self, told: HistoryEvent) -> str:
         consequence = INCIDENTS[told.payload["code"]].consequence
 
         def followed(language: str) -> str:

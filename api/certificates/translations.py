@@ -17,7 +17,7 @@ from typing import Any
 
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.documents.certificate_check import CertificateReport
-from comity.contracts.documents.crossing_history import Story, Told, told_in_a_certificate
+from comity.contracts.documents.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
 
 # In the order in which an entry of `words.js` has them.
 LANGUAGES = ("en", "ru", "kk", "zh")
@@ -31,7 +31,7 @@ LOCAL_TIMES: dict[str, tuple[int, int]] = {"CN": (480, 694_224_000_000), "KZ": (
 EVENTS: dict[str, str] = {
     kind: said[0]
     for key, said in WORDS.items()
-    if key.startswith("event.") and told_in_a_certificate(kind := key.removeprefix("event."))
+    if key.startswith("event.") and is_certificate_kind(kind := key.removeprefix("event."))
 }
 # Posts as plans name them, before the coordinates.
 _POSTS = {"KZ/BAKHTY": "bakhty", "CNBKT": "baketu"}
@@ -119,18 +119,18 @@ def place(text: str, language: str = "en") -> str:
     return f"{translate(language, f'post.{_POSTS[code]}')} ({code})" if code in _POSTS else text
 
 
-def event_title(told: Told, language: str = "en") -> str:
+def event_title(told: HistoryEvent, language: str = "en") -> str:
     title = word(language, "event", told.statement.kind)
     as_declared = told.event == "unload" and told.payload["as_declared"]
     return f"{title}, {translate(language, 'paper.as_declared')}" if as_declared else title
 
 
-def event_detail(told: Told, language: str = "en") -> str:
+def event_detail(told: HistoryEvent, language: str = "en") -> str:
     """Return the details of a timeline event as one line."""
     return "; ".join(part for part in event_details(told, language) if part)
 
 
-def event_details(told: Told, language: str = "en") -> list[str]:
+def event_details(told: HistoryEvent, language: str = "en") -> list[str]:
     """Return the details of a timeline event. The list has the same length in every language."""
     parts = payload_details(told.payload, language)
     if told.lapsed:
@@ -224,5 +224,5 @@ _DETAILS: tuple[tuple[str, Callable[[Mapping[str, Any], str], str]], ...] = (
 )
 
 
-def state_words(story: Story | CertificateReport, language: str = "en") -> str:
+def state_words(story: CrossingHistory | CertificateReport, language: str = "en") -> str:
     return word(language, "movement.state", story.state)

@@ -14,8 +14,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from comity.api.formats.errors import FormatError
-from comity.ledger.parsing.table import table_of
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.table import parse_csv_table
+from comity.ledger.parsing.text import UnparsableInput
 
 MAX_TABLE_BYTES = 4 * 1024 * 1024
 _COLUMNS = {"code": ("code",), "standard": ("standard",), "only": ("only",), "name": ("name",)}
@@ -95,9 +95,9 @@ def _load(name: str, path: Path) -> CodeTable:
         with path.open("rb") as file:
             data = file.read(MAX_TABLE_BYTES + 1)
         if len(data) > MAX_TABLE_BYTES:
-            raise NotUnderstood(f"expected at most {MAX_TABLE_BYTES} bytes")
-        rows = [row for _, row in table_of(data, _COLUMNS, _REQUIRED_COLUMNS) if row["code"] and row["standard"]]
-    except (OSError, NotUnderstood) as error:
+            raise UnparsableInput(f"expected at most {MAX_TABLE_BYTES} bytes")
+        rows = [row for _, row in parse_csv_table(data, _COLUMNS, _REQUIRED_COLUMNS) if row["code"] and row["standard"]]
+    except (OSError, UnparsableInput) as error:
         raise FormatError("bad_table", str(error), found=f"code table {path}") from error
     names = {row["code"]: row["name"] for row in rows if row.get("name")}
     return CodeTable(name, ((row["code"], row["standard"], row.get("only", "")) for row in rows), names)

@@ -16,8 +16,8 @@ from xml.parsers import expat
 
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.report import Report, Value
-from comity.ledger.parsing.text import NotUnderstood, utf_of
-from comity.ledger.parsing.xml_text import utf8_of_xml
+from comity.ledger.parsing.text import UnparsableInput, detect_utf
+from comity.ledger.parsing.xml_text import xml_to_utf8
 
 MAX_XML_BYTES = 16 * 1024 * 1024
 MAX_DEPTH = 32
@@ -140,7 +140,7 @@ def parse(data: bytes, report: Report) -> Element:
 def outline(data: bytes) -> tuple[tuple[str, str], ...]:
     """Return namespace and name of the outermost elements at the start of a file. Needs no lxml and never raises."""
     # Names are ASCII in every format here, so a wrong encoding must not prevent detection: `parse` reports it.
-    text = data[:_OUTLINE_BYTES].decode(utf_of(data), "replace").encode("ascii", "replace")
+    text = data[:_OUTLINE_BYTES].decode(detect_utf(data), "replace").encode("ascii", "replace")
     text = _XML_DECLARATION.sub(b"", text)
     if _DOCTYPE.match(text):
         return ()
@@ -167,15 +167,15 @@ def outline(data: bytes) -> tuple[tuple[str, str], ...]:
 
 def looks_like_xml(data: bytes) -> bool:
     """Whether the first character of a file, after blanks, is `<`."""
-    return data[:1024].decode(utf_of(data), "replace").lstrip().startswith("<")
+    return data[:1024].decode(detect_utf(data), "replace").lstrip().startswith("<")
 
 
 def _utf8(data: bytes) -> bytes:
     if len(data) > MAX_XML_BYTES:
         raise FormatError("too_large", f"expected at most {MAX_XML_BYTES} bytes, got {len(data)}")
     try:
-        document = utf8_of_xml(data.lstrip() if utf_of(data) == "utf-8" else data)
-    except NotUnderstood as error:
+        document = xml_to_utf8(data.lstrip() if detect_utf(data) == "utf-8" else data)
+    except UnparsableInput as error:
         raise FormatError("encoding", error.message, where=f"line {error.line}" if error.line else "") from error
     # The declaration may name another encoding, or follow blank lines. Its line breaks stay, to keep line numbers.
     document = document.decode().lstrip("\ufeff").encode()  # lxml would skip a second byte order mark

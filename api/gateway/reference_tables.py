@@ -32,8 +32,8 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_hs, parse
 from comity.contracts.kernel.schema import Schema, Type
 from comity.contracts.payloads import SCHEMAS
 from comity.ledger.parsing.codes import code_digits
-from comity.ledger.parsing.table import Row, table_of
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.table import Row, parse_csv_table
+from comity.ledger.parsing.text import UnparsableInput
 
 MAX_TABLE_BYTES = 64 * 1024 * 1024
 MAX_TABLE_ROWS = 500_000
@@ -287,7 +287,7 @@ def read_goods(path: Path) -> dict[str, TariffLine]:
         description = row["description"]
         try:
             code = code_digits(row["code"], GOODS_DIGITS)
-        except NotUnderstood as error:
+        except UnparsableInput as error:
             raise TableError(f"{path}:{line}: {error}") from error
         if not description or len(description) > MAX_NAME_CHARS:
             raise TableError(
@@ -313,11 +313,11 @@ def _rows(
     if len(data) > MAX_TABLE_BYTES:
         raise TableError(f"{path}: too large: expected at most {MAX_TABLE_BYTES} bytes")
     try:
-        for count, (line, row) in enumerate(table_of(data, headings, needed, order)):
+        for count, (line, row) in enumerate(parse_csv_table(data, headings, needed, order)):
             if count >= MAX_TABLE_ROWS:
                 raise TableError(f"{path}:{line}: expected at most {MAX_TABLE_ROWS} rows")
             yield line, row
-    except NotUnderstood as error:
+    except UnparsableInput as error:
         raise TableError(
             f"{path}:{error.line}: {error.message}" if error.line else f"{path}: {error.message}"
         ) from error

@@ -20,7 +20,7 @@ from comity.contracts.identify import normalise_identifier, require_canonical
 from comity.contracts.kernel.dangerous_goods import parse_un_number
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_country, parse_hs, parse_seal
 from comity.ledger.parsing.codes import code_digits
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.text import UnparsableInput
 
 TARIFF_TYPES = ("", "TSP", "SRZ", "HS")
 HS_DIGITS = 6
@@ -307,7 +307,7 @@ class ContentReader:
             return ""
         try:
             digits = code_digits(leaf.value, TARIFF_DIGITS)
-        except NotUnderstood as error:
+        except UnparsableInput as error:
             self._leaves.fault(element, to, error.message)
             return ""
         if self._version_3 and self._tariff_country:

@@ -17,8 +17,8 @@ from dataclasses import dataclass, field
 from typing import Any
 from xml.parsers import expat
 
-from comity.ledger.parsing.text import NotUnderstood
-from comity.ledger.parsing.xml_text import utf8_of_xml
+from comity.ledger.parsing.text import UnparsableInput
+from comity.ledger.parsing.xml_text import xml_to_utf8
 
 METADATA_NAMESPACE = "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"
 DECLARATION_NAMESPACE = "urn:wco:datamodel:WCO:DEC-DMS:2"
@@ -114,8 +114,8 @@ def read_document(raw: bytes) -> Element:
 def utf8_of(raw: bytes) -> bytes:
     """Convert a document from its own encoding to UTF-8. Raises XmlRefused."""
     try:
-        document = utf8_of_xml(raw)
-    except NotUnderstood as error:
+        document = xml_to_utf8(raw)
+    except UnparsableInput as error:
         raise XmlRefused("encoding", error.message, error.line, error.column or 1) from error
     if not document.strip():
         raise XmlRefused("malformed", "the file is empty")

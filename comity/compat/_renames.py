@@ -766,6 +766,41 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "MAX_LISTED_DANGERS": "contracts.declaration.content_schemas:MAX_LISTED_DANGERS",
         "MAX_LISTED_ITEMS": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS",
     },
+    "contracts.documents.certificate": {
+        "belongs": "belongs_in_certificate",
+    },
+    "contracts.documents.crossing_history": {
+        "BESIDE": "REPORT_EVENTS",
+        "CustodyTold": "CustodyPeriod",
+        "DeclarationTold": "DeclarationHistory",
+        "FOR_GOOD": "IRREVERSIBLE_EVENTS",
+        "SealTold": "SealHistory",
+        "Story": "CrossingHistory",
+        "Told": "HistoryEvent",
+        "tell": "replay_history",
+        "told_in_a_certificate": "is_certificate_kind",
+    },
+    "contracts.documents.crossing_pass": {
+        "PassedDeclaration": "PassDeclaration",
+    },
+    "contracts.documents.file_verifier": {
+        "Checks": "CheckList",
+        "Kind": "FileKind",
+    },
+    "contracts.documents.pass_code": {
+        "WrongKeyboard": "WrongKeyboardLayout",
+        "code_of": "encode_pass_code",
+        "pass_of": "decode_pass_code",
+    },
+    "contracts.documents.proof_verifiers": {
+        "BAD": "VERIFICATION_ERRORS",
+        "OF_A_PASS": "PASS_NOT_CHECKED",
+        "OF_A_STATUS": "STATUS_NOT_CHECKED",
+        "OF_RECEIPTS": "RECEIPT_NOT_CHECKED",
+    },
+    "contracts.documents.verification": {
+        "Checks": "CheckList",
+    },
     "contracts.escort.incidents": {
         "ANYBODY": "ALL_REPORTERS",
         "WITH_EYES": "OBSERVER_ROLES",
@@ -1066,6 +1101,85 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "contracts.telemetry": {
         "Summary": "BatchSummary",
     },
+    "ledger.algorithms.eddsa": {
+        "UnfitLibrary": "IncompatibleLibsodium",
+        "require_fit": "check_libsodium",
+    },
+    "ledger.algorithms.es256": {
+        "in_lower_half": "normalise_signature",
+    },
+    "ledger.audit.chunks": {
+        "Chunk": "CheckedBundle",
+        "Parsed": "ParsedEntry",
+        "Task": "BundleTask",
+        "cut_bundle": "split_bundle",
+        "harvest_keys": "collect_keys",
+        "process": "check_bundle",
+    },
+    "ledger.audit.dask": {
+        "Cluster": "DaskRunner",
+        "JUDGING": "AUDIT_PACKAGES",
+        "program": "source_digest",
+    },
+    "ledger.audit.files": {
+        "Edge": "PartialTiles",
+    },
+    "ledger.audit.merge": {
+        "NotTogether": "SegmentMismatch",
+        "Together": "SegmentMerger",
+    },
+    "ledger.audit.partial_state": {
+        "MAX_HELD_VALUE_HASHES": "MAX_CACHED_VALUE_HASHES",
+        "NotInPart": "MissingFromPartialState",
+    },
+    "ledger.audit.processes": {
+        "Given": "WorkItem",
+        "Processes": "ProcessRunner",
+    },
+    "ledger.audit.replay": {
+        "OF_THE_MACHINE": "MACHINE_ERRORS",
+        "UniqueCheck": "DuplicateCheck",
+    },
+    "ledger.audit.report": {
+        "Check": "AuditCheck",
+    },
+    "ledger.audit.run": {
+        "Check": "AuditCheck",
+        "MAX_LOOKS": "MAX_LISTING_ATTEMPTS",
+        "NotSaved": "AuditNotSaved",
+        "Save": "SaveTarget",
+        "SideBySide": "SegmentRunner",
+        "Spread": "BundleRunner",
+    },
+    "ledger.audit.saved_audit": {
+        "Header": "SavedAuditHeader",
+    },
+    "ledger.audit.saved_states": {
+        "Header": "SavedStatesHeader",
+        "KeptStates": "SavedStates",
+        "LastState": "FinalStateLoader",
+        "StateKeeper": "SegmentStateWriter",
+    },
+    "ledger.audit.segments": {
+        "Executed": "SegmentResult",
+        "NotExecuted": "SegmentFailure",
+        "Outcome": "SegmentOutcome",
+        "carried": "self_contained_task",
+    },
+    "ledger.audit.state": {
+        "Held": "SpillingCache",
+        "MAX_HELD_NUMBERS": "MAX_CACHED_NUMBERS",
+        "MAX_HELD_PAGES": "MAX_CACHED_PAGES",
+        "MAX_HELD_VALUES": "MAX_CACHED_VALUES",
+        "Numbers": "SpillingIntList",
+        "Scratch": "ScratchStore",
+    },
+    "ledger.cbor": {
+        "MAX_REMEMBERED_KEYS_SIZE": "MAX_CACHED_KEY_SET_SIZE",
+        "MAX_SPELLED_CHARS": "MAX_CACHED_TEXT_CHARS",
+        "MAX_SPELLED_TEXTS": "TEXT_CACHE_SIZE",
+        "decode_unmeasured": "decode_lenient",
+    },
     "ledger.chain.increment_builder": {
         "is_taking_over": "is_merge_unfinished",
         "take_over": "merge_increment",
@@ -1081,6 +1195,52 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "MAKING": "STAGING_PREFIX",
         "Progress": "BuildProgress",
     },
+    "ledger.evidence.builder": {
+        "Roots": "RootSource",
+        "Tree": "ProofSource",
+        "joined": "merge_evidence",
+    },
+    "ledger.evidence.bundle": {
+        "SHOWN": "ENTRIES_PER_CLAIM",
+        "ShownEntry": "ProvenEntry",
+    },
+    "ledger.evidence.check": {
+        "Signers": "HeadSigners",
+    },
+    "ledger.keys.loader": {
+        "KeyPlace": "KeyLocation",
+        "file_of_key": "format_key_file",
+        "key_of_file": "parse_key_file",
+        "key_place": "parse_key_location",
+    },
+    "ledger.merkle": {
+        "MAX_REMEMBERED_TILES": "TILE_CACHE_SIZE",
+    },
+    "ledger.parsing.codes": {
+        "made_a_number": "is_spreadsheet_number",
+        "plainly": "normalise_code",
+    },
+    "ledger.parsing.json_text": {
+        "json_lines_of": "parse_json_lines",
+        "json_of": "parse_json_text",
+    },
+    "ledger.parsing.table": {
+        "table_of": "parse_csv_table",
+    },
+    "ledger.parsing.text": {
+        "NotUnderstood": "UnparsableInput",
+        "filled_lines": "non_empty_lines",
+        "pem_of": "decode_pem",
+        "text_of": "decode_text",
+        "utf_of": "detect_utf",
+        "written_for": "look_alike_error",
+    },
+    "ledger.parsing.xml_text": {
+        "utf8_of_xml": "xml_to_utf8",
+    },
+    "ledger.safe_text": {
+        "plain": "escape_controls",
+    },
     "ledger.state.statechange": {
         "StateChange": "StateUpdater",
     },
@@ -1095,6 +1255,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.state.value_cache": {
         "REMEMBERED_MAX_VALUES": "CACHE_MAX_VALUES",
         "RecentState": "StateCache",
+    },
+    "ledger.statement": {
+        "payload_room": "max_payload_bytes",
     },
     "ledger.store.checksummed": {
         "Acknowledged": "WriteSequenceLog",
@@ -1113,6 +1276,36 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "ledger.store.sequential_reader": {
         "InOrder": "SequentialReader",
+    },
+    "ledger.tlog.agreed_cosigners": {
+        "Agreed": "AgreedCosigners",
+        "beside": "without_validator_keys",
+    },
+    "ledger.tlog.attestation": {
+        "check_enough": "check_quorum",
+        "members": "decode_header",
+    },
+    "ledger.tlog.key_periods": {
+        "Tenure": "KeyPeriod",
+        "Tenures": "KeyPeriods",
+        "counting": "valid_periods",
+    },
+    "ledger.tlog.membership": {
+        "Change": "MembershipChange",
+        "Register": "MembershipRegister",
+        "Verb": "StepAction",
+        "appointed": "appoint_step",
+        "newcomer": "add_step",
+    },
+    "ledger.tlog.policy_succession": {
+        "policy_that_takes": "policy_for_checkpoint",
+    },
+    "ledger.tlog.receipt": {
+        "Transparent": "TransparentStatement",
+        "without_open_header": "without_unprotected_header",
+    },
+    "ledger.tlog.signed_changes": {
+        "Signatures": "ChangeSignatures",
     },
     "nodes.cli.archives.archive_lookup": {
         "FoundInArchive": "ArchiveMatch",

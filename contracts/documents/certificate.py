@@ -31,7 +31,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from comity.contracts.catalogue import kind_parts
-from comity.contracts.documents.crossing_history import DECLARATION, ESCORT, told_in_a_certificate
+from comity.contracts.documents.crossing_history import DECLARATION, ESCORT, is_certificate_kind
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import LedgerError, Malformed, Misuse
@@ -114,9 +114,9 @@ class Certificate:
         return encode((ABRIDGED_TAG, *fields, (abridged.omitted, abridged.listed, abridged.is_partial)))
 
 
-def belongs(statement: Statement, mrn: str, declarations: Iterable[str]) -> bool:
+def belongs_in_certificate(statement: Statement, mrn: str, declarations: Iterable[str]) -> bool:
     """Return whether a statement is part of the certificate of a movement with these declarations."""
-    if not told_in_a_certificate(statement.kind):
+    if not is_certificate_kind(statement.kind):
         return False
     contract = kind_parts(statement.kind)[0]
     return (contract == ESCORT and statement.sub == mrn) or (contract == DECLARATION and statement.sub in declarations)

@@ -22,8 +22,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from comity.contracts.documents.certificate import Abridgement, Certificate, belongs, parse_certificate
-from comity.contracts.documents.crossing_history import Story, tell
+from comity.contracts.documents.certificate import Abridgement, Certificate, belongs_in_certificate, parse_certificate
+from comity.contracts.documents.crossing_history import CrossingHistory, replay_history
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.errors import LedgerError, Malformed, Untrue
@@ -63,7 +63,7 @@ class CertificateReport:
     certificate: Certificate | None = None
     checkpoint: Checkpoint | None = None
     quorum: QuorumResult | None = None
-    story: Story | None = None
+    story: CrossingHistory | None = None
     record: Movement | None = None
 
     @property
@@ -292,7 +292,7 @@ def _story(report: CertificateReport, certificate: Certificate | None, times: di
         return
     genesis = certificate.genesis
     try:
-        story = tell(
+        story = replay_history(
             certificate.mrn,
             (
                 (index, times[index], statement, authority_of(genesis, statement.iss))
@@ -301,7 +301,7 @@ def _story(report: CertificateReport, certificate: Certificate | None, times: di
             frozenset(certificate.abridgement.listed if certificate.abridgement is not None else ()),
         )
         for index, statement in certificate.statements:
-            if not belongs(statement, certificate.mrn, story.plan["declarations"]):
+            if not belongs_in_certificate(statement, certificate.mrn, story.plan["declarations"]):
                 raise Untrue("story_breaks", f"entry {index}: {statement.kind} about {statement.sub} does not belong")
     except LedgerError as error:
         report.add(8, "story", Verdict.FAILS, str(error))
@@ -346,7 +346,7 @@ def _proven_record(certificate: Certificate, checkpoint: Checkpoint) -> Movement
         raise Malformed("bad_record", f"record cannot be read by this release: {error}") from error
 
 
-def _compare(story: Story, record: Movement, abridgement: Abridgement | None = None) -> None:
+def _compare(story: CrossingHistory, record: Movement, abridgement: Abridgement | None = None) -> None:
     """Raise Untrue if the record contradicts the statements, which means that some of them are missing."""
     omitted = 0 if abridgement is None else abridgement.count("escort.incident")
     found = differences(story, record, len(story.incidents) + omitted)
@@ -356,7 +356,7 @@ def _compare(story: Story, record: Movement, abridgement: Abridgement | None = N
         raise Untrue("record_differs", f"{name}: {text}")
 
 
-def differences(story: Story, record: Movement, incident_count: int) -> dict[str, str]:
+def differences(story: CrossingHistory, record: Movement, incident_count: int) -> dict[str, str]:
     """Return each fact on which the movement's record and its replayed history disagree, with both values."""
     custody = story.custody[-1]
     pairs: tuple[tuple[str, object, object], ...] = (

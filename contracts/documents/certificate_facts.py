@@ -8,7 +8,13 @@ from __future__ import annotations
 from typing import Any
 
 from comity.contracts.documents.certificate_check import CertificateReport
-from comity.contracts.documents.crossing_history import CustodyTold, DeclarationTold, SealTold, Story, Told
+from comity.contracts.documents.crossing_history import (
+    CrossingHistory,
+    CustodyPeriod,
+    DeclarationHistory,
+    HistoryEvent,
+    SealHistory,
+)
 from comity.contracts.escort.incidents import INCIDENTS
 
 Facts = dict[str, Any]
@@ -42,7 +48,7 @@ def certificate_facts(report: CertificateReport) -> Facts:
     return facts
 
 
-def _story(story: Story) -> Facts:
+def _story(story: CrossingHistory) -> Facts:
     return {
         "state": story.state,
         "departure": story.departure,
@@ -68,7 +74,7 @@ def _story(story: Story) -> Facts:
     }
 
 
-def _when(told: Told) -> Facts:
+def _when(told: HistoryEvent) -> Facts:
     return {
         "entry": told.index,
         "statement": told.statement.id_hex,
@@ -79,11 +85,11 @@ def _when(told: Told) -> Facts:
     }
 
 
-def _custody(passage: CustodyTold) -> Facts:
+def _custody(passage: CustodyPeriod) -> Facts:
     return {"authority": passage.authority, "liable": passage.liable, "since": _when(passage.since)}
 
 
-def _seal(seal: SealTold) -> Facts:
+def _seal(seal: SealHistory) -> Facts:
     return {
         "id": seal.id,
         "class": seal.seal_class,
@@ -96,7 +102,7 @@ def _seal(seal: SealTold) -> Facts:
     }
 
 
-def _incident(told: Told) -> Facts:
+def _incident(told: HistoryEvent) -> Facts:
     code = told.payload["code"]
     return {
         "code": code,
@@ -108,7 +114,7 @@ def _incident(told: Told) -> Facts:
     }
 
 
-def _declaration(declaration: DeclarationTold, parted: Told | None) -> Facts:
+def _declaration(declaration: DeclarationHistory, parted: HistoryEvent | None) -> Facts:
     return {
         "ucr": declaration.ucr,
         "status": declaration.status,

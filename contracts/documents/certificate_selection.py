@@ -23,10 +23,10 @@ from comity.contracts.documents.certificate import (
     MAX_CERTIFICATE_ENTRIES,
     MAX_CERTIFICATE_RECORD_BYTES,
     Abridgement,
-    belongs,
+    belongs_in_certificate,
 )
 from comity.contracts.documents.certificate_check import authority_of, differences
-from comity.contracts.documents.crossing_history import Story
+from comity.contracts.documents.crossing_history import CrossingHistory
 from comity.contracts.escort.record import Movement
 from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement
@@ -141,13 +141,15 @@ class StatementSelector:
         self._all_bytes = 0
         self._counts: Counter[tuple[str, str]] = Counter()
         self._samples: dict[tuple[str, str, str, str], _Samples] = {}
-        self._story: Story | None = Story(mrn)  # None once a statement does not follow from the others
+        self._story: CrossingHistory | None = CrossingHistory(
+            mrn
+        )  # None once a statement does not follow from the others
         self._paths = {subject: _Path() for subject in (mrn, *ucrs)}
         self._plan: Selected | None = None
 
     def add(self, index: int, statement: Statement) -> Selected | None:
         """Consider the next statement of the log. Return None if it has no place in this certificate."""
-        if not belongs(statement, self._mrn, self._ucrs):
+        if not belongs_in_certificate(statement, self._mrn, self._ucrs):
             return None
         selected = Selected(index, statement)
         if statement.kind == _PLAN:
@@ -180,7 +182,7 @@ class StatementSelector:
                 return self._abridged(replayed, stopped_at is not None or not self._paths[self._mrn].is_complete)
             subjects.remove(stopped_at if stopped_at != self._mrn else self._largest(subjects - {self._mrn}))
 
-    def _follow(self, story: Story, selected: Selected) -> None:
+    def _follow(self, story: CrossingHistory, selected: Selected) -> None:
         subject = selected.statement.sub
         before = story.snapshot(subject)
         if not self._take(story, selected):
@@ -196,7 +198,7 @@ class StatementSelector:
                 path.fixed = len(path.steps)
         story.forget_history()
 
-    def _take(self, story: Story, selected: Selected) -> bool:
+    def _take(self, story: CrossingHistory, selected: Selected) -> bool:
         try:
             story.take(selected.index, 0, selected.statement, authority_of(self._genesis, selected.statement.iss))
         except Untrue:
@@ -209,7 +211,7 @@ class StatementSelector:
         Return the replayed statements, and the subject that is to blame if the replay stopped early.
         """
         steps = sorted((step for each in subjects for step in self._paths[each].steps), key=lambda s: s.selected.index)
-        story = Story(self._mrn)
+        story = CrossingHistory(self._mrn)
         replayed: list[Selected] = []
         size_bytes = 0
         for step in steps:

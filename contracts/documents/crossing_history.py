@@ -51,15 +51,15 @@ def _transitions(contract: str, machine: int) -> dict[tuple[str, str], tuple[str
 _ENDED = (d.REJECTED, d.REFUSED, d.INVALIDATED, d.CLEARED)
 _MOVEMENT = _transitions(ESCORT, 0)
 # Reports rather than decisions: they count as a decision that can be undone only if they change the state.
-BESIDE = ("control", "seen", "incident", "reach_border", "resolve", "give_up")
+REPORT_EVENTS = ("control", "seen", "incident", "reach_border", "resolve", "give_up")
 # These cannot be undone; a mistake is corrected by sending the event again.
-FOR_GOOD = ("plan", "load", "seal", "reach_border")
+IRREVERSIBLE_EVENTS = ("plan", "load", "seal", "reach_border")
 _STATUS = _transitions(DECLARATION, 0)
 _RECOGNITION = _transitions(DECLARATION, 1)
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class HistoryEvent:
     """One event in a crossing's history: a statement, its position in the log, and the resulting state."""
 
     index: int
@@ -79,16 +79,16 @@ class Told:
 
 
 @dataclass(frozen=True, slots=True)
-class CustodyTold:
+class CustodyPeriod:
     """A period of custody: the authority and the liable party from the event `since` until the next period."""
 
     authority: str
     liable: str
-    since: Told
+    since: HistoryEvent
 
 
 @dataclass(slots=True)
-class SealTold:
+class SealHistory:
     """The history of one seal, from the event that attached it to the one that ended it. `state` is as in the
     record.
     """
@@ -97,17 +97,17 @@ class SealTold:
     seal_class: str
     container: str | None
     device: str | None
-    put_on: Told
+    put_on: HistoryEvent
     state: str = m.INTACT
-    ended: Told | None = None
-    readings: list[tuple[Told, str]] = field(default_factory=list)
+    ended: HistoryEvent | None = None
+    readings: list[tuple[HistoryEvent, str]] = field(default_factory=list)
 
-    def end(self, state: str, at: Told) -> None:
+    def end(self, state: str, at: HistoryEvent) -> None:
         self.state, self.ended = state, at
 
 
 @dataclass(slots=True)
-class DeclarationTold:
+class DeclarationHistory:
     """A declaration's state and history, as far as its statements were replayed. Contents are the signed payloads."""
 
     ucr: str
@@ -124,7 +124,7 @@ class DeclarationTold:
     content: Mapping[str, Any] = field(default_factory=dict)
     content_of: Statement | None = None  # the statement that declared the current content
     pending: Statement | None = None  # an undecided amendment request
-    told: list[Told] = field(default_factory=list)
+    told: list[HistoryEvent] = field(default_factory=list)
     ended_from: str = ""
 
     def reopened_to(self, rows: tuple[str, ...]) -> str:
@@ -150,13 +150,13 @@ class DeclarationTold:
         )
 
 
-class Story:
+class CrossingHistory:
     """The replayed history of one crossing. `told` lists the events of the movement and its declarations, in order."""
 
     def __init__(self, mrn: str) -> None:
         self.mrn = mrn
-        self.told: list[Told] = []
-        self.declarations: dict[str, DeclarationTold] = {}
+        self.told: list[HistoryEvent] = []
+        self.declarations: dict[str, DeclarationHistory] = {}
         self.plan: Mapping[str, Any] = {}
         self.state = ABSENT
         self.came_from = ""
@@ -165,12 +165,12 @@ class Story:
         self.truck = ""
         self.vehicle = ""
         self.containers: tuple[str, ...] = ()
-        self.custody: list[CustodyTold] = []
-        self.seals: dict[str, SealTold] = {}
-        self.incidents: list[Told] = []
-        self.masses_g: list[tuple[Told, int]] = []
-        self.discharged: Told | None = None
-        self.parted: dict[str, Told] = {}  # declarations that were taken off, or unloaded before the others
+        self.custody: list[CustodyPeriod] = []
+        self.seals: dict[str, SealHistory] = {}
+        self.incidents: list[HistoryEvent] = []
+        self.masses_g: list[tuple[HistoryEvent, int]] = []
+        self.discharged: HistoryEvent | None = None
+        self.parted: dict[str, HistoryEvent] = {}  # declarations that were taken off, or unloaded before the others
         self._at_border: set[bool] = set()  # who reported the arrival: True for the truck, False for the gate
         self._opened: frozenset[str] = frozenset()  # seals that the receiving terminal did not find intact
         self._decisions: dict[str, str] = {}
@@ -207,7 +207,7 @@ class Story:
                 if "class" not in reading:
                     self._record_seal(reading, told)
 
-    def _admit(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> Told:
+    def _admit(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> HistoryEvent:
         try:
             validate_payload(statement.kind, statement.payload)  # type: ignore[arg-type]
         except PayloadError as error:
@@ -215,12 +215,12 @@ class Story:
         if statement.id in self._ids:
             raise Untrue(_CODE, f"entry {index}, {statement.kind}, occurs twice")
         self._ids.add(statement.id)
-        return Told(index, block_time_ms, statement, authority)
+        return HistoryEvent(index, block_time_ms, statement, authority)
 
     def snapshot(self, subject: str) -> dict[str, object]:
         """Return the present condition of the movement or of a declaration, without history, as hashable values."""
         if subject != self.mrn:
-            record = self.declarations.get(subject) or DeclarationTold(subject)
+            record = self.declarations.get(subject) or DeclarationHistory(subject)
             names = (each.name for each in fields(record) if each.name not in ("told", "content"))  # see `content_of`
             return {name: _frozen(getattr(record, name)) for name in names}
         found = self._undoable_fields()
@@ -252,7 +252,7 @@ class Story:
         rule = DEADLINES.get(self.state)
         return (self.state,) if rule is None else (self.state, rule.to)
 
-    def carried(self) -> dict[str, DeclarationTold]:
+    def carried(self) -> dict[str, DeclarationHistory]:
         """Return the plan's declarations whose statements were replayed, in the plan's order."""
         named = self.plan.get("declarations", ())
         return {ucr: self.declarations[ucr] for ucr in named if ucr in self.declarations}
@@ -263,7 +263,7 @@ class Story:
 
     # ---- the movement
 
-    def _move(self, told: Told, event: str) -> Told:
+    def _move(self, told: HistoryEvent, event: str) -> HistoryEvent:
         lapsed = ""
         if (self.state, event) not in _MOVEMENT:
             rule = DEADLINES.get(self.state)
@@ -290,11 +290,11 @@ class Story:
         passes = event == "take_back" or (event in ("accept", "resolve") and to in (m.HANDED_OVER, m.DISCHARGED))
         if passes:
             to_whom = (self.departure, "carrier") if event == "take_back" else (self.destination, "receiver")
-            self.custody.append(CustodyTold(to_whom[0], self.plan[to_whom[1]], told))
+            self.custody.append(CustodyPeriod(to_whom[0], self.plan[to_whom[1]], told))
         if to == m.DISCHARGED != self.state:
             self.discharged = told
-        if to != self.state or event not in BESIDE:
-            self._before = None if passes or event in FOR_GOOD else (told.statement.id, found)
+        if to != self.state or event not in REPORT_EVENTS:
+            self._before = None if passes or event in IRREVERSIBLE_EVENTS else (told.statement.id, found)
         elif event == "resolve" or (event == "incident" and INCIDENTS[told.payload["code"]].consequence == m.HELD):
             # The last decision has had consequences, so it can no longer be undone.
             self._before = None
@@ -311,7 +311,7 @@ class Story:
             "seals": {name: (seal.state, seal.ended) for name, seal in self.seals.items()},
         }
 
-    def _undone(self, told: Told) -> Told:
+    def _undone(self, told: HistoryEvent) -> HistoryEvent:
         if self._before is None or self._before[0] != told.payload["statement"]:
             raise _does_not_follow(told, f"it does not name the last decision about movement {self.mrn}")
         found = self._before[1]
@@ -328,7 +328,7 @@ class Story:
             self.state, self.came_from = m.AT_BORDER, ""
         return _with(told, state=self.state)
 
-    def _next_state(self, told: Told, event: str) -> str:
+    def _next_state(self, told: HistoryEvent, event: str) -> str:
         """Return the state after an event, using the payload and the history if the transition has several targets."""
         payload = told.payload
         if event == "reach_border":
@@ -384,18 +384,18 @@ class Story:
             self.came_from = self.state
         return consequence
 
-    def _record_seal(self, seal: Mapping[str, Any], told: Told) -> None:
+    def _record_seal(self, seal: Mapping[str, Any], told: HistoryEvent) -> None:
         if "class" in seal:  # a new seal; otherwise this is a reading
-            new = SealTold(seal["id"], seal["class"], seal.get("container"), seal.get("device"), told)
+            new = SealHistory(seal["id"], seal["class"], seal.get("container"), seal.get("device"), told)
             if self.seals.setdefault(seal["id"], new) is not new:
                 raise _does_not_follow(told, f"seal {seal['id']} was put on before")
         elif seal["id"] in self.seals:
             self.seals[seal["id"]].readings.append((told, seal["state"]))
 
-    def _in_force(self) -> list[SealTold]:
+    def _in_force(self) -> list[SealHistory]:
         return [seal for seal in self.seals.values() if seal.state == m.INTACT]
 
-    def _planned(self, told: Told) -> None:
+    def _planned(self, told: HistoryEvent) -> None:
         payload = {"truck": "", "receiver": told.payload["carrier"], **told.payload}
         self.plan = payload
         self.departure = told.authority
@@ -403,7 +403,7 @@ class Story:
         self._on_board = tuple(payload["declarations"])
         self.truck, self.vehicle = payload["truck"], payload["vehicle"]
         self.containers = tuple(payload["containers"])
-        self.custody.append(CustodyTold(told.authority, payload["carrier"], told))
+        self.custody.append(CustodyPeriod(told.authority, payload["carrier"], told))
         self.declarations = self.carried()
         for declaration in self.declarations.values():
             if not declaration.stands():
@@ -414,20 +414,20 @@ class Story:
                 )
             self.destination = declaration.partner
 
-    def _accepted(self, told: Told) -> None:
+    def _accepted(self, told: HistoryEvent) -> None:
         self.destination = told.authority
 
-    def _on_differences(self, told: Told) -> None:
+    def _on_differences(self, told: HistoryEvent) -> None:
         self.destination = told.authority
         self._opened = frozenset(seal["id"] for seal in told.payload["seals"] if seal["state"] != m.INTACT)
 
-    def _resolved(self, told: Told) -> None:
+    def _resolved(self, told: HistoryEvent) -> None:
         if "seals" in told.payload or "unsealed" in told.payload:
             for seal in self._in_force():
                 if seal.id in self._opened:
                     seal.end(m.REPLACED if "seals" in told.payload else m.REMOVED, told)
 
-    def _on_incident(self, told: Told) -> None:
+    def _on_incident(self, told: HistoryEvent) -> None:
         self.incidents.append(told)
         rule, payload = INCIDENTS[told.payload["code"]], told.payload
         if rule.breaks_seal or rule.opens_seal:
@@ -438,7 +438,7 @@ class Story:
         if self.state != m.HELD or "vehicle" in payload:
             self._incident_vehicle = payload.get("vehicle")
 
-    def _resumed(self, told: Told) -> None:
+    def _resumed(self, told: HistoryEvent) -> None:
         payload = told.payload
         vehicle = payload.get("vehicle") or self._incident_vehicle or self.vehicle
         self._replace_open_seals(told)
@@ -460,22 +460,22 @@ class Story:
         self.containers = tuple(payload.get("containers", self.containers))
         self._vehicle_changed = False
 
-    def _record_removed_goods(self, ucrs: Iterable[str], told: Told) -> None:
+    def _record_removed_goods(self, ucrs: Iterable[str], told: HistoryEvent) -> None:
         self.parted = {**self.parted, **{ucr: told for ucr in ucrs if ucr in self._on_board}}
 
-    def _rerouted(self, told: Told) -> None:
+    def _rerouted(self, told: HistoryEvent) -> None:
         self.plan = {**self.plan, **{name: told.payload[name] for name in ("exit_post", "entry_post")}}
 
-    def _sealed(self, told: Told) -> None:
+    def _sealed(self, told: HistoryEvent) -> None:
         for seal in self._in_force():  # a repeated `seal` event replaces the earlier seals
             seal.end(m.REPLACED, told)
 
-    def _sent_back(self, told: Told) -> None:
+    def _sent_back(self, told: HistoryEvent) -> None:
         self.vehicle = told.payload.get("vehicle", self.vehicle)
         self.truck = told.payload.get("truck", self.truck)
         self._replace_open_seals(told)
 
-    def _taken_back(self, told: Told) -> None:
+    def _taken_back(self, told: HistoryEvent) -> None:
         found = {seal["id"]: seal["state"] for seal in told.payload["seals"]}
         for seal in self._in_force():
             if seal.id not in found:
@@ -486,7 +486,7 @@ class Story:
             if declaration is not None and declaration.status == d.CLEARED:
                 declaration.status, declaration.ended_from = d.RELEASED, ""
 
-    def _replace_open_seals(self, told: Told) -> None:
+    def _replace_open_seals(self, told: HistoryEvent) -> None:
         """Mark broken and opened seals as replaced when the movement resumes, with new seals or a reason for none."""
         for seal in self.seals.values():
             if seal.state in (m.BROKEN, m.OPENED):
@@ -497,7 +497,7 @@ class Story:
         unloaded = payload.get("declarations", self._on_board)
         return tuple(ucr for ucr in self._on_board if ucr not in unloaded)
 
-    def _unloaded(self, told: Told) -> None:
+    def _unloaded(self, told: HistoryEvent) -> None:
         becomes = {m.INTACT: m.REMOVED, m.BROKEN: m.BROKEN, m.MISSING: m.MISSING}
         found = {seal["id"]: seal["state"] for seal in told.payload.get("seals", ())}
         for seal in self._in_force():
@@ -509,9 +509,9 @@ class Story:
 
     # ---- its declarations
 
-    def _declare(self, told: Told, event: str) -> Told:
+    def _declare(self, told: HistoryEvent, event: str) -> HistoryEvent:
         ucr = told.statement.sub
-        record = self.declarations.setdefault(ucr, DeclarationTold(ucr))
+        record = self.declarations.setdefault(ucr, DeclarationHistory(ucr))
         if event in IMPORT_SCHEMAS:  # the partner's import procedure does not affect the crossing
             told = _with(told, state=record.status)
             record.told.append(told)
@@ -541,7 +541,7 @@ class Story:
         record.told.append(told)
         return told
 
-    def _declare_content(self, record: DeclarationTold, told: Told, event: str) -> None:
+    def _declare_content(self, record: DeclarationHistory, told: HistoryEvent, event: str) -> None:
         declares: Statement | None = None
         if event == "lodge":
             record.home, record.partner = told.payload["home"], told.payload["partner"]
@@ -564,7 +564,7 @@ class Story:
 
 
 def _frozen(value: object) -> object:
-    if isinstance(value, Told):
+    if isinstance(value, HistoryEvent):
         return value.index
     if isinstance(value, Statement):
         return value.id
@@ -575,8 +575,8 @@ def _frozen(value: object) -> object:
     return frozenset(value) if isinstance(value, set) else value
 
 
-def _with(told: Told, *, state: str = "", lapsed: str = "") -> Told:
-    return Told(
+def _with(told: HistoryEvent, *, state: str = "", lapsed: str = "") -> HistoryEvent:
+    return HistoryEvent(
         told.index, told.block_time_ms, told.statement, told.authority, state or told.state, lapsed or told.lapsed
     )
 
@@ -585,7 +585,7 @@ def _format_state(state: str) -> str:
     return "not there yet" if state == ABSENT else state.replace("_", " ")
 
 
-def _does_not_follow(told: Told, why: str) -> Untrue:
+def _does_not_follow(told: HistoryEvent, why: str) -> Untrue:
     return Untrue(
         _CODE, f"entry {told.index}, {told.statement.kind}, does not follow from the statements before it: {why}"
     )
@@ -593,32 +593,34 @@ def _does_not_follow(told: Told, why: str) -> Untrue:
 
 _RECOGNITION_EVENTS = frozenset(event for _, event in _RECOGNITION)
 _EFFECTS = {
-    "plan": Story._planned,
-    "seal": Story._sealed,
-    "send_back": Story._sent_back,
-    "take_back": Story._taken_back,
-    "accept": Story._accepted,
-    "accept_with_differences": Story._on_differences,
-    "resolve": Story._resolved,
-    "incident": Story._on_incident,
-    "resume": Story._resumed,
-    "reroute": Story._rerouted,
-    "unload": Story._unloaded,
+    "plan": CrossingHistory._planned,
+    "seal": CrossingHistory._sealed,
+    "send_back": CrossingHistory._sent_back,
+    "take_back": CrossingHistory._taken_back,
+    "accept": CrossingHistory._accepted,
+    "accept_with_differences": CrossingHistory._on_differences,
+    "resolve": CrossingHistory._resolved,
+    "incident": CrossingHistory._on_incident,
+    "resume": CrossingHistory._resumed,
+    "reroute": CrossingHistory._rerouted,
+    "unload": CrossingHistory._unloaded,
 }
 
 
-def told_in_a_certificate(kind: str) -> bool:
+def is_certificate_kind(kind: str) -> bool:
     """Return whether certificates include this kind: all movement and declaration statements except positions."""
     return kind_parts(kind)[0] in (ESCORT, DECLARATION) and kind != POSITION
 
 
-def tell(mrn: str, statements: Iterable[tuple[int, int, Statement, str]], listed: Container[int] = ()) -> Story:
+def replay_history(
+    mrn: str, statements: Iterable[tuple[int, int, Statement, str]], listed: Container[int] = ()
+) -> CrossingHistory:
     """Replay statements in log order and return the crossing's history. Raises Untrue if they are inconsistent.
 
     Each item is an entry index, a block time, a statement and its signer's authority. Statements whose index is in
     `listed` are shown but not replayed.
     """
-    story = Story(mrn)
+    story = CrossingHistory(mrn)
     for index, block_time_ms, statement, authority in statements:
         (story.list_only if index in listed else story.take)(index, block_time_ms, statement, authority)
     if not story.plan:

@@ -40,11 +40,11 @@ from comity.ledger.tlog.attestation import (
     ALG,
     CONTENT_TYPE,
     KID,
-    check_enough,
     check_kids,
     check_log,
+    check_quorum,
+    decode_header,
     kid_of,
-    members,
     period_of,
     witness_of,
 )
@@ -97,7 +97,7 @@ _DANGEROUS = "dangerous"
 
 
 @dataclass(frozen=True, slots=True)
-class PassedDeclaration:
+class PassDeclaration:
     """The status of one declaration in a pass. `planned` is the version that the movement was planned with."""
 
     ucr: str
@@ -140,7 +140,7 @@ class PassFacts:
     vehicle: str
     containers: tuple[str, ...]
     seals: tuple[str, ...]  # in force
-    declarations: tuple[PassedDeclaration, ...]
+    declarations: tuple[PassDeclaration, ...]
     # UN number, class and packing group of the dangerous goods, each once. Omitted from the encoding if empty.
     dangerous: tuple[tuple[str, str, str], ...] = ()
 
@@ -241,7 +241,7 @@ def parse_pass(data: bytes) -> CrossingPass:
 def _parse_signer(value: cbor.Value) -> tuple[bytes, bytes]:
     if type(value) is not list or len(value) != 3 or type(value[0]) is not bytes or value[1] != {}:
         raise _bad("signature of a pass must be an array of header, empty map and signature")
-    header = members("bad_pass", "header of a signature", value[0], {ALG, KID}, MAX_PASS_HEADER_BYTES)
+    header = decode_header("bad_pass", "header of a signature", value[0], {ALG, KID}, MAX_PASS_HEADER_BYTES)
     kid, signature = header[KID], value[2]
     if header[ALG] != EDDSA or type(kid) is not bytes:
         raise _bad(f"signature of a pass must use algorithm {EDDSA} and name a kid")
@@ -350,7 +350,7 @@ def _dangers(values: dict[str | int, cbor.Value]) -> tuple[tuple[str, str, str],
     return tuple(found)
 
 
-def _declaration(value: cbor.Value) -> PassedDeclaration:
+def _declaration(value: cbor.Value) -> PassDeclaration:
     if type(value) is not list or len(value) != 6:
         raise _bad("a declaration of a pass must be an array of six")
     ucr, planned, version, status, recognition, recognised = value
@@ -360,7 +360,7 @@ def _declaration(value: cbor.Value) -> PassedDeclaration:
         if type(number) is not int or not 0 <= number <= MAX_TREE_SIZE:
             raise _bad(f"{name} version of a declaration must be a number: got {number!r:.40}")
         numbers.append(number)
-    return PassedDeclaration(
+    return PassDeclaration(
         _parsed(parse_ucr, ucr, "ucr"),
         numbers[0],
         numbers[1],
@@ -386,7 +386,7 @@ def verify_signatures(crossing: CrossingPass, policy: Policy) -> tuple[str, ...]
         if witness is not None:
             witness.key.verify(pass_message(payload, kid), signature)
             names.append(witness.name)
-    check_enough(policy, names)
+    check_quorum(policy, names)
     if end is not None:
         end.check_tree("the pass", crossing.facts.size, crossing.facts.root)
         end.check_time("the pass", crossing.facts.as_of_s)

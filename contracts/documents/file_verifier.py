@@ -16,13 +16,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from comity.contracts.documents._retired_keys import check_against_pin
-from comity.contracts.documents.verification import Checks, Context, Verification
+from comity.contracts.documents.verification import CheckList, Context, Verification
 
-__all__ = ["KINDS", "Checks", "Context", "Kind", "Verification", "all_not_checked", "kind_of", "verify_file"]
+__all__ = ["KINDS", "CheckList", "Context", "FileKind", "Verification", "all_not_checked", "kind_of", "verify_file"]
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class FileKind:
     """A kind of verifiable file: its name, description, usual suffix and size limit, and how to detect and check it."""
 
     name: str
@@ -39,7 +39,7 @@ class Kind:
 _COMPRESSED = (b"PK\x03\x04", b"\x1f\x8b")
 
 
-def kind_of(data: bytes, name: str = "") -> Kind | None:
+def kind_of(data: bytes, name: str = "") -> FileKind | None:
     """Detect a file's kind by its content, or else by its name. Return None if neither is recognised."""
     for kind in KINDS:
         if kind.sniff(data):
@@ -61,7 +61,7 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
         The checks and the facts in the file. Trust the facts only if `holds` is true.
     """
     kind = kind_of(data, name)
-    checks = Checks()
+    checks = CheckList()
     if kind is None:
         known = ", ".join(f"{each.what} ({each.suffix})" for each in KINDS)
         packed = "a compressed file, unpack it first; " if data.startswith(_COMPRESSED) else ""
@@ -95,7 +95,7 @@ def _check_tlog_proof(data: bytes, context: Context) -> Verification:
     from comity.ledger.tlog.proof_check import NOT_CHECKED, check_proof
 
     if context.statement is None:
-        checks = Checks()
+        checks = CheckList()
         checks.fails("statement", "a proof needs its statement, which is a separate file: name it")
         return Verification("tlog-proof", checks.made, NOT_CHECKED)
     report = check_proof(context.policy, data, context.statement)
@@ -200,8 +200,8 @@ def _check_crossing(data: bytes, context: Context) -> Verification:
     return found
 
 
-KINDS: tuple[Kind, ...] = (
-    Kind(
+KINDS: tuple[FileKind, ...] = (
+    FileKind(
         "tlog-proof",
         "the proof of a statement, C2SP tlog-proof",
         ".tlog-proof",
@@ -210,7 +210,7 @@ KINDS: tuple[Kind, ...] = (
         _check_tlog_proof,
         needs_statement=True,
     ),
-    Kind(
+    FileKind(
         "transparent-statement",
         "a statement with its COSE receipts, RFC 9943",
         ".cose",
@@ -218,7 +218,7 @@ KINDS: tuple[Kind, ...] = (
         lambda data: _unprotected_header_start(data) == _RECEIPTS_HEADER,
         _check_transparent,
     ),
-    Kind(
+    FileKind(
         "receipt",
         "the COSE receipt of one validator, RFC 9942",
         ".receipt",
@@ -227,7 +227,7 @@ KINDS: tuple[Kind, ...] = (
         _check_receipt,
         needs_statement=True,
     ),
-    Kind(
+    FileKind(
         "status-proof",
         "the proof of a record's present state",
         ".status-proof",
@@ -235,7 +235,7 @@ KINDS: tuple[Kind, ...] = (
         lambda data: data.startswith(_STATUS_PROOF),
         _check_status_proof,
     ),
-    Kind(
+    FileKind(
         "pass",
         "a crossing pass",
         ".pass",
@@ -243,7 +243,7 @@ KINDS: tuple[Kind, ...] = (
         _is_pass,
         _check_pass,
     ),
-    Kind(
+    FileKind(
         "evidence",
         "evidence against signers",
         ".evidence",
@@ -251,7 +251,7 @@ KINDS: tuple[Kind, ...] = (
         lambda data: _EVIDENCE in data[:_EVIDENCE_WITHIN_BYTES] and data[:1] in (b"\xa3", b"\xa4", b"\xa5"),
         _check_evidence,
     ),
-    Kind(
+    FileKind(
         "crossing",
         "a crossing certificate",
         ".crossing",

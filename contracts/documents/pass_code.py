@@ -4,7 +4,7 @@ Many readers deliver only text: a phone's browser returns nothing for bytes that
 counter acts as a keyboard. In alphanumeric mode, the text needs hardly more room than the bytes.
 
 Each pass has one text. Line breaks, a byte order mark and lower case (Caps Lock) are tolerated. If the keyboard layout
-was Russian, `WrongKeyboard` says what to do, so that nobody suspects the truck. Nothing is verified here.
+was Russian, `WrongKeyboardLayout` says what to do, so that nobody suspects the truck. Nothing is verified here.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import Final
 
 from comity.ledger.errors import Malformed
-from comity.ledger.parsing.text import NotUnderstood, text_of
+from comity.ledger.parsing.text import UnparsableInput, decode_text
 
 ALPHABET: Final = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:"
 # The capacity of a version 40 QR code in this mode, at the lowest level of error correction.
@@ -26,7 +26,7 @@ _FIRST_BYTES = (b":", b"\xef", b"\xff", b"\xfe", b"\xd0")
 _VALUES = {letter: value for value, letter in enumerate(ALPHABET)}
 
 
-def code_of(data: bytes) -> str:
+def encode_pass_code(data: bytes) -> str:
     """Encode a pass as base45 text for a QR code."""
     letters = []
     for at in range(0, len(data), 2):
@@ -38,7 +38,7 @@ def code_of(data: bytes) -> str:
     return "".join(letters)
 
 
-class WrongKeyboard(Malformed):
+class WrongKeyboardLayout(Malformed):
     """A QR code was scanned while the keyboard layout was Russian, so its text is garbled."""
 
 
@@ -48,8 +48,8 @@ def scanned_text(data: bytes) -> str | None:
         return None
     try:
         # A mail program breaks long lines, and an editor adds empty ones.
-        text = "".join(line.strip("\t") for line in text_of(data).split("\n") if line.strip()).upper()
-    except NotUnderstood:
+        text = "".join(line.strip("\t") for line in decode_text(data).split("\n") if line.strip()).upper()
+    except UnparsableInput:
         return None
     return text if text.startswith((_START, _START_IN_RUSSIAN)) else None
 
@@ -58,12 +58,12 @@ def check_keyboard(data: bytes) -> None:
     """Raise WrongKeyboard if the bytes are a pass that was scanned with a Russian keyboard layout."""
     text = scanned_text(data)
     if text is not None and text.startswith(_START_IN_RUSSIAN):
-        raise WrongKeyboard(
+        raise WrongKeyboardLayout(
             "wrong_keyboard", "the scanner typed on a Russian keyboard: switch the keyboard to English and scan again"
         )
 
 
-def pass_of(data: bytes) -> bytes:
+def decode_pass_code(data: bytes) -> bytes:
     """Decode the text of a scanned QR code to a pass; return other data unchanged. Raises Malformed if it is
     damaged.
     """

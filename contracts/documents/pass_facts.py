@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from comity.contracts.declaration.record import RECOGNISED, declaration_key, decode_declaration
-from comity.contracts.documents.crossing_pass import MAX_DANGERS, MAX_TRUCK_KEYS, PassedDeclaration, PassFacts
+from comity.contracts.documents.crossing_pass import MAX_DANGERS, MAX_TRUCK_KEYS, PassDeclaration, PassFacts
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.kernel.parameters import parameter_value
 from comity.contracts.registry.record import decode_participant, participant_key
@@ -72,13 +72,13 @@ def _keys_of(get: Callable[[str], bytes | None], bearer: str, time_ms: int) -> t
     return tuple(usable[-MAX_TRUCK_KEYS:])
 
 
-def _passed(get: Callable[[str], bytes | None], ucr: str, planned: int) -> PassedDeclaration:
+def _passed(get: Callable[[str], bytes | None], ucr: str, planned: int) -> PassDeclaration:
     raw = get(declaration_key(ucr))
     if raw is None:
-        return PassedDeclaration(ucr, planned, planned, "unknown", "unknown", 0)
+        return PassDeclaration(ucr, planned, planned, "unknown", "unknown", 0)
     record = decode_declaration(raw)
     recognition = record.recognition
     if record.recognised_under_way():
         # Corrected since planning: the movement continues under the planned version, which the recognition covers.
-        return PassedDeclaration(ucr, planned, planned, record.status, RECOGNISED, planned)
-    return PassedDeclaration(ucr, planned, record.version, record.status, recognition.state, recognition.version)
+        return PassDeclaration(ucr, planned, planned, record.status, RECOGNISED, planned)
+    return PassDeclaration(ucr, planned, record.version, record.status, recognition.state, recognition.version)

@@ -25,8 +25,8 @@ from comity.contracts.documents.crossing_pass import (
     parse_pass,
     verify_signatures,
 )
-from comity.contracts.documents.pass_code import pass_of
-from comity.contracts.documents.verification import Checks, Context, Verification
+from comity.contracts.documents.pass_code import decode_pass_code
+from comity.contracts.documents.verification import CheckList, Context, Verification
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id, parse_ucr
 from comity.ledger import time_format
 from comity.ledger.errors import Malformed, Untrue
@@ -41,24 +41,24 @@ from comity.ledger.tlog.policy import Pin, Policy, QuorumResult, parse_policy
 from comity.ledger.tlog.proof_check import NOT_CHECKED as OF_A_STATEMENT
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.receipt import (
-    Transparent,
+    TransparentStatement,
     parse_receipt,
     parse_transparent,
     verify_receipts,
-    without_open_header,
+    without_unprotected_header,
 )
 
-BAD = (Malformed, Untrue)
-OF_RECEIPTS = (
+VERIFICATION_ERRORS = (Malformed, Untrue)
+RECEIPT_NOT_CHECKED = (
     *OF_A_STATEMENT,
     "when it was written to the ledger: a receipt has no time; the tlog-proof has the times of both sides",
     "its number, and the size of the ledger: a receipt signs only the root; a tlog-proof proves both",
 )
-OF_A_STATUS = (
+STATUS_NOT_CHECKED = (
     "whether the record has changed since the checkpoint: ask for a new proof, and compare",
     "what is not on the ledger: hidden fields, and everything that was never sent",
 )
-OF_A_PASS = (
+PASS_NOT_CHECKED = (
     "what happened since it was signed: a gate without a network learns of a suspension when the pass has expired",
     "whether it was shown before, here or at another gate: keep a list of the passes let through until they expire",
 )
@@ -74,7 +74,7 @@ def time_text(at_s: int) -> str:
     return time_format.time_text(at_s, _SECONDS)
 
 
-def _policy(checks: Checks, context: Context) -> Policy | None:
+def _policy(checks: CheckList, context: Context) -> Policy | None:
     try:
         policy = parse_policy(context.policy)
     except Malformed as error:
@@ -89,7 +89,7 @@ def _policy(checks: Checks, context: Context) -> Policy | None:
 
 def check_transparent(data: bytes, context: Context) -> Verification:
     """Verify a statement with its attached COSE receipts."""
-    checks = Checks()
+    checks = CheckList()
     policy = _policy(checks, context)
     transparent = None
     try:
@@ -100,12 +100,12 @@ def check_transparent(data: bytes, context: Context) -> Verification:
         checks.fails("statement", f"{error}{without}")
     tree, pin = _receipts(checks, transparent, policy)
     facts = _transparent_facts(transparent)
-    return Verification("transparent-statement", checks.made, OF_RECEIPTS, facts, tree=tree, pin=pin)
+    return Verification("transparent-statement", checks.made, RECEIPT_NOT_CHECKED, facts, tree=tree, pin=pin)
 
 
 def check_receipt(data: bytes, context: Context) -> Verification:
     """Verify a single receipt for the statement in `context`. One receipt is enough only if the policy allows it."""
-    checks = Checks()
+    checks = CheckList()
     policy = _policy(checks, context)
     receipt = statement = None
     try:
@@ -117,13 +117,15 @@ def check_receipt(data: bytes, context: Context) -> Verification:
         checks.fails("statement", "a receipt needs its statement, which is a separate file: name it")
     else:
         try:
-            statement = parse_statement(without_open_header(context.statement))
+            statement = parse_statement(without_unprotected_header(context.statement))
             checks.holds("statement", _describe_statement(statement))
         except Malformed as error:
             checks.fails("statement", error)
-    transparent = None if receipt is None or statement is None else Transparent(statement, (receipt,))
+    transparent = None if receipt is None or statement is None else TransparentStatement(statement, (receipt,))
     tree, pin = _receipts(checks, transparent, policy)
-    return Verification("receipt", checks.made, OF_RECEIPTS, _transparent_facts(transparent), tree=tree, pin=pin)
+    return Verification(
+        "receipt", checks.made, RECEIPT_NOT_CHECKED, _transparent_facts(transparent), tree=tree, pin=pin
+    )
 
 
 def _describe_statement(statement: Statement) -> str:
@@ -138,7 +140,7 @@ def _is_bare(data: bytes) -> bool:
 
 
 def _receipts(
-    checks: Checks, transparent: Transparent | None, policy: Policy | None
+    checks: CheckList, transparent: TransparentStatement | None, policy: Policy | None
 ) -> tuple[Checkpoint | None, Pin | None]:
     """Check the receipts. If retired validators signed them, return their tree and the end of their period."""
     if transparent is None or policy is None:
@@ -156,7 +158,7 @@ def _receipts(
             tree = Checkpoint(first.origin, first.size, inclusion_root(first.index, first.size, leaf, first.hashes))
             end.check_tree("the receipt", tree.size, tree.root)
             end.check_statement(transparent.statement.iat_s)
-    except BAD as error:
+    except VERIFICATION_ERRORS as error:
         checks.fails("receipts", error)
         checks.not_reached("quorum", "valid receipts")
         return None, None
@@ -172,17 +174,17 @@ def _receipts(
     return tree, end
 
 
-def _check_quorum(checks: Checks, policy: Policy, signed: tuple[str, ...]) -> None:
-    from comity.ledger.tlog.attestation import check_enough
+def _check_quorum(checks: CheckList, policy: Policy, signed: tuple[str, ...]) -> None:
+    from comity.ledger.tlog.attestation import check_quorum
 
     try:
-        check_enough(policy, signed)
+        check_quorum(policy, signed)
         checks.holds("quorum", f"{policy.quorum}: signed by {', '.join(signed)}")
     except Untrue as error:
         checks.fails("quorum", error)
 
 
-def _transparent_facts(transparent: Transparent | None) -> dict[str, Any]:
+def _transparent_facts(transparent: TransparentStatement | None) -> dict[str, Any]:
     if transparent is None:
         return {}
     statement = transparent.statement
@@ -213,7 +215,7 @@ _NAMES: dict[str, Callable[[str], object]] = {
 
 def check_status_proof(data: bytes, context: Context) -> Verification:
     """Verify a status proof: the value, or the absence, of one record in the state."""
-    checks = Checks()
+    checks = CheckList()
     policy = _policy(checks, context)
     proof = None
     try:
@@ -238,7 +240,7 @@ def check_status_proof(data: bytes, context: Context) -> Verification:
             "cosigned_at_s": dict(result.timestamps) if result else {},
             "record": _view(checks, proof),
         }
-    found = Verification("status-proof", checks.made, OF_A_STATUS, facts)
+    found = Verification("status-proof", checks.made, STATUS_NOT_CHECKED, facts)
     if result is not None:
         found.tree, found.pin = result.checkpoint, result.pin
     return _with_summary(found, _status_summary(proof, facts) if found.holds else "")
@@ -273,7 +275,7 @@ def _check_key(proof: StatusProof) -> None:
         raise Malformed("bad_status_proof", f"key is not a valid record name: {error}") from error
 
 
-def _check_checkpoint(checks: Checks, policy: Policy | None, proof: StatusProof | None) -> QuorumResult | None:
+def _check_checkpoint(checks: CheckList, policy: Policy | None, proof: StatusProof | None) -> QuorumResult | None:
     if policy is None or proof is None:
         checks.not_reached("checkpoint", "a policy and a status proof")
         return None
@@ -282,7 +284,7 @@ def _check_checkpoint(checks: Checks, policy: Policy | None, proof: StatusProof 
         result.check()
         if result.pin is not None:
             result.pin.check_time("its block", proof.block.time_ms // 1000)
-    except BAD as error:
+    except VERIFICATION_ERRORS as error:
         checks.fails("checkpoint", error)
         return None
     signed = ", ".join(time_format.signed_text(name, at_s, _SECONDS) for name, at_s in result.timestamps.items())
@@ -291,33 +293,33 @@ def _check_checkpoint(checks: Checks, policy: Policy | None, proof: StatusProof 
     return result
 
 
-def _block(checks: Checks, proof: StatusProof | None) -> None:
+def _block(checks: CheckList, proof: StatusProof | None) -> None:
     if proof is None:
         checks.not_reached("block", "a status proof")
         return
     try:
         verify_block_record(proof, proof.checkpoint)
-    except BAD as error:
+    except VERIFICATION_ERRORS as error:
         checks.fails("block", error)
         return
     when = time_text(proof.block.time_ms // 1000)
     checks.holds("block", f"block {proof.block.height} of {when} is the last entry of that tree")
 
 
-def _record_proven(checks: Checks, proof: StatusProof | None) -> None:
+def _record_proven(checks: CheckList, proof: StatusProof | None) -> None:
     if proof is None:
         checks.not_reached("record", "a status proof")
         return
     try:
         verify_state_proof(proof.block.state_root, proof.key, proof.value, proof.state_proof)
-    except BAD as error:
+    except VERIFICATION_ERRORS as error:
         checks.fails("record", error)
         return
     said = "has no record" if proof.value is None else "has exactly this record"
     checks.holds("record", f"the state after that block {said} under {proof.key}")
 
 
-def _view(checks: Checks, proof: StatusProof) -> dict[str, Any] | None:
+def _view(checks: CheckList, proof: StatusProof) -> dict[str, Any] | None:
     prefix = proof.key.partition("/")[0]
     # An unverified record is untrusted input, so it is not even decoded.
     if (
@@ -388,11 +390,11 @@ def _describe_roles(value: bytes, time_ms: int) -> str:
 
 def check_pass(data: bytes, context: Context) -> Verification:
     """Verify a crossing pass against the time, and the vehicle and load observed, in `context`."""
-    checks = Checks()
+    checks = CheckList()
     policy = _policy(checks, context)
     crossing = None
     try:
-        crossing = parse_pass(pass_of(data))
+        crossing = parse_pass(decode_pass_code(data))
         facts = crossing.facts
         checks.holds("format", f"movement {facts.mrn} on {facts.vehicle}, {facts.exit_post} to {facts.entry_post}")
     except Malformed as error:
@@ -401,7 +403,7 @@ def check_pass(data: bytes, context: Context) -> Verification:
     if crossing is None:
         for name in ("time", "movement", "goods"):
             checks.not_reached(name, "a pass")
-        return Verification("pass", checks.made, OF_A_PASS)
+        return Verification("pass", checks.made, PASS_NOT_CHECKED)
     not_checked = _check_pass_facts(checks, crossing, context)
     found = Verification("pass", checks.made, not_checked, pass_view(crossing))
     if policy is not None:
@@ -410,13 +412,13 @@ def check_pass(data: bytes, context: Context) -> Verification:
     return _with_summary(found, _pass_summary(crossing))
 
 
-def _pass_signatures(checks: Checks, crossing: CrossingPass | None, policy: Policy | None) -> None:
+def _pass_signatures(checks: CheckList, crossing: CrossingPass | None, policy: Policy | None) -> None:
     if crossing is None or policy is None:
         checks.not_reached("signatures", "a policy and a pass")
         return
     try:
         names = verify_signatures(crossing, policy)
-    except BAD as error:
+    except VERIFICATION_ERRORS as error:
         checks.fails("signatures", error)
         return
     facts = crossing.facts
@@ -425,7 +427,7 @@ def _pass_signatures(checks: Checks, crossing: CrossingPass | None, policy: Poli
     )
 
 
-def _check_pass_facts(checks: Checks, crossing: CrossingPass, context: Context) -> tuple[str, ...]:
+def _check_pass_facts(checks: CheckList, crossing: CrossingPass, context: Context) -> tuple[str, ...]:
     """Check the pass's facts against the time and the gate's observations. Return what was not checked."""
     facts = crossing.facts
     try:
@@ -449,7 +451,7 @@ def _check_pass_facts(checks: Checks, crossing: CrossingPass, context: Context) 
     else:
         named = ", ".join(f"{each.ucr} (version {each.version})" for each in facts.declarations)
         checks.holds("goods", f"released, recognised in the version planned with, not suspended: {named}")
-    not_checked = list(OF_A_PASS)
+    not_checked = list(PASS_NOT_CHECKED)
     if len(facts.dangerous) == MAX_DANGERS:
         not_checked.append(f"further dangerous goods: a pass lists at most {MAX_DANGERS}; read the declarations")
     if context.vehicle is None:
@@ -465,7 +467,7 @@ def _check_pass_facts(checks: Checks, crossing: CrossingPass, context: Context) 
     return (*not_checked, _KEY_NOT_CHECKED)
 
 
-def _check_observed(checks: Checks, what: str, said: tuple[str, ...], seen: tuple[str, ...]) -> None:
+def _check_observed(checks: CheckList, what: str, said: tuple[str, ...], seen: tuple[str, ...]) -> None:
     try:
         check_seen(what, said, seen)
         checks.holds(what, f"as seen: {', '.join(sorted(seen)) or 'none'}")

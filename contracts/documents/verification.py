@@ -65,7 +65,7 @@ class Verification:
         return bool(self.checks) and all(check.verdict is Verdict.HOLDS for check in self.checks)
 
 
-class Checks:
+class CheckList:
     """Builds a list of checks, numbering them in the order in which they are added."""
 
     def __init__(self) -> None:

@@ -17,7 +17,7 @@ from comity.contracts.governance.changes import fields_of, topic_of
 from comity.contracts.governance.record import IN_FORCE, SCHEDULE, Proposal, last_change_key, load_proposal, pending_key
 from comity.contracts.kernel.working_set import StateView, UnreadableRecord, WorkingSet
 from comity.contracts.registry.record import load_authority
-from comity.ledger.tlog.key_periods import Tenure, Tenures, counting
+from comity.ledger.tlog.key_periods import KeyPeriod, KeyPeriods, valid_periods
 
 # This key is rewritten whenever a proposal is approved, withdrawn or takes effect, so it can invalidate a cache.
 INVALIDATION_KEY = SCHEDULE
@@ -41,14 +41,14 @@ class PendingKey:
 class AuthorityKeys:
     """The history of the log keys and CAs of all authorities, oldest first for each authority."""
 
-    log_keys: Tenures
-    cas: Tenures
+    log_keys: KeyPeriods
+    cas: KeyPeriods
     log_keys_waiting: tuple[PendingKey, ...] = ()
     cas_waiting: tuple[PendingKey, ...] = ()
 
     def log_keys_at(self, authority: str, height: int, time_ms: int) -> tuple[bytes, ...]:
         """Return the authority's log keys that are valid at this height and time, current key first."""
-        return tuple(each.value for each in counting(self.log_keys.get(authority, ()), height, time_ms))
+        return tuple(each.value for each in valid_periods(self.log_keys.get(authority, ()), height, time_ms))
 
     def log_keys_of_all_at(self, height: int, time_ms: int) -> dict[str, tuple[bytes, ...]]:
         """Return the result of `log_keys_at` for each authority, by name."""
@@ -62,7 +62,7 @@ class AuthorityKeys:
         """Return the hashes of the authority's CA certificates that are valid at this height and time, current one
         first.
         """
-        return tuple(each.value for each in counting(self.cas.get(authority, ()), height, time_ms))
+        return tuple(each.value for each in valid_periods(self.cas.get(authority, ()), height, time_ms))
 
 
 def read_authority_keys(state: StateView, authorities: Iterable[str]) -> AuthorityKeys:
@@ -76,7 +76,7 @@ def read_authority_keys(state: StateView, authorities: Iterable[str]) -> Authori
     )
 
 
-def _key_history(working: WorkingSet, kind: str, name: str) -> tuple[Tenure, ...]:
+def _key_history(working: WorkingSet, kind: str, name: str) -> tuple[KeyPeriod, ...]:
     authority = load_authority(working, name)
     if authority is None:
         return ()
@@ -84,7 +84,7 @@ def _key_history(working: WorkingSet, kind: str, name: str) -> tuple[Tenure, ...
     row = working.row(last_change_key(topic))
     value: bytes = getattr(authority, _FIELD[kind])
     proposal_id = None if row is None else str(row[0])
-    found: list[Tenure] = []
+    found: list[KeyPeriod] = []
     ended: tuple[int | None, int | None] = (None, None)
     while proposal_id is not None:
         proposal = load_proposal(working, proposal_id)
@@ -93,11 +93,11 @@ def _key_history(working: WorkingSet, kind: str, name: str) -> tuple[Tenure, ...
             raise UnreadableRecord(
                 f"{topic}: the state attributes {value.hex()} to proposal {proposal_id}, which did not set it"
             )
-        found.append(Tenure(name, value, proposal.since_height, *ended, proposal=proposal.id))
+        found.append(KeyPeriod(name, value, proposal.since_height, *ended, proposal=proposal.id))
         fields = fields_of(change)
         ended = (proposal.since_height, proposal.since_ms + (fields["overlap_s"] or 0) * 1000)
         value, proposal_id = fields["from"], _previous_proposal(proposal, topic)
-    return (*reversed([*found, Tenure(name, value, 0, *ended)]),)
+    return (*reversed([*found, KeyPeriod(name, value, 0, *ended)]),)
 
 
 def _previous_proposal(proposal: Proposal, topic: str) -> str | None:

@@ -10,7 +10,7 @@ from hashlib import sha256
 
 from comity.contracts.governance.record import last_change_key
 from comity.contracts.kernel.working_set import StateView, UnreadableRecord, WorkingSet
-from comity.ledger.tlog.agreed_cosigners import Agreed
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 
 EXTRA_COSIGNERS_KEY = "governed/further"
 TOPIC = "further_cosigners"
@@ -32,7 +32,7 @@ def fingerprint(text: str | None) -> bytes | None:
     return None if text is None else sha256(text.encode()).digest()
 
 
-def read_agreed_cosigners(state: StateView) -> Agreed | None:
+def read_agreed_cosigners(state: StateView) -> AgreedCosigners | None:
     """Return the agreed extra cosigners and the height from which they apply, or None. Raises UnreadableRecord."""
     working = WorkingSet(state)
     text = agreed_text(working)
@@ -41,4 +41,4 @@ def read_agreed_cosigners(state: StateView) -> Agreed | None:
     row = working.row(last_change_key(TOPIC))
     if row is None:
         raise UnreadableRecord(f"{EXTRA_COSIGNERS_KEY}: the state names no proposal that set it")
-    return Agreed(text, int(row[1]), int(row[2]), str(row[0]))
+    return AgreedCosigners(text, int(row[1]), int(row[2]), str(row[0]))

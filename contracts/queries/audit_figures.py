@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from comity.contracts.queries.dwell import DAY_MS, INTERVALS, TRACKED_KINDS, Measurement, PassageState, advance_state
-from comity.ledger.audit.chunks import Chunk
+from comity.ledger.audit.chunks import CheckedBundle
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis
 
@@ -80,7 +80,7 @@ class AuditStatistics:
     _contracts: set[str] = field(default_factory=set)
     _finished: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
 
-    def observe(self, chunk: Chunk, skip: int) -> None:
+    def observe(self, chunk: CheckedBundle, skip: int) -> None:
         """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""
         for parsed in chunk.entries[skip:]:
             if isinstance(parsed, tuple):

@@ -6,7 +6,7 @@ one signature valid for many messages. libsodium itself refuses a signature whos
 can turn a signature into another one for the same message.
 
 Versions of libsodium disagree about keys and signatures with a small-order component, and two validators that disagree
-would fork the ledger. So the library must pass a self-test (`require_fit`) before anything is verified.
+would fork the ledger. So the library must pass a self-test (`check_libsodium`) before anything is verified.
 
 The pre-hashed and context variants and Ed448 are not supported.
 """
@@ -57,12 +57,12 @@ _MIXED_SIGNATURE = bytes.fromhex(
 )
 
 
-class UnfitLibrary(RuntimeError):
+class IncompatibleLibsodium(RuntimeError):
     """The installed libsodium accepts different keys or signatures than other validators do, so it must not be used."""
 
 
 @cache
-def require_fit() -> None:
+def check_libsodium() -> None:
     """Raise UnfitLibrary unless libsodium passes the self-test. Runs once per process and costs about three
     signatures.
     """
@@ -74,7 +74,7 @@ def require_fit() -> None:
     }
     wrong = [what for what, right in answers.items() if not right]
     if wrong:
-        raise UnfitLibrary(
+        raise IncompatibleLibsodium(
             f"PyNaCl {nacl.__version__} with its libsodium is wrong about {' and '.join(wrong)}, so it would "
             "disagree with other validators. Install the version of PyNaCl in requirements/, with its "
             "bundled libsodium"
@@ -134,7 +134,7 @@ def verify(key: bytes, message: bytes, signature: bytes) -> None:
     """Raise Untrue unless the signature is valid for this key and message."""
     if len(signature) != SIGNATURE_BYTES:
         raise Untrue("bad_signature", f"ed25519 signature has wrong length: expected 64 bytes, got {len(signature)}")
-    require_fit()
+    check_libsodium()
     try:
         crypto_sign_open(signature + message, key)
     except BadSignatureError as error:

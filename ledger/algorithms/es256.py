@@ -83,7 +83,7 @@ def check_signature_spelling(signature: bytes) -> None:
         raise Malformed("bad_signature_spelling", "es256 signature is out of range: expected 0 < r < n, 0 < s <= n/2")
 
 
-def in_lower_half(signature: bytes) -> bytes:
+def normalise_signature(signature: bytes) -> bytes:
     """Return the signature r || s in canonical form, with s in the lower half of the group order."""
     r, s = _split(signature)
     return r.to_bytes(COORDINATE_BYTES, "big") + min(s, ORDER - s).to_bytes(COORDINATE_BYTES, "big")

@@ -10,7 +10,7 @@ from comity.ledger.archive.export import CHECKPOINT, POLICY, TRUST, archive_poli
 from comity.ledger.archive.files import read_file
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.archive.trust import is_prefix
-from comity.ledger.audit.report import Check, FaultList
+from comity.ledger.audit.report import AuditCheck, FaultList
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis
@@ -32,7 +32,7 @@ def policy_of_period(policy: Policy, directory: str, note: bytes | str, faults: 
     except Malformed:
         return newest  # the check of the checkpoint reports it
     except Untrue as error:
-        faults.add(Check.QUORUM, str(error), file=CHECKPOINT)
+        faults.add(AuditCheck.QUORUM, str(error), file=CHECKPOINT)
         return newest
     # Validators that stayed belong to several periods. Prefer the one that the archive names, as it was made in it.
     named = read_file(directory, POLICY, MAX_POLICY_BYTES)
@@ -51,7 +51,7 @@ def check_trust_files(
     """Check both trust files against the archive's genesis record and tree. Return remarks on what was not checked."""
     pins = dict.fromkeys(() if policy is None else policy.pins, CHECKPOINT)
     if policy is not None and genesis is not None and policy.genesis not in (None, genesis):
-        faults.add(Check.GENESIS, "the genesis record is not that of the auditor's trust file", entry=0)
+        faults.add(AuditCheck.GENESIS, "the genesis record is not that of the auditor's trust file", entry=0)
     if os.path.lexists(os.path.join(directory, TRUST)):
         data = read_file(directory, TRUST, MAX_TRUST_BYTES)
         try:
@@ -62,7 +62,7 @@ def check_trust_files(
                 raise Untrue("other_network", "has another genesis record than the archive")
             pins = dict.fromkeys(handed_out.history.pins, TRUST) | pins
         except (Malformed, Untrue) as error:
-            faults.add(Check.ARCHIVE_POLICY, str(error), file=TRUST)
+            faults.add(AuditCheck.ARCHIVE_POLICY, str(error), file=TRUST)
     if checkpoint is None:
         return []
     folder, remarks = ArchiveFolder(directory), []
@@ -72,7 +72,7 @@ def check_trust_files(
             continue
         try:
             if not is_prefix(folder, checkpoint.size, pin, checkpoint):
-                faults.add(Check.QUORUM, f"the log lacks the checkpoint at which {pin.subject} ended", file=file)
+                faults.add(AuditCheck.QUORUM, f"the log lacks the checkpoint at which {pin.subject} ended", file=file)
         except Malformed as error:
             remarks.append(f"not checked: the end of {pin.subject}: {error}")
     return list(dict.fromkeys(remarks))

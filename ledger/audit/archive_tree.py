@@ -11,7 +11,7 @@ from pathlib import Path
 
 from comity.ledger.archive.export import CHECKPOINT, TileSource
 from comity.ledger.archive.files import read_file
-from comity.ledger.audit.chunks import MAX_BUNDLE_BYTES, Task, cut_bundle, harvest_keys
+from comity.ledger.audit.chunks import MAX_BUNDLE_BYTES, BundleTask, collect_keys, split_bundle
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, consistency_proof, inclusion_proof, root_from_tiles
 from comity.ledger.tlog.checkpoint import parse_checkpoint
@@ -44,7 +44,7 @@ class ArchiveTree:
         if number >= width:
             raise Misuse(f"no such entry: expected less than {self.checkpoint.size}, got {index}")
         path = tile_path(ENTRIES, bundle, width)
-        entries = cut_bundle(self._read(path, MAX_BUNDLE_BYTES), width)
+        entries = split_bundle(self._read(path, MAX_BUNDLE_BYTES), width)
         raw = None if entries is None else entries[number]
         if raw is None:
             raise Malformed("bad_entry_bundle", f"{path} cannot be split into {width} entries")
@@ -56,7 +56,7 @@ class ArchiveTree:
             self._keys = {}
             for bundle in range(-(-self.checkpoint.size // TILE_WIDTH)):
                 width = tile_width(ENTRIES, bundle, self.checkpoint.size)
-                self._keys |= harvest_keys(Task(self._directory, bundle, width))
+                self._keys |= collect_keys(BundleTask(self._directory, bundle, width))
         return self._keys.get(kid)
 
     def _tile(self, level: int, index: int, width: int) -> bytes:

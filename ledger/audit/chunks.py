@@ -17,7 +17,7 @@ from hashlib import sha256
 
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.archive.files import read_file
-from comity.ledger.audit.report import Check, Fault
+from comity.ledger.audit.report import AuditCheck, Fault
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH, Frontier, leaf_hash, perfect_root
 from comity.ledger.statement import Statement, verify_statement
@@ -38,7 +38,7 @@ KEY_UNKNOWN = 3
 
 
 @dataclass(frozen=True, slots=True)
-class Task:
+class BundleTask:
     """A unit of audit work: one entry bundle, given by archive directory, bundle index and number of entries."""
 
     directory: str
@@ -54,11 +54,11 @@ class Task:
 
 
 # A statement with its signature result, another kind of entry, or None for an unreadable entry.
-Parsed = tuple[Statement, int] | BlockRecord | Genesis | None
+ParsedEntry = tuple[Statement, int] | BlockRecord | Genesis | None
 
 
 @dataclass(slots=True)
-class Chunk:
+class CheckedBundle:
     """The parsed entries, hashes and faults of one bundle.
 
     ``leaves`` are the hashes of the entries, or the tile's hashes for unreadable entries; ``root`` is their root.
@@ -66,7 +66,7 @@ class Chunk:
 
     index: int
     width: int
-    entries: list[Parsed] = field(default_factory=list)
+    entries: list[ParsedEntry] = field(default_factory=list)
     leaves: bytes = b""
     root: bytes = b""
     tile: bytes | None = None
@@ -92,7 +92,7 @@ def subtree_root(leaves: bytes) -> bytes:
     return frontier.root()
 
 
-def pack_chunk(chunk: Chunk) -> bytes:
+def pack_chunk(chunk: CheckedBundle) -> bytes:
     """Serialise a chunk for another process of the same program. The format is never stored.
 
     Transferring statements as objects took half of a chunk's cost; as plain values it takes a tenth.
@@ -115,11 +115,11 @@ def pack_chunk(chunk: Chunk) -> bytes:
     return marshal.dumps((chunk.index, chunk.width, chunk.leaves, chunk.root, chunk.tile, numbers, faults, entries), 2)
 
 
-def unpack_chunk(packed: bytes) -> Chunk:
+def unpack_chunk(packed: bytes) -> CheckedBundle:
     """Deserialise a chunk that `pack_chunk` serialised."""
     index, width, leaves, root, tile, (ctis, differing, unreadable), faults, entries = marshal.loads(packed)
-    chunk = Chunk(index, width, [], leaves, root, tile, ctis, differing, unreadable)
-    chunk.faults = [Fault(Check(check), message, entry, file) for check, message, entry, file in faults]
+    chunk = CheckedBundle(index, width, [], leaves, root, tile, ctis, differing, unreadable)
+    chunk.faults = [Fault(AuditCheck(check), message, entry, file) for check, message, entry, file in faults]
     for entry in entries:
         if type(entry) is tuple:
             claims, rest, signature = entry
@@ -153,9 +153,9 @@ class KnownKeys:
         return key
 
 
-def process(task: Task, keys: KnownKeys, begin: int = 0, end: int = MAX_TREE_SIZE) -> Chunk:
+def check_bundle(task: BundleTask, keys: KnownKeys, begin: int = 0, end: int = MAX_TREE_SIZE) -> CheckedBundle:
     """Read, hash, parse and check one bundle. Entries outside ``begin`` to ``end`` are only hashed."""
-    chunk = Chunk(task.index, task.width)
+    chunk = CheckedBundle(task.index, task.width)
     chunk.tile = _read_tile(task, chunk)
     entries = _read_entries(task, chunk)
     leaves = []
@@ -183,39 +183,39 @@ def process(task: Task, keys: KnownKeys, begin: int = 0, end: int = MAX_TREE_SIZ
     return chunk
 
 
-def _read_tile(task: Task, chunk: Chunk) -> bytes | None:
+def _read_tile(task: BundleTask, chunk: CheckedBundle) -> bytes | None:
     path = tile_path(0, task.index, task.width)
     data = read_file(task.directory, path, TILE_WIDTH * HASH_BYTES) if task.contents is None else task.contents[0]
     if isinstance(data, bytes) and len(data) != task.width * HASH_BYTES:
         data = f"has wrong length: expected {task.width * HASH_BYTES} bytes, got {len(data)}"
     if isinstance(data, str):
         if data != "is missing":  # the file check reports missing files
-            chunk.faults.append(Fault(Check.FILES, data, file=path))
+            chunk.faults.append(Fault(AuditCheck.FILES, data, file=path))
         return None
     return data
 
 
-def _read_entries(task: Task, chunk: Chunk) -> list[bytes | None]:
+def _read_entries(task: BundleTask, chunk: CheckedBundle) -> list[bytes | None]:
     path = tile_path(ENTRIES, task.index, task.width)
     data = read_file(task.directory, path, MAX_BUNDLE_BYTES) if task.contents is None else task.contents[1]
     if isinstance(data, str):
         if data != "is missing":
-            chunk.faults.append(Fault(Check.FILES, data, entry=task.first, file=path))
+            chunk.faults.append(Fault(AuditCheck.FILES, data, entry=task.first, file=path))
         return [None] * task.width
-    entries = cut_bundle(data, task.width)
+    entries = split_bundle(data, task.width)
     if entries is None:
         entries = _split_damaged_bundle(data, task, chunk, path)
     return entries
 
 
-def with_contents(task: Task) -> Task:
+def with_contents(task: BundleTask) -> BundleTask:
     """Return the task with its files' contents attached, for a worker that cannot read the directory."""
     tile = read_file(task.directory, tile_path(0, task.index, task.width), TILE_WIDTH * HASH_BYTES)
     bundle = read_file(task.directory, tile_path(ENTRIES, task.index, task.width), MAX_BUNDLE_BYTES)
-    return Task("", task.index, task.width, (tile, bundle))
+    return BundleTask("", task.index, task.width, (tile, bundle))
 
 
-def cut_bundle(data: bytes, count: int) -> list[bytes | None] | None:
+def split_bundle(data: bytes, count: int) -> list[bytes | None] | None:
     """Return the entries of a bundle of exactly ``count``, or None if the lengths do not add up."""
     entries: list[bytes | None] = []
     position = 0
@@ -228,7 +228,7 @@ def cut_bundle(data: bytes, count: int) -> list[bytes | None] | None:
     return entries if position == len(data) else None
 
 
-def _split_damaged_bundle(data: bytes, task: Task, chunk: Chunk, path: str) -> list[bytes | None]:
+def _split_damaged_bundle(data: bytes, task: BundleTask, chunk: CheckedBundle, path: str) -> list[bytes | None]:
     """Split a bundle whose length prefixes are damaged, using the leaf hashes to find the entries.
 
     A length with one altered byte is recovered by trying every value; after worse damage, the rest is unreadable.
@@ -240,7 +240,7 @@ def _split_damaged_bundle(data: bytes, task: Task, chunk: Chunk, path: str) -> l
         stated = int.from_bytes(data[position : position + 2], "big")
         raw = data[position + 2 : position + 2 + stated]
         if expected is None or len(raw) != stated or leaf_hash(raw) != expected:
-            rest = cut_bundle(data[position:], task.width - number)
+            rest = split_bundle(data[position:], task.width - number)
             if rest is not None:  # the lengths add up from here: only contents differ
                 return entries + rest
             found = _find_length(data[position + 2 :], stated, expected)
@@ -249,16 +249,16 @@ def _split_damaged_bundle(data: bytes, task: Task, chunk: Chunk, path: str) -> l
                 message = (
                     f"bundle cannot be split into entries {entry} to {task.first + task.width - 1}: lengths differ"
                 )
-                chunk.faults.append(Fault(Check.FILES, message, entry=entry, file=path))
+                chunk.faults.append(Fault(AuditCheck.FILES, message, entry=entry, file=path))
                 return entries + [None] * (task.width - number)
             message = f"length of the entry is altered: expected {found} bytes, got {stated}"
-            chunk.faults.append(Fault(Check.FILES, message, entry=task.first + number, file=path))
+            chunk.faults.append(Fault(AuditCheck.FILES, message, entry=task.first + number, file=path))
             raw = data[position + 2 : position + 2 + found]
         entries.append(raw)
         position += 2 + len(raw)
     if position != len(data):
         message = f"bytes follow the last entry: expected {position} bytes, got {len(data)}"
-        chunk.faults.append(Fault(Check.FILES, message, entry=task.first + task.width - 1, file=path))
+        chunk.faults.append(Fault(AuditCheck.FILES, message, entry=task.first + task.width - 1, file=path))
     return entries
 
 
@@ -273,35 +273,35 @@ def _find_length(data: bytes, stated: int, expected: bytes | None) -> int | None
     return None
 
 
-def _parse(chunk: Chunk, index: int, raw: bytes, keys: KnownKeys) -> Parsed:
+def _parse(chunk: CheckedBundle, index: int, raw: bytes, keys: KnownKeys) -> ParsedEntry:
     try:
         entry = parse_entry(raw)
     except LedgerError as error:
-        chunk.faults.append(Fault(Check.ENTRIES, f"entry cannot be read: {error}", entry=index))
+        chunk.faults.append(Fault(AuditCheck.ENTRIES, f"entry cannot be read: {error}", entry=index))
         return None
     if not isinstance(entry, Statement):
         return entry
     key = keys.get(entry.kid)
     if key is None:
         message = f"no key with thumbprint {entry.kid.hex()} was ever enrolled"
-        chunk.faults.append(Fault(Check.SIGNATURES, message, entry=index))
+        chunk.faults.append(Fault(AuditCheck.SIGNATURES, message, entry=index))
         return entry, KEY_UNKNOWN
     try:
         verify_statement(entry, key)
     except (Untrue, Malformed) as error:
-        chunk.faults.append(Fault(Check.SIGNATURES, f"statement of {entry.iss}: {error}", entry=index))
+        chunk.faults.append(Fault(AuditCheck.SIGNATURES, f"statement of {entry.iss}: {error}", entry=index))
         return entry, SIGNATURE_BAD
     return entry, SIGNATURE_VALID
 
 
-def read_first_entry(task: Task) -> bytes | None:
+def read_first_entry(task: BundleTask) -> bytes | None:
     """Return the first entry of a bundle, without reporting faults."""
-    scratch = Chunk(task.index, task.width)
+    scratch = CheckedBundle(task.index, task.width)
     scratch.tile = _read_tile(task, scratch)
     return _read_entries(task, scratch)[0]
 
 
-def harvest_keys(task: Task) -> dict[bytes, bytes]:
+def collect_keys(task: BundleTask) -> dict[bytes, bytes]:
     """Return every COSE_Key in this bundle's genesis record and key-related statements, by thumbprint.
 
     Whether a key was validly enrolled is not checked here. Most bundles have none, and are only searched for the
@@ -312,7 +312,7 @@ def harvest_keys(task: Task) -> dict[bytes, bytes]:
     if isinstance(data, str) or (task.index and not _may_carry_keys(data)):
         return keys
     # Damaged lengths are recovered with the tile's help; the faults are reported by the main pass.
-    scratch = Chunk(task.index, task.width)
+    scratch = CheckedBundle(task.index, task.width)
     scratch.tile = _read_tile(task, scratch)
     for number, raw in enumerate(_read_entries(task, scratch)):
         if raw is None or ((task.index or number) and not _may_carry_keys(raw)):

@@ -23,16 +23,16 @@ from pathlib import Path
 from typing import Any
 
 from comity import ledger
-from comity.ledger.audit.chunks import Chunk, KnownKeys, Task, pack_chunk, process, unpack_chunk
+from comity.ledger.audit.chunks import BundleTask, CheckedBundle, KnownKeys, check_bundle, pack_chunk, unpack_chunk
 from comity.ledger.audit.replay import Replay
 from comity.ledger.audit.segments import (
-    Executed,
-    NotExecuted,
-    Outcome,
     Segment,
-    carried,
+    SegmentFailure,
+    SegmentOutcome,
+    SegmentResult,
     execute_segment,
     segment_with_contents,
+    self_contained_task,
 )
 
 PENDING_PER_THREAD = 4
@@ -42,7 +42,7 @@ CONNECT_TIMEOUT_S = 10
 RESULT_TIMEOUT_S = 300
 MAX_NAMED = 5
 # The packages whose code determines an audit's result.
-JUDGING = ("ledger", "contracts")
+AUDIT_PACKAGES = ("ledger", "contracts")
 PENDING_SEGMENTS_PER_THREAD = 2
 MAX_PENDING_SEGMENTS = 64
 # A segment has up to sixteen thousand entries, on a machine that may be slow.
@@ -56,30 +56,34 @@ class ClusterUnavailable(Exception):
 
 
 @cache
-def program() -> str:
+def source_digest() -> str:
     """Return the SHA-256 of the source code that determines an audit's result, regardless of the version number."""
     digest = sha256()
     ours = Path(ledger.__file__).parent.parent
-    for package in JUDGING:
+    for package in AUDIT_PACKAGES:
         for path in sorted((ours / package).rglob("*.py")):
             source = path.read_bytes()
             digest.update(f"{path.relative_to(ours).as_posix()} {len(source)}\n".encode() + source)
     return digest.hexdigest()
 
 
-def process_remotely(task: Task, digest: str, keys: dict[bytes, bytes], asked_by: str) -> bytes:
+def process_remotely(task: BundleTask, digest: str, keys: dict[bytes, bytes], asked_by: str) -> bytes:
     """Check one bundle in a worker. `asked_by` is the source digest of the requesting program."""
-    return pack_chunk(process(task, _known_keys(digest, keys, asked_by)))
+    return pack_chunk(check_bundle(task, _known_keys(digest, keys, asked_by)))
 
 
-def execute_remotely(segment: Segment, replay: Replay, digest: str, keys: dict[bytes, bytes], asked_by: str) -> Outcome:
+def execute_remotely(
+    segment: Segment, replay: Replay, digest: str, keys: dict[bytes, bytes], asked_by: str
+) -> SegmentOutcome:
     """Execute one segment in a worker. `asked_by` is the source digest of the requesting program."""
     return execute_segment(segment, _known_keys(digest, keys, asked_by), replay)
 
 
 def _known_keys(digest: str, keys: dict[bytes, bytes], asked_by: str) -> KnownKeys:
-    if asked_by != program():
-        raise ClusterUnavailable(f"the worker runs another release: expected {asked_by[:12]}, got {program()[:12]}")
+    if asked_by != source_digest():
+        raise ClusterUnavailable(
+            f"the worker runs another release: expected {asked_by[:12]}, got {source_digest()[:12]}"
+        )
     known = _keys.get(digest)
     if known is None:
         _keys.clear()
@@ -87,7 +91,7 @@ def _known_keys(digest: str, keys: dict[bytes, bytes], asked_by: str) -> KnownKe
     return known
 
 
-class Cluster:
+class DaskRunner:
     """Runs audit work on a `distributed.Client`. Pass it to `ledger.audit.run.audit_archive` as `spread`."""
 
     def __init__(self, client: Any) -> None:
@@ -95,18 +99,18 @@ class Cluster:
         # The number of bundles and segments processed locally because the cluster failed.
         self.done_here = 0
 
-    def __call__(self, tasks: Sequence[Task], keys: dict[bytes, bytes]) -> Iterator[Chunk]:
+    def __call__(self, tasks: Sequence[BundleTask], keys: dict[bytes, bytes]) -> Iterator[CheckedBundle]:
         """Yield the chunk of every task, in order."""
         digest, keys_future = self._send(keys)
         max_pending = min(MAX_PENDING, PENDING_PER_THREAD * self._threads())
         known = KnownKeys(keys)
-        pending: deque[tuple[Task, Any]] = deque()
+        pending: deque[tuple[BundleTask, Any]] = deque()
         try:
             for task in tasks:
                 if len(pending) >= max_pending:
                     yield self._result(*pending.popleft(), known)
                 future = self._client.submit(
-                    process_remotely, carried(task), digest, keys_future, program(), pure=False
+                    process_remotely, self_contained_task(task), digest, keys_future, source_digest(), pure=False
                 )
                 pending.append((task, future))
             while pending:
@@ -117,7 +121,7 @@ class Cluster:
 
     def execute(
         self, segments: Sequence[Segment], keys: dict[bytes, bytes], replay: Replay
-    ) -> Generator[Outcome, None, None]:
+    ) -> Generator[SegmentOutcome, None, None]:
         """Yield the result of every segment, in order."""
         digest, keys_future = self._send(keys)
         max_pending = min(MAX_PENDING_SEGMENTS, PENDING_SEGMENTS_PER_THREAD * self._threads())
@@ -140,13 +144,15 @@ class Cluster:
         self_contained = segment_with_contents(segment)
         if self_contained is None:
             return None
-        return self._client.submit(execute_remotely, self_contained, replay, digest, everywhere, program(), pure=False)
+        return self._client.submit(
+            execute_remotely, self_contained, replay, digest, everywhere, source_digest(), pure=False
+        )
 
-    def _outcome(self, segment: Segment, future: Any, known: KnownKeys, replay: Replay) -> Outcome:
+    def _outcome(self, segment: Segment, future: Any, known: KnownKeys, replay: Replay) -> SegmentOutcome:
         if future is not None:
             try:
                 outcome = future.result(timeout=SEGMENT_TIMEOUT_S)
-                if isinstance(outcome, Executed | NotExecuted) and outcome.begin == segment.begin:
+                if isinstance(outcome, SegmentResult | SegmentFailure) and outcome.begin == segment.begin:
                     return outcome
             except Exception:  # a worker's failure is not a fault of the archive
                 future.cancel()
@@ -160,7 +166,7 @@ class Cluster:
     def _threads(self) -> int:
         return max(1, sum(map(int, self._client.nthreads().values())))
 
-    def _result(self, task: Task, future: Any, known: KnownKeys) -> Chunk:
+    def _result(self, task: BundleTask, future: Any, known: KnownKeys) -> CheckedBundle:
         try:
             chunk = unpack_chunk(future.result(timeout=RESULT_TIMEOUT_S))
             if (chunk.index, chunk.width) != (task.index, task.width):
@@ -170,7 +176,7 @@ class Cluster:
         except Exception:  # a worker's failure is not a fault of the archive
             future.cancel()
             self.done_here += 1
-            return process(task, known)
+            return check_bundle(task, known)
         return chunk
 
 
@@ -178,8 +184,8 @@ def check_workers(client: Any) -> None:
     """Raise ClusterUnavailable unless the cluster has workers and all of them run the same code as this process."""
     if not client.nthreads():
         raise ClusterUnavailable("its scheduler has no workers: start some, with this program installed")
-    found: dict[str, object] = client.run(program, on_error="return")
-    others = sorted(name for name, said in found.items() if said != program())
+    found: dict[str, object] = client.run(source_digest, on_error="return")
+    others = sorted(name for name, said in found.items() if said != source_digest())
     if others:
         named = ", ".join(others[:MAX_NAMED]) + (
             f" and {len(others) - MAX_NAMED} more" if len(others) > MAX_NAMED else ""
@@ -191,7 +197,7 @@ def check_workers(client: Any) -> None:
 
 
 @contextmanager
-def on_cluster(address: str) -> Iterator[Cluster]:
+def on_cluster(address: str) -> Iterator[DaskRunner]:
     """Connect to the Dask scheduler at this address and yield the cluster. Raises ClusterUnavailable."""
     # `distributed` has no type annotations.
     import distributed
@@ -204,6 +210,6 @@ def on_cluster(address: str) -> Iterator[Cluster]:
         raise ClusterUnavailable(f"no scheduler answers: {error}") from error
     try:
         check_workers(client)
-        yield Cluster(client)
+        yield DaskRunner(client)
     finally:
         client.close()

@@ -14,8 +14,8 @@ from collections.abc import Iterator, Mapping
 from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, archive_levels
 from comity.ledger.archive.files import read_file
 from comity.ledger.archive.proofs import tile_file_limit
-from comity.ledger.audit.chunks import Task, read_first_entry
-from comity.ledger.audit.report import Check, FaultList
+from comity.ledger.audit.chunks import BundleTask, read_first_entry
+from comity.ledger.audit.report import AuditCheck, FaultList
 from comity.ledger.errors import LedgerError, Malformed
 from comity.ledger.merkle import MAX_TREE_SIZE, TILE_WIDTH
 from comity.ledger.store.interface import StoreUnavailable
@@ -27,7 +27,7 @@ from comity.ledger.tlog.tiles import ENTRIES, parse_tile_path, tile_path, tile_w
 _is_file_manager_file = re.compile(r"\.DS_Store|\._.*|Thumbs\.db|desktop\.ini", re.IGNORECASE).fullmatch
 
 # Partial tiles and bundles by path: their content, or an error message.
-Edge = Mapping[str, bytes | str]
+PartialTiles = Mapping[str, bytes | str]
 
 
 def read_edge(directory: str, size: int) -> dict[str, bytes | str]:
@@ -58,7 +58,7 @@ class FileCheck:
     def peek_genesis(self) -> Genesis | None:
         """Read the genesis record early, for its keys. Its faults are reported later, by the main pass."""
         for width in sorted(self._present.get(ENTRIES, {}).get(0, ()), reverse=True):
-            raw = read_first_entry(Task(self._directory, 0, width))
+            raw = read_first_entry(BundleTask(self._directory, 0, width))
             try:
                 entry = None if raw is None else parse_entry(raw)
             except LedgerError:
@@ -80,7 +80,7 @@ class FileCheck:
         found = min(last * TILE_WIDTH + max(bundles[last]), MAX_TREE_SIZE)
         if checkpoint is not None and checkpoint.size != found:
             message = f"files contain {found} entries, expected {checkpoint.size} as the checkpoint says"
-            self._faults.add(Check.FILES, message)
+            self._faults.add(AuditCheck.FILES, message)
         return found
 
     def check(self, size: int) -> None:
@@ -89,13 +89,13 @@ class FileCheck:
             message = "does not belong to an archive"
             if _is_file_manager_file(os.path.basename(path)):
                 message += ": a file manager has left it here; delete it"
-            self._faults.add(Check.NOTHING_ELSE, message, file=path)
+            self._faults.add(AuditCheck.NOTHING_ELSE, message, file=path)
         for level, indexes in self._present.items():
             for index, widths in indexes.items():
                 for width in widths:
                     if width != tile_width(level, index, size):
                         message = f"does not belong to a tree of {size} entries"
-                        self._faults.add(Check.NOTHING_ELSE, message, file=tile_path(level, index, width))
+                        self._faults.add(AuditCheck.NOTHING_ELSE, message, file=tile_path(level, index, width))
         for level, count in archive_levels(size):
             there = sorted(
                 index
@@ -127,7 +127,7 @@ class FileCheck:
         if last > first:
             message = f"is missing, and all up to {tile_path(level, last, tile_width(level, last, size))}"
         entry = first * TILE_WIDTH if level == ENTRIES else None
-        self._faults.add(Check.FILES, message, entry=entry, file=path)
+        self._faults.add(AuditCheck.FILES, message, entry=entry, file=path)
 
 
 def _raise_if_forbidden(error: OSError) -> None:

@@ -4,7 +4,7 @@ Each segment must begin with the block record with which the previous one ended,
 If two segments read the same bundle, both must have seen the same content. The roots are combined into the tree, and
 the statements are checked for duplicates, as in every audit.
 
-A merged result has no fault. Otherwise `NotTogether` gives the reason, and says whether the saved states are wrong.
+A merged result has no fault. Otherwise `SegmentMismatch` gives the reason, and says whether the saved states are wrong.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from comity.ledger.audit.chunks import Chunk, unpack_chunk
-from comity.ledger.audit.replay import UniqueCheck
-from comity.ledger.audit.segments import Executed, Outcome
+from comity.ledger.audit.chunks import CheckedBundle, unpack_chunk
+from comity.ledger.audit.replay import DuplicateCheck
+from comity.ledger.audit.segments import SegmentOutcome, SegmentResult
 from comity.ledger.audit.tree import TreeCheck
 from comity.ledger.merkle import TILE_WIDTH
 
 
-class NotTogether(Exception):
+class SegmentMismatch(Exception):
     """The segments cannot be merged, so the log must be audited sequentially.
 
     `of_states` is true if the saved states are at fault, and false if the archive is.
@@ -31,7 +31,7 @@ class NotTogether(Exception):
 
 
 @dataclass(slots=True)
-class Together:
+class SegmentMerger:
     """Merges the results of consecutive segments, and keeps the totals so far."""
 
     # The last encoded block record; initially the genesis record.
@@ -42,25 +42,25 @@ class Together:
 
     def take(
         self,
-        outcomes: Iterable[Outcome],
+        outcomes: Iterable[SegmentOutcome],
         tree: TreeCheck,
-        unique: UniqueCheck,
+        unique: DuplicateCheck,
         progress: Callable[[int], None],
-        observe: Callable[[Chunk, int], None] | None,
+        observe: Callable[[CheckedBundle, int], None] | None,
     ) -> None:
         """Merge every segment's result, in order. `progress` is called with the number of entries done."""
         roots: dict[int, bytes] = {}
         full_bundles = 0  # full bundles whose root is in the tree
         for outcome in outcomes:
-            if not isinstance(outcome, Executed):
-                raise NotTogether(f"entries from {outcome.begin} on: {outcome.why}", of_states=outcome.of_state)
+            if not isinstance(outcome, SegmentResult):
+                raise SegmentMismatch(f"entries from {outcome.begin} on: {outcome.why}", of_states=outcome.of_state)
             if (outcome.begin, outcome.before) != (self.end, self.record):
-                raise NotTogether(f"entry {max(0, outcome.begin - 1)} was read twice, and differs", of_states=False)
+                raise SegmentMismatch(f"entry {max(0, outcome.begin - 1)} was read twice, and differs", of_states=False)
             for index, root in outcome.roots:
                 if roots.get(index, root) != root:
-                    raise NotTogether(f"bundle {index} was read twice, and differs", of_states=False)
+                    raise SegmentMismatch(f"bundle {index} was read twice, and differs", of_states=False)
                 if index == full_bundles < outcome.end // TILE_WIDTH:
-                    tree.add(Chunk(index, TILE_WIDTH, root=root))
+                    tree.add(CheckedBundle(index, TILE_WIDTH, root=root))
                     full_bundles += 1
             roots = dict(outcome.roots)
             unique.remember_all(outcome.numbers)
@@ -70,7 +70,7 @@ class Together:
             self.blocks += outcome.blocks
             progress(self.end)
 
-    def _show(self, outcome: Executed, observe: Callable[[Chunk, int], None] | None) -> None:
+    def _show(self, outcome: SegmentResult, observe: Callable[[CheckedBundle, int], None] | None) -> None:
         if observe is not None:
             for packed in outcome.chunks:
                 chunk = unpack_chunk(packed)

@@ -11,9 +11,9 @@ the top down:
     3  bitmap (2), a subtree for each bit   a page on the path to a used record; the bitmap marks occupied slots
     4  hash (32)                            a page with no used record below it
 
-Guarantees: if a part has the right root, the blocks read from it exactly what the full state has, or `NotInPart` is
-raised. A hash (4) must belong to a page, not to a single record that belongs one level higher. This is checked where it
-matters: when the hash has no sibling left.
+Guarantees: if a part has the right root, the blocks read from it exactly what the full state has, or
+`MissingFromPartialState` is raised. A hash (4) must belong to a page, not to a single record that belongs one level
+higher. This is checked where it matters: when the hash has no sibling left.
 
 The caller supplies the trusted root.
 """
@@ -24,7 +24,7 @@ from collections.abc import Callable, Mapping
 from functools import cache
 from hashlib import sha256
 
-from comity.ledger.audit.state import AuditState, Held, altered_leaves
+from comity.ledger.audit.state import AuditState, SpillingCache, altered_leaves
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.state.statemap import (
     EMPTY_SLOT,
@@ -37,7 +37,7 @@ from comity.ledger.state.stateproof import EMPTY, MAX_DEPTH, digit
 from comity.ledger.store.interface import StoreUnavailable
 
 NOTHING, RECORD, OTHER_RECORD, PAGE, HASH = range(5)
-MAX_HELD_VALUE_HASHES = 64 * 1024
+MAX_CACHED_VALUE_HASHES = 64 * 1024
 
 ALL_QUADS = 0xF
 
@@ -50,7 +50,7 @@ def _used_slots(used: int) -> tuple[int, ...]:
     return tuple(index for index in range(16) if used >> index & 1)
 
 
-class NotInPart(StoreUnavailable):
+class MissingFromPartialState(StoreUnavailable):
     """Execution needs data that the partial state lacks. This is a fault of the partial state, not of the blocks."""
 
 
@@ -100,12 +100,12 @@ class PartialState:
             used, found = bool(page.used >> index & 1), page.leaf_path(index)
             depth += 1
         if found == path:
-            raise NotInPart(f"the value of {name!r} was left out of the part of the state")
+            raise MissingFromPartialState(f"the value of {name!r} was left out of the part of the state")
 
     def _page(self, page_key: bytes) -> Page:
         page = self._pages.get(page_key)
         if page is None:
-            raise NotInPart(f"page {page_key.hex()} was left out of the part of the state")
+            raise MissingFromPartialState(f"page {page_key.hex()} was left out of the part of the state")
         return page
 
     def _check_page(self, batch: PageBatch, depth: int, path: bytes) -> None:
@@ -184,7 +184,9 @@ class RecordingState(AuditState):
 
     def __init__(self) -> None:
         super().__init__()
-        self._value_hashes: Held[bytes] = Held(self._scratch, b"h", MAX_HELD_VALUE_HASHES, bytes, bytes)
+        self._value_hashes: SpillingCache[bytes] = SpillingCache(
+            self._scratch, b"h", MAX_CACHED_VALUE_HASHES, bytes, bytes
+        )
         self.begin()
 
     def begin(self) -> None:
@@ -254,5 +256,5 @@ class RecordingState(AuditState):
                 return
         value_hash = self._value_hashes.get(path)
         if value_hash is None:
-            raise NotInPart(f"the value at {path.hex()} is not known any more")
+            raise MissingFromPartialState(f"the value at {path.hex()} is not known any more")
         out += (bytes((OTHER_RECORD,)), path, value_hash)

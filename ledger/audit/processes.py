@@ -16,9 +16,9 @@ from concurrent.futures import Future, ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
 from typing import TypeVar
 
-from comity.ledger.audit.chunks import Chunk, KnownKeys, Task, pack_chunk, process, unpack_chunk
+from comity.ledger.audit.chunks import BundleTask, CheckedBundle, KnownKeys, check_bundle, pack_chunk, unpack_chunk
 from comity.ledger.audit.replay import Replay
-from comity.ledger.audit.segments import Outcome, Segment, execute_segment
+from comity.ledger.audit.segments import Segment, SegmentOutcome, execute_segment
 
 # Fewer bundles than this are processed locally, because starting workers would take longer.
 MIN_PARALLEL_BUNDLES = 8
@@ -31,7 +31,7 @@ WORKER_YOUNG_OBJECTS = 20_000
 
 _worker_keys: list[KnownKeys] = []
 
-Given = TypeVar("Given")
+WorkItem = TypeVar("Given")
 Result = TypeVar("Result")
 
 
@@ -42,21 +42,21 @@ def _start_worker(keys: dict[bytes, bytes]) -> None:
     _worker_keys[:] = [KnownKeys(keys)]
 
 
-def _process_in_worker(task: Task) -> bytes:
-    return pack_chunk(process(task, _worker_keys[0]))
+def _process_in_worker(task: BundleTask) -> bytes:
+    return pack_chunk(check_bundle(task, _worker_keys[0]))
 
 
-def _execute_in_worker(given: tuple[Segment, Replay]) -> Outcome:
+def _execute_in_worker(given: tuple[Segment, Replay]) -> SegmentOutcome:
     return execute_segment(given[0], _worker_keys[0], given[1])
 
 
-class Processes:
+class ProcessRunner:
     """Runs audit work on `jobs` local processes, or in this process if `jobs` is 1 or there is little work."""
 
     def __init__(self, jobs: int) -> None:
         self._jobs = jobs
 
-    def __call__(self, tasks: Sequence[Task], keys: dict[bytes, bytes]) -> Iterator[Chunk]:
+    def __call__(self, tasks: Sequence[BundleTask], keys: dict[bytes, bytes]) -> Iterator[CheckedBundle]:
         """Yield the chunk of every task, in order."""
         done = 0
         if self._jobs > 1 and len(tasks) >= MIN_PARALLEL_BUNDLES:
@@ -66,11 +66,11 @@ class Processes:
                 done += 1
         known = KnownKeys(keys)
         for task in tasks[done:]:
-            yield process(task, known)
+            yield check_bundle(task, known)
 
     def execute(
         self, segments: Sequence[Segment], keys: dict[bytes, bytes], replay: Replay
-    ) -> Generator[Outcome, None, None]:
+    ) -> Generator[SegmentOutcome, None, None]:
         """Yield the result of every segment, in order."""
         done = 0
         if self._jobs > 1 and len(segments) > 1:
@@ -85,7 +85,7 @@ class Processes:
 
 
 def _in_pool(
-    function: Callable[[Given], Result], given: Sequence[Given], keys: dict[bytes, bytes], jobs: int, most: int
+    function: Callable[[WorkItem], Result], given: Sequence[WorkItem], keys: dict[bytes, bytes], jobs: int, most: int
 ) -> Iterator[Result]:
     """Yield results in order, with at most `most` in flight. Stops early if a worker is killed, as for lack of
     memory.

@@ -17,21 +17,28 @@ from typing import Protocol
 
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.archive.files import read_file
-from comity.ledger.audit.chunks import MAX_BUNDLE_BYTES, SIGNATURE_BAD, SIGNATURE_VALID, Chunk, cti_number, cut_bundle
-from comity.ledger.audit.report import Check, FaultList
-from comity.ledger.audit.state import Numbers
+from comity.ledger.audit.chunks import (
+    MAX_BUNDLE_BYTES,
+    SIGNATURE_BAD,
+    SIGNATURE_VALID,
+    CheckedBundle,
+    cti_number,
+    split_bundle,
+)
+from comity.ledger.audit.report import AuditCheck, FaultList
+from comity.ledger.audit.state import SpillingIntList
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity.ledger.statement import Statement, verify_statement
 from comity.ledger.store.interface import StoreUnavailable
-from comity.ledger.tlog.agreed_cosigners import Agreed
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis, parse_entry
-from comity.ledger.tlog.key_periods import Tenures
+from comity.ledger.tlog.key_periods import KeyPeriods
 from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
 
 ACCEPTED = 0
 # Errors of the auditor's machine, which are not faults of the archive.
-OF_THE_MACHINE = (StoreUnavailable, MemoryError)
+MACHINE_ERRORS = (StoreUnavailable, MemoryError)
 # How many numbers are sorted at a time when searching for duplicates.
 MAX_SORTED_NUMBERS = 1_000_000
 
@@ -80,7 +87,7 @@ class Replay(Protocol):
     def begin_block(self, state: StateReader, time_ms: int, height: int) -> BlockReplay:
         """Begin a block at its block time and height."""
 
-    def log_keys(self, state: StateReader, authorities: Iterable[str]) -> Tenures:
+    def log_keys(self, state: StateReader, authorities: Iterable[str]) -> KeyPeriods:
         """Return the log keys that each authority has had so far, as the state says, oldest first."""
 
     def decided_changes(self, state: StateReader) -> Sequence[str]:
@@ -142,7 +149,7 @@ class ReplayCheck:
         """The number of statements since the last block record."""
         return self._pending_count
 
-    def add(self, chunk: Chunk, altered: list[int], skip: int = 0) -> None:
+    def add(self, chunk: CheckedBundle, altered: list[int], skip: int = 0) -> None:
         """Check the next chunk. Its first `skip` entries were executed before; `altered` lists entries not to trust."""
         if chunk.first != self._next:
             self._skip_untrusted(self._next, "entries are missing")
@@ -167,31 +174,31 @@ class ReplayCheck:
     def finish(self) -> None:
         if self._pending_count:
             self._faults.add(
-                Check.BLOCKS,
+                AuditCheck.BLOCKS,
                 f"the log does not end in a block record: {self._pending_count} statements follow the last one",
                 entry=self._next - self._pending_count,
             )
         if self.genesis is None and not self._lost and self._next:
-            self._faults.add(Check.GENESIS, "entry 0 is not a genesis record", entry=0)
+            self._faults.add(AuditCheck.GENESIS, "entry 0 is not a genesis record", entry=0)
 
     @property
     def place(self) -> tuple[int, int]:
         """Height and block time of the last block."""
         return self._height, self._time_ms
 
-    def log_keys(self) -> Tenures | None:
+    def log_keys(self) -> KeyPeriods | None:
         """Return the validity periods of each authority's log keys, or None if the log could not be fully executed."""
         if self.genesis is None or self.not_comparable_from is not None:
             return None
         try:
             return self._replay.log_keys(self._state, [authority.name for authority in self.genesis.authorities])
-        except OF_THE_MACHINE:
+        except MACHINE_ERRORS:
             raise
         except Exception as error:
-            self._faults.add(Check.OUTCOMES, f"the log keys cannot be read: {type(error).__name__}: {error}")
+            self._faults.add(AuditCheck.OUTCOMES, f"the log keys cannot be read: {type(error).__name__}: {error}")
             return None
 
-    def further_cosigners(self) -> Agreed | None:
+    def further_cosigners(self) -> AgreedCosigners | None:
         """Return the extra cosigners that are agreed at the end of the log, or None if there are none or it is
         unknown.
         """
@@ -200,12 +207,14 @@ class ReplayCheck:
         if read is None or self.genesis is None or self.not_comparable_from is not None:
             return None
         try:
-            agreed: Agreed | None = read(self._state)
+            agreed: AgreedCosigners | None = read(self._state)
             return agreed
-        except OF_THE_MACHINE:
+        except MACHINE_ERRORS:
             raise
         except Exception as error:
-            self._faults.add(Check.OUTCOMES, f"the extra cosigners cannot be read: {type(error).__name__}: {error}")
+            self._faults.add(
+                AuditCheck.OUTCOMES, f"the extra cosigners cannot be read: {type(error).__name__}: {error}"
+            )
             return None
 
     def decided_changes(self) -> frozenset[str] | None:
@@ -214,10 +223,10 @@ class ReplayCheck:
             return None
         try:
             return frozenset(self._replay.decided_changes(self._state))
-        except OF_THE_MACHINE:
+        except MACHINE_ERRORS:
             raise
         except Exception as error:
-            self._faults.add(Check.OUTCOMES, f"decisions on the membership: {type(error).__name__}: {error}")
+            self._faults.add(AuditCheck.OUTCOMES, f"decisions on the membership: {type(error).__name__}: {error}")
             return None
 
     def _stop(self, index: int, because: str) -> None:
@@ -232,7 +241,7 @@ class ReplayCheck:
 
     def _begin(self, index: int, genesis: Genesis, leaf: bytes) -> None:
         if index:
-            self._faults.add(Check.ENTRIES, "a genesis record may only be entry 0", entry=index)
+            self._faults.add(AuditCheck.ENTRIES, "a genesis record may only be entry 0", entry=index)
             self._skip_untrusted(index, "a second genesis record")
             return
         self.genesis = genesis
@@ -241,11 +250,11 @@ class ReplayCheck:
         self._name_validators(genesis)
         try:
             self._state.apply(self._replay.genesis_state(genesis))
-        except OF_THE_MACHINE:
+        except MACHINE_ERRORS:
             raise
         except Exception as error:
             self._faults.add(
-                Check.OUTCOMES, f"the genesis state cannot be built: {type(error).__name__}: {error}", entry=0
+                AuditCheck.OUTCOMES, f"the genesis state cannot be built: {type(error).__name__}: {error}", entry=0
             )
             self._stop(0, "the genesis state cannot be built")
 
@@ -260,7 +269,7 @@ class ReplayCheck:
         if self._pending_count > MAX_BLOCK_STATEMENTS:
             if self._pending_count == MAX_BLOCK_STATEMENTS + 1:
                 message = f"block is too long: expected at most {MAX_BLOCK_STATEMENTS} statements"
-                self._faults.add(Check.BLOCKS, message, entry=index)
+                self._faults.add(AuditCheck.BLOCKS, message, entry=index)
             self._pending.clear()
             self._stop(index, "a block is too long")
         elif self.not_comparable_from is None:
@@ -281,7 +290,7 @@ class ReplayCheck:
 
     def _check_record(self, index: int, record: BlockRecord) -> None:
         def fault(what: str, expected: object, got: object) -> None:
-            self._faults.add(Check.BLOCKS, f"{what} is wrong: expected {expected}, got {got}", entry=index)
+            self._faults.add(AuditCheck.BLOCKS, f"{what} is wrong: expected {expected}, got {got}", entry=index)
 
         if index - record.first - record.count != self._shift:
             fault("end of the block", index - self._shift, record.first + record.count)
@@ -308,22 +317,22 @@ class ReplayCheck:
                 code, name = block.execute(statement, check)
                 if code != ACCEPTED:
                     self._faults.add(
-                        Check.OUTCOMES, f"executed again, {statement.kind} is rejected: {code} {name}", entry=at
+                        AuditCheck.OUTCOMES, f"executed again, {statement.kind} is rejected: {code} {name}", entry=at
                     )
                 elif not check.asked:
                     message = f"{statement.kind} was accepted without its signature being checked"
-                    self._faults.add(Check.SIGNATURES, message, entry=at)
+                    self._faults.add(AuditCheck.SIGNATURES, message, entry=at)
             at = index
             self._state.apply(block.changes)
-        except OF_THE_MACHINE:
+        except MACHINE_ERRORS:
             raise
         except Exception as error:
-            self._faults.add(Check.OUTCOMES, f"execution failed: {type(error).__name__}: {error}", entry=at)
+            self._faults.add(AuditCheck.OUTCOMES, f"execution failed: {type(error).__name__}: {error}", entry=at)
             self._stop(at, "execution failed")
             return
         if self._state.root != record.state_root:
             self._faults.add(
-                Check.STATE_ROOTS,
+                AuditCheck.STATE_ROOTS,
                 f"block {record.height} results in state root {self._state.root.hex()}, expected "
                 f"{record.state_root.hex()} as its record says",
                 entry=index,
@@ -354,7 +363,7 @@ class _SignatureCheck:
         verify_statement(statement, key)
 
 
-def statement_numbers(chunk: Chunk, skip: int = 0) -> Iterator[tuple[int, int, int]]:
+def statement_numbers(chunk: CheckedBundle, skip: int = 0) -> Iterator[tuple[int, int, int]]:
     """Yield for each statement its entry index, and 64-bit fingerprints of its id and of its issuer with cti."""
     for number, parsed in enumerate(chunk.entries[skip:] if skip else chunk.entries, skip):
         if isinstance(parsed, tuple):
@@ -367,7 +376,7 @@ def id_number(statement: Statement) -> int:
     return int.from_bytes(statement.id[:8], "big")
 
 
-class UniqueCheck:
+class DuplicateCheck:
     """Finds duplicate statements and reused ctis, with 24 bytes per statement in temporary files.
 
     Only 64-bit fingerprints are kept; suspected duplicates are read again and compared in full.
@@ -377,9 +386,9 @@ class UniqueCheck:
         self._directory = directory
         self._size = size
         self._faults = faults
-        self._indexes = Numbers()
-        self._ids = Numbers()
-        self._ctis = Numbers()
+        self._indexes = SpillingIntList()
+        self._ids = SpillingIntList()
+        self._ctis = SpillingIntList()
         # Suspected duplicates that no longer match their fingerprint: an attacker who repeats an entry that an earlier
         # audit read may have altered the original.
         self._altered: set[int] = set()
@@ -399,7 +408,7 @@ class UniqueCheck:
         """Yield the entry index and fingerprints of every statement so far."""
         return zip(self._indexes, self._ids, self._ctis, strict=True)
 
-    def add(self, chunk: Chunk, skip: int = 0) -> None:
+    def add(self, chunk: CheckedBundle, skip: int = 0) -> None:
         for numbers in statement_numbers(chunk, skip):
             self.remember(*numbers)
 
@@ -407,20 +416,24 @@ class UniqueCheck:
         twice_ids = set()
         for first, again in self._repeated(self._ids, id_number, lambda statement: statement.id):
             twice_ids.add(again)
-            self._faults.add(Check.UNIQUE, f"the statement is a duplicate of entry {first}", entry=again, other=first)
+            self._faults.add(
+                AuditCheck.UNIQUE, f"the statement is a duplicate of entry {first}", entry=again, other=first
+            )
         for first, again in self._repeated(self._ctis, cti_number, lambda statement: (statement.iss, statement.cti)):
             if again not in twice_ids:
-                self._faults.add(Check.UNIQUE, f"issuer and cti are those of entry {first}", entry=again, other=first)
+                self._faults.add(
+                    AuditCheck.UNIQUE, f"issuer and cti are those of entry {first}", entry=again, other=first
+                )
         for index in sorted(self._altered):
             message = "looks repeated, and cannot be compared: its file was altered"
-            self._faults.add(Check.UNIQUE, message, entry=index)
+            self._faults.add(AuditCheck.UNIQUE, message, entry=index)
 
     def close(self) -> None:
         for numbers in (self._indexes, self._ids, self._ctis):
             numbers.close()
 
     def _repeated(
-        self, numbers: Numbers, number_of: Callable[[Statement], int], identity: Callable[[Statement], object]
+        self, numbers: SpillingIntList, number_of: Callable[[Statement], int], identity: Callable[[Statement], object]
     ) -> list[tuple[int, int]]:
         parts = 1 + len(numbers) // MAX_SORTED_NUMBERS
         suspects: set[int] = set()
@@ -449,7 +462,7 @@ class UniqueCheck:
         bundle = index // TILE_WIDTH
         width = tile_width(0, bundle, self._size)
         data = read_file(self._directory, tile_path(ENTRIES, bundle, width), MAX_BUNDLE_BYTES)
-        entries = None if isinstance(data, str) else cut_bundle(data, width)
+        entries = None if isinstance(data, str) else split_bundle(data, width)
         raw = None if entries is None else entries[index % TILE_WIDTH]
         try:
             parsed = None if raw is None else parse_entry(raw)

@@ -11,14 +11,14 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 from enum import IntEnum
 
-from comity.ledger.tlog.agreed_cosigners import Agreed
-from comity.ledger.tlog.key_periods import Tenure
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
+from comity.ledger.tlog.key_periods import KeyPeriod
 from comity.ledger.tlog.proof_check import Verdict
 
 MAX_FAULTS_PER_CHECK = 1000
 
 
-class Check(IntEnum):
+class AuditCheck(IntEnum):
     """The numbered checks of an audit. Later checks build on earlier ones."""
 
     POLICY = 1
@@ -44,30 +44,30 @@ class Check(IntEnum):
 
 
 _SENTENCES = {
-    Check.POLICY: "the auditor's policy can be read",
-    Check.ARCHIVE_POLICY: "the archive's policy names the same keys and rules as the auditor's",
-    Check.LOG_SIGNATURE: "an authority's log key signed the checkpoint, and was valid at that height",
-    Check.QUORUM: "both authorities cosigned the checkpoint, as the policy demands",
-    Check.SIGNATURE_LINES: (
+    AuditCheck.POLICY: "the auditor's policy can be read",
+    AuditCheck.ARCHIVE_POLICY: "the archive's policy names the same keys and rules as the auditor's",
+    AuditCheck.LOG_SIGNATURE: "an authority's log key signed the checkpoint, and was valid at that height",
+    AuditCheck.QUORUM: "both authorities cosigned the checkpoint, as the policy demands",
+    AuditCheck.SIGNATURE_LINES: (
         "every signature on the checkpoint is valid and by a known key; no validator signed before the time of the"
         " last block"
     ),
-    Check.FILES: "no tile or bundle of the tree is missing, and each has the right size",
-    Check.TILES: "every hash in a tile is the hash of the entries below it",
-    Check.ROOT: "the hash of all entries is the root in the checkpoint",
-    Check.GENESIS: (
+    AuditCheck.FILES: "no tile or bundle of the tree is missing, and each has the right size",
+    AuditCheck.TILES: "every hash in a tile is the hash of the entries below it",
+    AuditCheck.ROOT: "the hash of all entries is the root in the checkpoint",
+    AuditCheck.GENESIS: (
         "entry 0 is the genesis record, and names this log and the keys of the policy; both registrars signed each"
         " change in `membership`, and each continues the previous one"
     ),
-    Check.ENTRIES: "every entry is a statement or a block record in canonical form",
-    Check.SIGNATURES: "every statement was signed by an enrolled key",
-    Check.UNIQUE: "no statement is there twice, and no issuer used a `cti` twice",
-    Check.BLOCKS: "each block record continues the previous one: height, entries, previous record, time, proposer",
-    Check.OUTCOMES: (
+    AuditCheck.ENTRIES: "every entry is a statement or a block record in canonical form",
+    AuditCheck.SIGNATURES: "every statement was signed by an enrolled key",
+    AuditCheck.UNIQUE: "no statement is there twice, and no issuer used a `cti` twice",
+    AuditCheck.BLOCKS: "each block record continues the previous one: height, entries, previous record, time, proposer",
+    AuditCheck.OUTCOMES: (
         "every statement is accepted when the audit executes it again, with the keys and roles of that time"
     ),
-    Check.STATE_ROOTS: "every block, executed again, gives the state root in its record",
-    Check.NOTHING_ELSE: "the directory has no other files",
+    AuditCheck.STATE_ROOTS: "every block, executed again, gives the state root in its record",
+    AuditCheck.NOTHING_ELSE: "the directory has no other files",
 }
 
 
@@ -75,7 +75,7 @@ _SENTENCES = {
 class Fault:
     """One failure that an audit found: the check, a message, and the entry or file."""
 
-    check: Check
+    check: AuditCheck
     message: str
     entry: int | None = None
     file: str | None = None
@@ -123,31 +123,31 @@ class AuditReport:
     statements: int
     blocks: int
     faults: tuple[Fault, ...]
-    uncounted: Mapping[Check, int]
+    uncounted: Mapping[AuditCheck, int]
     signed: Mapping[str, int]
     missing: tuple[str, ...]
     height_compared: int
     not_comparable_from: int | None
     not_comparable_because: str | None
-    log_keys: tuple[Tenure, ...] = ()
+    log_keys: tuple[KeyPeriod, ...] = ()
     before: int = 0
     membership: tuple[tuple[str, ...], ...] = ()
     membership_undecided: tuple[int, ...] = ()
     remarks: tuple[str, ...] = ()
-    further_cosigners: Agreed | None = None
-    completed: frozenset[Check] | None = None
+    further_cosigners: AgreedCosigners | None = None
+    completed: frozenset[AuditCheck] | None = None
 
     @property
     def holds(self) -> bool:
         """True if every check ran to its end without a fault, and the whole log was executed again."""
-        all_ran = self.completed is None or len(self.completed) == len(Check)
+        all_ran = self.completed is None or len(self.completed) == len(AuditCheck)
         return all_ran and not self.faults and self.not_comparable_from is None
 
-    def fault_count(self, check: Check) -> int:
+    def fault_count(self, check: AuditCheck) -> int:
         """Return the number of faults of one check, including those that are only counted."""
         return sum(fault.check is check for fault in self.faults) + self.uncounted.get(check, 0)
 
-    def verdict(self, check: Check) -> Verdict:
+    def verdict(self, check: AuditCheck) -> Verdict:
         """Return whether one check passed, failed or was not reached."""
         if self.fault_count(check):
             return Verdict.FAILS
@@ -193,7 +193,7 @@ class AuditReport:
                     "verdict": self.verdict(check).value,
                     "faults": self.fault_count(check),
                 }
-                for check in Check
+                for check in AuditCheck
             ],
             "faults": [
                 {
@@ -213,21 +213,21 @@ class FaultList:
     """Collects the faults that an audit finds, up to a limit per check."""
 
     faults: list[Fault] = field(default_factory=list)
-    uncounted: dict[Check, int] = field(default_factory=dict)
-    _counts: dict[Check, int] = field(default_factory=dict)
-    completed: set[Check] = field(default_factory=set)
+    uncounted: dict[AuditCheck, int] = field(default_factory=dict)
+    _counts: dict[AuditCheck, int] = field(default_factory=dict)
+    completed: set[AuditCheck] = field(default_factory=set)
 
-    def complete(self, *checks: Check) -> None:
+    def complete(self, *checks: AuditCheck) -> None:
         """Record that these checks have run over everything that they cover."""
         self.completed.update(checks)
 
-    def found(self, *checks: Check) -> bool:
+    def found(self, *checks: AuditCheck) -> bool:
         """Return whether any of these checks has a fault."""
         return any(self._counts.get(check) for check in checks)
 
     def add(
         self,
-        check: Check,
+        check: AuditCheck,
         message: str,
         *,
         entry: int | None = None,

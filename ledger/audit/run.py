@@ -21,16 +21,16 @@ from comity.ledger.algorithms import eddsa
 from comity.ledger.archive.export import CHECKPOINT
 from comity.ledger.archive.files import read_file
 from comity.ledger.audit.archive_tree import ArchiveTree
-from comity.ledger.audit.chunks import Chunk, Task, harvest_keys
-from comity.ledger.audit.files import Edge, FileCheck, read_edge
-from comity.ledger.audit.merge import NotTogether, Together
+from comity.ledger.audit.chunks import BundleTask, CheckedBundle, collect_keys
+from comity.ledger.audit.files import FileCheck, PartialTiles, read_edge
+from comity.ledger.audit.merge import SegmentMerger, SegmentMismatch
 from comity.ledger.audit.partial_state import RecordingState
-from comity.ledger.audit.processes import Processes
-from comity.ledger.audit.replay import BlockReplay, Replay, ReplayCheck, StateReader, UniqueCheck
-from comity.ledger.audit.report import AuditReport, Check, Fault, FaultList
-from comity.ledger.audit.saved_audit import Header, SavedAudit, check_continues, resumed_frontier, write_saved
-from comity.ledger.audit.saved_states import KeptStates, LastState, StateKeeper, enough_for_segments
-from comity.ledger.audit.segments import Outcome, Segment
+from comity.ledger.audit.processes import ProcessRunner
+from comity.ledger.audit.replay import BlockReplay, DuplicateCheck, Replay, ReplayCheck, StateReader
+from comity.ledger.audit.report import AuditCheck, AuditReport, Fault, FaultList
+from comity.ledger.audit.saved_audit import SavedAudit, SavedAuditHeader, check_continues, resumed_frontier, write_saved
+from comity.ledger.audit.saved_states import FinalStateLoader, SavedStates, SegmentStateWriter, enough_for_segments
+from comity.ledger.audit.segments import Segment, SegmentOutcome
 from comity.ledger.audit.signers import SignerCheck
 from comity.ledger.audit.state import AuditState
 from comity.ledger.audit.tree import TreeCheck
@@ -44,11 +44,11 @@ from comity.ledger.tlog.policy import policy_digest
 from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
 
 __all__ = [
+    "AuditCheck",
+    "AuditNotSaved",
     "AuditReport",
     "BlockReplay",
-    "Check",
     "Fault",
-    "NotSaved",
     "Progress",
     "Replay",
     "StateReader",
@@ -57,27 +57,27 @@ __all__ = [
 
 MAX_JOBS = 64
 # How often an audit retries if the checkpoint changes while it lists the archive's files.
-MAX_LOOKS = 10
+MAX_LISTING_ATTEMPTS = 10
 
 # Called with the number of entries audited and of all entries.
 Progress = Callable[[int, int], None]
 # Called with each chunk, and the number of its leading entries that were already seen.
-Observer = Callable[[Chunk, int], None]
+Observer = Callable[[CheckedBundle, int], None]
 # Yields the chunk of every task, in order. The keys are all those that the archive enrols, by thumbprint.
-Spread = Callable[[Sequence[Task], dict[bytes, bytes]], Iterator[Chunk]]
+BundleRunner = Callable[[Sequence[BundleTask], dict[bytes, bytes]], Iterator[CheckedBundle]]
 
 
 @runtime_checkable
-class SideBySide(Protocol):
-    """A `Spread` that can also execute segments of the log in parallel."""
+class SegmentRunner(Protocol):
+    """A `BundleRunner` that can also execute segments of the log in parallel."""
 
     def execute(
         self, segments: Sequence[Segment], keys: dict[bytes, bytes], replay: Replay
-    ) -> Generator[Outcome, None, None]:
+    ) -> Generator[SegmentOutcome, None, None]:
         """Yield the result of every segment, in order."""
 
 
-class NotSaved(OSError):
+class AuditNotSaved(OSError):
     """The audit finished, but its state could not be saved for the next one. `report` is complete."""
 
     def __init__(self, report: AuditReport, why: OSError) -> None:
@@ -86,7 +86,7 @@ class NotSaved(OSError):
 
 
 @dataclass(frozen=True, slots=True)
-class Save:
+class SaveTarget:
     """Where to save an audit's state for the next audit, and the version of the program that saves it."""
 
     path: Path
@@ -101,10 +101,10 @@ def audit_archive(
     progress: Progress | None = None,
     *,
     since: SavedAudit | None = None,
-    save: Save | None = None,
-    spread: Spread | None = None,
+    save: SaveTarget | None = None,
+    spread: BundleRunner | None = None,
     observe: Observer | None = None,
-    kept: KeptStates | None = None,
+    kept: SavedStates | None = None,
 ) -> AuditReport:
     """Verify every file of an archive, execute its log again, and report all faults. Works offline.
 
@@ -131,7 +131,7 @@ def audit_archive(
         StoreUnavailable: The archive is not readable, keeps changing, or there is no room for temporary files.
         UnfitLibrary: The installed libsodium fails its self-test.
     """
-    eddsa.require_fit()
+    eddsa.check_libsodium()
     if not 1 <= jobs <= MAX_JOBS:
         raise Misuse(f"number of jobs is out of range: expected 1 to {MAX_JOBS}, got {jobs}")
     if not Path(directory).is_dir():
@@ -141,7 +141,7 @@ def audit_archive(
             "an audit either continues an earlier one, or executes everything again from saved states, not both"
         )
     observer = None if observe is None else _DeduplicatingObserver(observe)
-    executor = spread or Processes(jobs)
+    executor = spread or ProcessRunner(jobs)
     return _Audit(os.fspath(directory), policy, replay, executor, progress, observer, since, save, kept).run()
 
 
@@ -167,7 +167,7 @@ class _DeduplicatingObserver:
         self._observe = observe
         self._end = 0
 
-    def __call__(self, chunk: Chunk, skip: int) -> None:
+    def __call__(self, chunk: CheckedBundle, skip: int) -> None:
         skip = max(skip, self._end - chunk.first)
         if skip < chunk.width:
             self._observe(chunk, skip)
@@ -183,13 +183,13 @@ class _Checks:
         self.keeper = None
         if audit.kept is not None and audit.kept.writable and enough_for_segments(size - covered):
             self.state = state = RecordingState()
-            self.keeper = StateKeeper(audit.kept, state, covered, size)
+            self.keeper = SegmentStateWriter(audit.kept, state, covered, size)
         block_done = None if self.keeper is None else self.keeper.block_done
         self.tree = TreeCheck(audit.directory, size, audit.faults, audit.edge)
         self.blocks = ReplayCheck(audit.replay, audit.faults, joined, self.state, block_done)
-        self.unique = UniqueCheck(audit.directory, size, audit.faults)
+        self.unique = DuplicateCheck(audit.directory, size, audit.faults)
 
-    def resume(self, genesis: Genesis, together: Together, last: LastState) -> None:
+    def resume(self, genesis: Genesis, together: SegmentMerger, last: FinalStateLoader) -> None:
         """Resume after the segments that ran in parallel, from the full state saved at their end."""
         record = BlockRecord.decode(together.record)
         last.finish(record.state_root)
@@ -205,21 +205,21 @@ class _Audit:
     directory: str
     policy: bytes
     replay: Replay
-    spread: Spread
+    spread: BundleRunner
     progress: Progress | None
     observe: Observer | None
     since: SavedAudit | None
-    save: Save | None
-    kept: KeptStates | None
+    save: SaveTarget | None
+    kept: SavedStates | None
     faults: FaultList = field(default_factory=FaultList)
-    edge: Edge = field(default_factory=dict)
+    edge: PartialTiles = field(default_factory=dict)
 
     def run(self) -> AuditReport:
         view = self._begin()
         genesis, signers, size = view.genesis, view.signers, view.size
         checkpoint = signers.checkpoint
         if not size:
-            self.faults.add(Check.GENESIS, "the log has no entry: expected at least the genesis record")
+            self.faults.add(AuditCheck.GENESIS, "the log has no entry: expected at least the genesis record")
         tasks = [self._task(index, tile_width(0, index, size)) for index in view.bundles]
         joined = tuple(member.name for member in signers.joined)
         checks = _Checks(self, size, joined)
@@ -286,7 +286,7 @@ class _Audit:
             if checks.keeper is not None and genesis is not None:
                 checks.keeper.finish(genesis, report.holds)
         except OSError as error:
-            raise NotSaved(report, error) from error
+            raise AuditNotSaved(report, error) from error
         finally:
             checks.close()
         if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):
@@ -297,31 +297,31 @@ class _Audit:
         """Record which checks of the log ran to their end. `all_read`: no entry was missing or unreadable."""
         faults = self.faults
         if checkpoint is not None:  # without it the size of the tree is unknown
-            faults.complete(Check.FILES, Check.NOTHING_ELSE)
+            faults.complete(AuditCheck.FILES, AuditCheck.NOTHING_ELSE)
         if not all_read:
             return
-        faults.complete(Check.ENTRIES, Check.UNIQUE)
-        if not faults.found(Check.FILES):
-            faults.complete(Check.TILES)
-        if faults.found(Check.TILES):  # altered entries were skipped
+        faults.complete(AuditCheck.ENTRIES, AuditCheck.UNIQUE)
+        if not faults.found(AuditCheck.FILES):
+            faults.complete(AuditCheck.TILES)
+        if faults.found(AuditCheck.TILES):  # altered entries were skipped
             return
-        faults.complete(Check.BLOCKS)
+        faults.complete(AuditCheck.BLOCKS)
         is_executed = blocks.genesis is not None and blocks.not_comparable_from is None and not blocks.pending
         if is_executed:
-            faults.complete(Check.SIGNATURES, Check.OUTCOMES, Check.STATE_ROOTS)
+            faults.complete(AuditCheck.SIGNATURES, AuditCheck.OUTCOMES, AuditCheck.STATE_ROOTS)
         if checkpoint is not None and root is not None:
-            faults.complete(Check.ROOT)
+            faults.complete(AuditCheck.ROOT)
         # These two compare the signatures with the last block of the tree that was signed.
-        if checkpoint is not None and root == checkpoint.root and Check.QUORUM in faults.completed:
-            faults.complete(Check.SIGNATURE_LINES)
+        if checkpoint is not None and root == checkpoint.root and AuditCheck.QUORUM in faults.completed:
+            faults.complete(AuditCheck.SIGNATURE_LINES)
             if is_executed:
-                faults.complete(Check.LOG_SIGNATURE)
+                faults.complete(AuditCheck.LOG_SIGNATURE)
 
     # --- an archive that grows during the audit ---
 
     def _begin(self) -> _ArchiveView:
         """Read the files that a mirror replaces as the archive grows, and retry until all belong to one checkpoint."""
-        for _ in range(MAX_LOOKS):
+        for _ in range(MAX_LISTING_ATTEMPTS):
             mark = self.faults.mark()
             note = read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES)
             files = FileCheck(self.directory, self.faults)
@@ -332,19 +332,19 @@ class _Audit:
             files.check(size)
             listed = frozenset(self.faults.faults[earlier_faults:])
             self.edge = read_edge(self.directory, size)
-            last = Task(self.directory, size // TILE_WIDTH, size % TILE_WIDTH)
-            keys = harvest_keys(last) if last.width else {}
+            last = BundleTask(self.directory, size // TILE_WIDTH, size % TILE_WIDTH)
+            keys = collect_keys(last) if last.width else {}
             if read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES) == note == signers.note:
                 return _ArchiveView(genesis, signers, size, files.bundles(), keys, listed)
             self.faults.back_to(mark)
         raise StoreUnavailable(f"{self.directory} keeps changing: audit it while nothing writes to it")
 
-    def _task(self, index: int, width: int) -> Task:
+    def _task(self, index: int, width: int) -> BundleTask:
         """Return the task for a bundle, with its contents attached if they were already read."""
         paths = tile_path(0, index, width or TILE_WIDTH), tile_path(ENTRIES, index, width or TILE_WIDTH)
         if not self.edge.keys() >= set(paths):
-            return Task(self.directory, index, width)
-        return Task(self.directory, index, width, (self.edge[paths[0]], self.edge[paths[1]]))
+            return BundleTask(self.directory, index, width)
+        return BundleTask(self.directory, index, width, (self.edge[paths[0]], self.edge[paths[1]]))
 
     def _listing_still_faulty(self, report: AuditReport) -> bool:
         """Return whether any of the reported files is still missing or unexpected in the archive."""
@@ -357,19 +357,19 @@ class _Audit:
     # --- parallel execution ---
 
     def _run_segments(
-        self, kept: KeptStates, genesis: Genesis, size: int, joined: tuple[str, ...], keys: dict[bytes, bytes]
+        self, kept: SavedStates, genesis: Genesis, size: int, joined: tuple[str, ...], keys: dict[bytes, bytes]
     ) -> tuple[_Checks, int]:
         """Execute the segments with saved states in parallel. Return the checks, and the number of entries covered."""
         kept.open(genesis, size)
-        if kept.header is not None and isinstance(self.spread, SideBySide):
+        if kept.header is not None and isinstance(self.spread, SegmentRunner):
             mark = self.faults.mark()
             checks = _Checks(self, size, joined, kept.header.end)
-            together = Together(genesis.encode())
+            together = SegmentMerger(genesis.encode())
             segments = [
                 replace(each, tasks=tuple(self._task(task.index, task.width) for task in each.tasks))
                 for each in kept.segments(self.directory, size, genesis, joined, self.observe is not None)
             ]
-            last = LastState(kept, kept.header, checks.state)
+            last = FinalStateLoader(kept, kept.header, checks.state)
 
             def segment_done(entries: int) -> None:
                 if self.progress is not None:
@@ -380,10 +380,10 @@ class _Audit:
                 with closing(self.spread.execute(segments, keys, self.replay)) as outcomes:
                     together.take(outcomes, checks.tree, checks.unique, segment_done, self.observe)
                 if self.faults != mark:
-                    raise NotTogether("a tile does not match the entries below it", of_states=False)
+                    raise SegmentMismatch("a tile does not match the entries below it", of_states=False)
                 checks.resume(genesis, together, last)
                 return checks, together.end
-            except NotTogether as error:
+            except SegmentMismatch as error:
                 self.faults.back_to(mark)
                 checks.close()
                 kept.distrust(error)
@@ -408,7 +408,7 @@ class _Audit:
             check_continues(header, ArchiveTree(self.directory), size, checkpoint.root)
         except (Malformed, Untrue) as error:
             message = f"the archive does not continue the saved audit, so it is audited from the beginning: {error}"
-            self.faults.add(Check.ROOT, message, entry=header.size - 1)
+            self.faults.add(AuditCheck.ROOT, message, entry=header.size - 1)
             return False
         return True
 
@@ -431,12 +431,12 @@ class _Audit:
         return keys
 
     def _write_saved(
-        self, save: Save, report: AuditReport, note: bytes | str, keys: Mapping[bytes, bytes], checks: _Checks
+        self, save: SaveTarget, report: AuditReport, note: bytes | str, keys: Mapping[bytes, bytes], checks: _Checks
     ) -> None:
         blocks, state = checks.blocks, checks.state
         if isinstance(note, str) or report.root is None or blocks.record is None or blocks.genesis is None:
             return  # the log has only its genesis record
-        header = Header(
+        header = SavedAuditHeader(
             program=save.program,
             policy_sha256=policy_digest(self.policy),
             note=note,
@@ -454,8 +454,8 @@ class _Audit:
         )
         write_saved(save.path, header, checks.unique.numbers(), state.records())
 
-    def _collect_keys(self, tasks: list[Task]) -> dict[bytes, bytes]:
+    def _collect_keys(self, tasks: list[BundleTask]) -> dict[bytes, bytes]:
         keys: dict[bytes, bytes] = {}
         for task in tasks:
-            keys.update(harvest_keys(task))
+            keys.update(collect_keys(task))
         return keys

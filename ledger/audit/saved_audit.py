@@ -44,7 +44,7 @@ RECORDS_AT_ONCE = 4096
 
 
 @dataclass(frozen=True)
-class Header:
+class SavedAuditHeader:
     """The header of a saved audit. `upper` is the Merkle frontier over the roots of the full bundles."""
 
     program: str
@@ -71,7 +71,7 @@ class Header:
         return cbor.encode({name: getattr(self, name) for name in sorted(_TYPES)})
 
     @classmethod
-    def decode(cls, data: bytes) -> Header:
+    def decode(cls, data: bytes) -> SavedAuditHeader:
         value = cbor.decode(data, max_bytes=MAX_SAVED_HEADER_BYTES, max_items=MAX_SAVED_HEADER_BYTES)
         if type(value) is not dict or value.keys() != _TYPES.keys():
             raise Malformed("bad_audit_state", "header of the saved audit has missing or unknown members")
@@ -112,7 +112,7 @@ _TYPES: dict[str, type] = {
 }
 
 
-def check_continues(header: Header, tree: ArchiveTree, size: int, root: bytes) -> None:
+def check_continues(header: SavedAuditHeader, tree: ArchiveTree, size: int, root: bytes) -> None:
     """Raise Untrue or Malformed unless the archive's tree, of this size and root, extends the saved audit's."""
     verify_consistency(header.size, header.root, size, root, tree.consistency_proof(header.size, size))
     last = header.size - 1
@@ -125,7 +125,10 @@ def check_continues(header: Header, tree: ArchiveTree, size: int, root: bytes) -
 
 
 def write_saved(
-    path: Path, header: Header, numbers: Iterable[tuple[int, int, int]], records: Iterable[tuple[bytes, bytes]]
+    path: Path,
+    header: SavedAuditHeader,
+    numbers: Iterable[tuple[int, int, int]],
+    records: Iterable[tuple[bytes, bytes]],
 ) -> None:
     """Write a saved audit atomically. Raises OSError."""
     with new_file(path) as out:
@@ -147,7 +150,7 @@ class SavedAudit:
         with path.open("rb") as file:
             self.header = self._read_header(HashedFile(file, path))
 
-    def _read_header(self, file: HashedFile) -> Header:
+    def _read_header(self, file: HashedFile) -> SavedAuditHeader:
         if file.read(len(MAGIC)) != MAGIC:
             raise Malformed("bad_audit_state", f"{self._path} is not a saved audit")
         length = int.from_bytes(file.read(4), "big")
@@ -155,7 +158,7 @@ class SavedAudit:
             raise Malformed(
                 "too_large", f"header is too large: expected at most {MAX_SAVED_HEADER_BYTES} bytes, got {length}"
             )
-        return Header.decode(file.read(length))
+        return SavedAuditHeader.decode(file.read(length))
 
     def check_goes_with(self, program: str, policy: bytes) -> None:
         """Raise Misuse unless this program, under this policy, made the file."""
@@ -195,6 +198,6 @@ class SavedAudit:
             left -= count
 
 
-def resumed_frontier(header: Header) -> Frontier:
+def resumed_frontier(header: SavedAuditHeader) -> Frontier:
     """Return the saved Merkle frontier over the roots of the full bundles."""
     return Frontier(header.bundles, header.upper)

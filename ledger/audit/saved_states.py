@@ -22,9 +22,9 @@ from pathlib import Path
 
 from comity.ledger import cbor
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
-from comity.ledger.audit.chunks import Task
+from comity.ledger.audit.chunks import BundleTask
 from comity.ledger.audit.hashed_file import HashedFile, new_file
-from comity.ledger.audit.merge import NotTogether
+from comity.ledger.audit.merge import SegmentMismatch
 from comity.ledger.audit.partial_state import RecordingState
 from comity.ledger.audit.saved_audit import RECORDS_AT_ONCE
 from comity.ledger.audit.segments import NO_STATE, Segment, first_bundle, pack_part
@@ -61,7 +61,7 @@ def enough_for_segments(entries: int) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class Header:
+class SavedStatesHeader:
     """The index of the saved states. `begins` has each segment's first entry, starting at 0; `end` ends the last
     one.
     """
@@ -75,7 +75,7 @@ class Header:
         return cbor.encode([self.genesis, list(self.begins), self.end, self.records])
 
     @classmethod
-    def decode(cls, data: bytes) -> Header:
+    def decode(cls, data: bytes) -> SavedStatesHeader:
         match cbor.decode(data, max_bytes=MAX_HEADER_BYTES, max_items=MAX_HEADER_BYTES):
             case [bytes(genesis), list(begins), int(end), int(records)] if len(genesis) == HASH_BYTES:
                 places = [each for each in (*begins, end) if isinstance(each, int)]
@@ -86,7 +86,7 @@ class Header:
         raise Malformed("bad_states", "the header of the saved states is invalid")
 
 
-class KeptStates:
+class SavedStates:
     """A folder of saved states for parallel audits. `open` reads it; `tell` is called with any warnings about it."""
 
     def __init__(self, folder: Path, tell: Callable[[str], None]) -> None:
@@ -95,7 +95,7 @@ class KeptStates:
         """
         self.folder = folder
         self.tell = tell
-        self.header: Header | None = None
+        self.header: SavedStatesHeader | None = None
         # True if this audit may save states here.
         self.writable = True
         # Whether states were saved, and the error if saving failed. The audit continues in either case.
@@ -147,7 +147,7 @@ class KeptStates:
         found = []
         for begin, end in pairwise((*self.header.begins, self.header.end)):
             bundles = range(first_bundle(begin), -(-end // TILE_WIDTH))
-            tasks = tuple(Task(directory, index, tile_width(0, index, size)) for index in bundles)
+            tasks = tuple(BundleTask(directory, index, tile_width(0, index, size)) for index in bundles)
             part = self._path(begin) if begin else NO_STATE
             found.append(Segment(begin, end, tasks, part, genesis.encode(), tuple(joined), shown))
         return found
@@ -178,7 +178,7 @@ class KeptStates:
         if self.unwritten is not None:
             return
         begins = (() if self.header is None else self.header.begins) + tuple(self._new)
-        header = Header(leaf_hash(genesis.encode()), begins, end, records)
+        header = SavedStatesHeader(leaf_hash(genesis.encode()), begins, end, records)
         raw = header.encode()
         try:
             with new_file(self.folder / STATES) as out:
@@ -190,7 +190,7 @@ class KeptStates:
         self.header, self._new, self.written = header, [], True
         self._remove_others()
 
-    def distrust(self, error: NotTogether) -> None:
+    def distrust(self, error: SegmentMismatch) -> None:
         """Warn that the parallel audit failed. If the saved states were at fault, they will be replaced."""
         if error.of_states:
             self.header = None
@@ -218,7 +218,7 @@ class KeptStates:
             raise Malformed("bad_states", f"{path} is not a plain file")
         return path
 
-    def _read_header(self, file: HashedFile) -> Header:
+    def _read_header(self, file: HashedFile) -> SavedStatesHeader:
         path = self.folder / STATES
         if file.read(len(MAGIC)) != MAGIC:
             raise Malformed("bad_states", f"{path} is not a states file, or is from another release")
@@ -227,16 +227,16 @@ class KeptStates:
             raise Malformed(
                 "too_large", f"header of {path} is too large: expected at most {MAX_HEADER_BYTES} bytes, got {length}"
             )
-        return Header.decode(file.read(length))
+        return SavedStatesHeader.decode(file.read(length))
 
 
-class LastState:
+class FinalStateLoader:
     """Loads the full state after the last segment into `state`, a share at a time as segments finish.
 
     Loading it all at the end would leave every other process idle. Raises NotTogether.
     """
 
-    def __init__(self, kept: KeptStates, header: Header, state: AuditState) -> None:
+    def __init__(self, kept: SavedStates, header: SavedStatesHeader, state: AuditState) -> None:
         self._batches = kept.records()
         self._header = header
         self._state = state
@@ -255,7 +255,7 @@ class LastState:
             why = (
                 f"the full state after entry {self._header.end - 1} does not match the root that the log records there"
             )
-            raise NotTogether(why, of_states=True)
+            raise SegmentMismatch(why, of_states=True)
 
     def close(self) -> None:
         self._batches.close()
@@ -264,7 +264,7 @@ class LastState:
         try:
             batch = next(self._batches, None)
         except (Malformed, OSError) as error:
-            raise NotTogether(str(error), of_states=True) from error
+            raise SegmentMismatch(str(error), of_states=True) from error
         if batch is None:
             return False
         self._state.apply(batch)
@@ -274,10 +274,10 @@ class LastState:
         return True
 
 
-class StateKeeper:
+class SegmentStateWriter:
     """Divides the rest of a log into segments during sequential execution, and saves the partial state of each."""
 
-    def __init__(self, kept: KeptStates, state: RecordingState, begin: int, size: int) -> None:
+    def __init__(self, kept: SavedStates, state: RecordingState, begin: int, size: int) -> None:
         self._kept = kept
         self._state = state
         self._begin = begin

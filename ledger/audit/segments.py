@@ -4,9 +4,9 @@ A segment begins with a partial state (`ledger.audit.partial_state`) whose root 
 it. It ends with the root in its own last record. The next segment begins there, and the first begins with the genesis
 record. So all segments together prove the same as one audit from beginning to end.
 
-The result is `Executed` only if a sequential audit would find no fault in these entries. Otherwise it is `NotExecuted`
-with the reason, and a sequential audit must find the faults. Input and result are plain data, so this can run in other
-processes and on other machines.
+The result is `SegmentResult` only if a sequential audit would find no fault in these entries. Otherwise it is
+`SegmentFailure` with the reason, and a sequential audit must find the faults. Input and result are plain data, so this
+can run in other processes and on other machines.
 
 `ledger.audit.merge` checks that consecutive segments fit together.
 """
@@ -19,8 +19,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from comity.ledger.archive.files import read_file
-from comity.ledger.audit.chunks import Chunk, KnownKeys, Task, pack_chunk, process, with_contents
-from comity.ledger.audit.partial_state import NOTHING, NotInPart, PartialState
+from comity.ledger.audit.chunks import BundleTask, CheckedBundle, KnownKeys, check_bundle, pack_chunk, with_contents
+from comity.ledger.audit.partial_state import NOTHING, MissingFromPartialState, PartialState
 from comity.ledger.audit.replay import Replay, ReplayCheck, statement_numbers
 from comity.ledger.audit.report import FaultList
 from comity.ledger.errors import LedgerError, Malformed
@@ -38,7 +38,7 @@ class Segment:
 
     begin: int
     end: int
-    tasks: tuple[Task, ...]
+    tasks: tuple[BundleTask, ...]
     # The partial state, compressed by `pack_part`, or the file that contains it.
     part: bytes | Path
     genesis: bytes
@@ -49,7 +49,7 @@ class Segment:
 
 
 @dataclass(frozen=True, slots=True)
-class Executed:
+class SegmentResult:
     """The result of a segment without faults, with the values needed to merge it.
 
     `before` is the entry before its first block (a block record or the genesis record); `record` is its last block
@@ -64,13 +64,13 @@ class Executed:
     blocks: int
     # The index and Merkle root of each bundle that was read.
     roots: tuple[tuple[int, bytes], ...]
-    # The columns for `UniqueCheck`: entry indexes, id fingerprints and cti fingerprints.
+    # The columns for `DuplicateCheck`: entry indexes, id fingerprints and cti fingerprints.
     numbers: tuple[bytes, bytes, bytes]
     chunks: tuple[bytes, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class NotExecuted:
+class SegmentFailure:
     """The result of a segment that failed. `of_state` is true if its saved state was at fault, not the archive."""
 
     begin: int
@@ -78,7 +78,7 @@ class NotExecuted:
     of_state: bool
 
 
-Outcome = Executed | NotExecuted
+SegmentOutcome = SegmentResult | SegmentFailure
 
 
 def first_bundle(begin: int) -> int:
@@ -118,26 +118,26 @@ def segment_with_contents(segment: Segment) -> Segment | None:
     part = read_part(segment)
     if isinstance(part, str):
         return None
-    return replace(segment, tasks=tuple(map(carried, segment.tasks)), part=part)
+    return replace(segment, tasks=tuple(map(self_contained_task, segment.tasks)), part=part)
 
 
-def carried(task: Task) -> Task:
+def self_contained_task(task: BundleTask) -> BundleTask:
     """Return the task with its files' contents attached, reading them only if necessary."""
     return with_contents(task) if task.contents is None else replace(task, directory="")
 
 
-def execute_segment(segment: Segment, keys: KnownKeys, replay: Replay) -> Outcome:
+def execute_segment(segment: Segment, keys: KnownKeys, replay: Replay) -> SegmentOutcome:
     """Audit the blocks of a segment. Raises StoreUnavailable if this machine's storage fails."""
     run = _SegmentRun(segment, replay)
     try:
         for task in segment.tasks:
-            chunk = process(task, keys, segment.begin - 1, segment.end)
+            chunk = check_bundle(task, keys, segment.begin - 1, segment.end)
             if chunk.faults or chunk.differing or chunk.unreadable:
                 return run.fault(f"bundle {chunk.index} has faults")
             run.add(chunk)
         return run.finish()
-    except (_BadSavedState, NotInPart) as error:
-        return NotExecuted(segment.begin, str(error), of_state=True)
+    except (_BadSavedState, MissingFromPartialState) as error:
+        return SegmentFailure(segment.begin, str(error), of_state=True)
 
 
 class _BadSavedState(Exception):
@@ -155,10 +155,10 @@ class _SegmentRun:
         self._numbers = array("Q"), array("Q"), array("Q")
         self._chunks: list[bytes] = []
 
-    def fault(self, why: str) -> NotExecuted:
-        return NotExecuted(self._segment.begin, why, of_state=False)
+    def fault(self, why: str) -> SegmentFailure:
+        return SegmentFailure(self._segment.begin, why, of_state=False)
 
-    def add(self, chunk: Chunk) -> None:
+    def add(self, chunk: CheckedBundle) -> None:
         self._roots.append((chunk.index, chunk.root))
         if self._blocks is None:
             self._blocks = self._begin(chunk)
@@ -173,7 +173,7 @@ class _SegmentRun:
         if self._segment.shown:
             self._chunks.append(pack_chunk(chunk))
 
-    def finish(self) -> Outcome:
+    def finish(self) -> SegmentOutcome:
         blocks = self._blocks
         if blocks is None or blocks.genesis is None or blocks.record is None:
             return self.fault("it has no genesis record, or no block")
@@ -181,7 +181,7 @@ class _SegmentRun:
             raise _BadSavedState(f"no block ends before entry {self._segment.end}")
         if self._faults.faults or blocks.not_comparable_from is not None:
             return self.fault(str(next(iter(self._faults.faults), blocks.not_comparable_because)))
-        return Executed(
+        return SegmentResult(
             begin=self._segment.begin,
             end=self._segment.end,
             before=self._before or blocks.genesis.encode(),
@@ -193,7 +193,7 @@ class _SegmentRun:
             chunks=tuple(self._chunks),
         )
 
-    def _begin(self, chunk: Chunk) -> ReplayCheck:
+    def _begin(self, chunk: CheckedBundle) -> ReplayCheck:
         """Load the partial state, and verify it against the root in the block record before the segment."""
         segment = self._segment
         if not segment.begin:
@@ -215,9 +215,9 @@ class _SegmentRun:
         return blocks
 
 
-def _truncate(chunk: Chunk, width: int) -> Chunk:
+def _truncate(chunk: CheckedBundle, width: int) -> CheckedBundle:
     """Return the chunk without the entries that belong to the next segment."""
     if width >= chunk.width:
         return chunk
     leaves = chunk.leaves[: width * HASH_BYTES]
-    return Chunk(chunk.index, width, chunk.entries[:width], leaves, chunk.root, chunk.tile, chunk.ctis[:width])
+    return CheckedBundle(chunk.index, width, chunk.entries[:width], leaves, chunk.root, chunk.tile, chunk.ctis[:width])

@@ -16,14 +16,14 @@ from dataclasses import replace
 from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, archive_policy
 from comity.ledger.archive.files import read_file
 from comity.ledger.audit._trust import check_trust_files, policy_of_period
-from comity.ledger.audit.report import Check, FaultList
+from comity.ledger.audit.report import AuditCheck, FaultList
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.time_format import time_text
-from comity.ledger.tlog.agreed_cosigners import Agreed, beside, parse_agreed
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners, parse_agreed, without_validator_keys
 from comity.ledger.tlog.checkpoint import Checkpoint, log_verifier, parse_checkpoint
 from comity.ledger.tlog.cosignature import SUBTREE_KEYS, cosignature_timestamp_s, cosigner_verifier, verify_cosignature
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.key_periods import Tenures
+from comity.ledger.tlog.key_periods import KeyPeriods
 from comity.ledger.tlog.membership import Member, parse_change
 from comity.ledger.tlog.note import (
     COSIGNATURE_V1,
@@ -53,7 +53,7 @@ class SignerCheck:
         self._directory = directory
         self._faults = faults
         self._policy = given = self._read_policy(policy)
-        faults.complete(Check.POLICY)
+        faults.complete(AuditCheck.POLICY)
         # Members that joined after genesis, by changes that all authorities' registrars signed.
         self.joined: list[Member] = []
         # The steps of each membership change, as the registrars signed them.
@@ -86,7 +86,7 @@ class SignerCheck:
             return ()
         return tuple(number for number, text in enumerate(self._texts, 1) if text not in decided)
 
-    def finish(self, genesis: Genesis | None, tenures: Tenures | None, place: tuple[int, int]) -> None:
+    def finish(self, genesis: Genesis | None, tenures: KeyPeriods | None, place: tuple[int, int]) -> None:
         """Run the deferred checks, now that the log has been executed up to `place` (height and block time).
 
         `genesis` is the record as executed. `tenures` is None if the log could not be executed.
@@ -95,9 +95,9 @@ class SignerCheck:
         self._check_log_keys(log_keys)
         self._check_genesis(genesis, log_keys)
         if self._policy is not None and self.checkpoint is not None and genesis is not None:
-            self._faults.complete(Check.GENESIS)
+            self._faults.complete(AuditCheck.GENESIS)
 
-    def check_agreed(self, agreed: Agreed | None) -> None:
+    def check_agreed(self, agreed: AgreedCosigners | None) -> None:
         """Add a remark if the checkpoint lacks agreed extra cosignatures. It is final even without them."""
         data = self.note
         if agreed is None or isinstance(data, str):
@@ -105,7 +105,7 @@ class SignerCheck:
         try:
             required = parse_agreed(agreed.text)
             if self._policy is not None:
-                required = beside(self._policy, required)
+                required = without_validator_keys(self._policy, required)
             result = required.check(parse_note(data))
         except (Malformed, Untrue) as error:
             self.remarks.append(f"an agreed extra cosignature is invalid: {error}")
@@ -134,7 +134,7 @@ class SignerCheck:
             if at_s < (block_time_ms - MAX_AHEAD_MS) // 1000:
                 message = f"{dated}, before the last block that it covers, which is dated {time_text(block_s)}"
                 if key in validators:
-                    self._faults.add(Check.SIGNATURE_LINES, message, file=CHECKPOINT)
+                    self._faults.add(AuditCheck.SIGNATURE_LINES, message, file=CHECKPOINT)
                 else:
                     self.remarks.append(message)
             elif at_s > block_s + LATE_S:
@@ -152,14 +152,14 @@ class SignerCheck:
             return
         data = read_file(self._directory, MEMBERSHIP, MAX_CHAIN_BYTES)
         if isinstance(data, str):
-            self._faults.add(Check.GENESIS, data, file=MEMBERSHIP)
+            self._faults.add(AuditCheck.GENESIS, data, file=MEMBERSHIP)
             return
         try:
             notes = split_chain(data)
             registers = verify_chain(genesis, notes)
             changes = [parse_change(parse_note(note).text) for note in notes]
         except (Malformed, Untrue) as error:
-            self._faults.add(Check.GENESIS, f"membership changes are invalid: {error}", file=MEMBERSHIP)
+            self._faults.add(AuditCheck.GENESIS, f"membership changes are invalid: {error}", file=MEMBERSHIP)
             return
         first = registers[0].members
         joined = {name: each for register in registers for name, each in register.members.items() if name not in first}
@@ -171,42 +171,46 @@ class SignerCheck:
         try:
             return parse_policy(data)
         except Malformed as error:
-            self._faults.add(Check.POLICY, str(error))
+            self._faults.add(AuditCheck.POLICY, str(error))
             return None
 
     def _check_archive_policy(self) -> None:
         data = read_file(self._directory, POLICY, MAX_POLICY_BYTES)
         if isinstance(data, str):
-            self._faults.add(Check.ARCHIVE_POLICY, data, file=POLICY)
+            self._faults.add(AuditCheck.ARCHIVE_POLICY, data, file=POLICY)
             return
         try:
             found = parse_policy(data).periods()[0]
         except Malformed as error:
-            self._faults.add(Check.ARCHIVE_POLICY, str(error), file=POLICY)
+            self._faults.add(AuditCheck.ARCHIVE_POLICY, str(error), file=POLICY)
             return
         if archive_policy(found) != data:
-            self._faults.add(Check.ARCHIVE_POLICY, "is not in the canonical form of an archive's policy", file=POLICY)
+            self._faults.add(
+                AuditCheck.ARCHIVE_POLICY, "is not in the canonical form of an archive's policy", file=POLICY
+            )
         if self._policy is None:
             return
         own = parse_policy(archive_policy(self._policy))
         if replace(found, logs=()) != replace(own, logs=()):
-            self._faults.add(Check.ARCHIVE_POLICY, "witnesses, groups or quorum are not the auditor's", file=POLICY)
+            self._faults.add(
+                AuditCheck.ARCHIVE_POLICY, "witnesses, groups or quorum are not the auditor's", file=POLICY
+            )
         # Each authority's policy has only its own log key. The executed log shows whose the others are.
-        self._faults.complete(Check.ARCHIVE_POLICY)
+        self._faults.complete(AuditCheck.ARCHIVE_POLICY)
         known = {log.key for log in own.logs}
         self._archive_logs = [log.key for log in found.logs if log.key not in known]
 
     def _check_checkpoint(self, genesis: Genesis | None) -> tuple[Checkpoint | None, bool]:
         data = self.note
         if isinstance(data, str):
-            self._faults.add(Check.LOG_SIGNATURE, data, file=CHECKPOINT)
+            self._faults.add(AuditCheck.LOG_SIGNATURE, data, file=CHECKPOINT)
             return None, False
         try:
             check_unaltered("bad_note", data)  # a byte order mark would be read as part of the log's name
             note = parse_note(data)
             checkpoint = parse_checkpoint(note.text)
         except Malformed as error:
-            self._faults.add(Check.LOG_SIGNATURE, f"cannot be read: {error}", file=CHECKPOINT)
+            self._faults.add(AuditCheck.LOG_SIGNATURE, f"cannot be read: {error}", file=CHECKPOINT)
             return None, False
         good = self._check_lines(note, checkpoint, genesis)
         self._times = {key: at_s for key, at_s in good.items() if key.algorithm != ED25519}
@@ -216,17 +220,17 @@ class SignerCheck:
         logged = any(log.key in good and checkpoint.origin == log.key.name for log in policy.logs)
         if not logged:
             message = f"no log of the policy has signed the checkpoint of {checkpoint.origin}"
-            self._faults.add(Check.LOG_SIGNATURE, message, file=CHECKPOINT)
+            self._faults.add(AuditCheck.LOG_SIGNATURE, message, file=CHECKPOINT)
         self.signed = {each.name: good[each.key] for each in policy.witnesses if each.key in good}
         self.missing = tuple(each.name for each in policy.witnesses if each.key not in good)
         met = policy.quorum_met_by(self.signed)
         if not met:
             signed, missing = ", ".join(self.signed) or "none", ", ".join(self.missing) or "none"
             message = f"quorum {policy.quorum} is not met: signed {signed}; missing {missing}"
-            self._faults.add(Check.QUORUM, message, file=CHECKPOINT)
+            self._faults.add(AuditCheck.QUORUM, message, file=CHECKPOINT)
         if policy.advice and not (logged and met):
             self.remarks.append(policy.advice)
-        self._faults.complete(Check.QUORUM)
+        self._faults.complete(AuditCheck.QUORUM)
         return checkpoint, logged and met
 
     def _check_lines(self, note: Note, checkpoint: Checkpoint, genesis: Genesis | None) -> dict[VerifierKey, int]:
@@ -237,7 +241,7 @@ class SignerCheck:
         for line in note.signatures:
             who = f"{line.name} ({line.key_id.hex()})"
             if (line.name, line.key_id) in seen:
-                self._faults.add(Check.SIGNATURE_LINES, f"{who} has signed twice", file=CHECKPOINT)
+                self._faults.add(AuditCheck.SIGNATURE_LINES, f"{who} has signed twice", file=CHECKPOINT)
             seen.add((line.name, line.key_id))
             candidates = [key for key in keys if key.name == line.name and key.key_id == line.key_id]
             if not candidates:
@@ -252,7 +256,7 @@ class SignerCheck:
                 except (Untrue, Malformed) as error:
                     faults.append(str(error))
             if len(faults) == len(candidates):
-                self._faults.add(Check.SIGNATURE_LINES, f"{who}: {faults[0]}", file=CHECKPOINT)
+                self._faults.add(AuditCheck.SIGNATURE_LINES, f"{who}: {faults[0]}", file=CHECKPOINT)
         return good
 
     def _known_keys(self, genesis: Genesis | None) -> list[VerifierKey]:
@@ -277,25 +281,25 @@ class SignerCheck:
         for key in self._archive_logs:
             if key not in log_keys.known:
                 message = f"log key {key.public_key.hex()} is neither the auditor's nor one that the log names"
-                self._faults.add(Check.ARCHIVE_POLICY, message, file=POLICY)
+                self._faults.add(AuditCheck.ARCHIVE_POLICY, message, file=POLICY)
         for note, line in self._unknown_lines:
             who = f"{line.name} ({line.key_id.hex()})"
             candidates = [key for key in log_keys.known if (key.name, key.key_id) == (line.name, line.key_id)]
             if not candidates:
                 self._faults.add(
-                    Check.SIGNATURE_LINES, f"{who} is not known to policy, genesis or log", file=CHECKPOINT
+                    AuditCheck.SIGNATURE_LINES, f"{who} is not known to policy, genesis or log", file=CHECKPOINT
                 )
                 continue
             try:
                 candidates[0].verify(note.text.encode(), line.signature)
             except Untrue as error:
-                self._faults.add(Check.SIGNATURE_LINES, f"{who}: {error}", file=CHECKPOINT)
+                self._faults.add(AuditCheck.SIGNATURE_LINES, f"{who}: {error}", file=CHECKPOINT)
             else:
                 self._logged.add(candidates[0])
         for key in sorted(self._logged, key=lambda each: each.public_key):
             why = log_keys.objection(key)
             if why is not None:
-                self._faults.add(Check.LOG_SIGNATURE, why, file=CHECKPOINT)
+                self._faults.add(AuditCheck.LOG_SIGNATURE, why, file=CHECKPOINT)
 
     def _check_genesis(self, genesis: Genesis | None, log_keys: LogKeys) -> None:
         if genesis is None:
@@ -303,12 +307,12 @@ class SignerCheck:
         checkpoint = self.checkpoint
         if checkpoint is not None and genesis.origin != checkpoint.origin:
             message = f"genesis record belongs to another log: expected {checkpoint.origin}, got {genesis.origin}"
-            self._faults.add(Check.GENESIS, message, entry=0)
+            self._faults.add(AuditCheck.GENESIS, message, entry=0)
         if self._policy is None:
             return
         if not any(log.key in log_keys.known for log in self._policy.logs):
             message = "no log key of the policy is in the genesis record, nor did the log bring one into force"
-            self._faults.add(Check.GENESIS, message, entry=0)
+            self._faults.add(AuditCheck.GENESIS, message, entry=0)
         validators = self._validator_keys(genesis)
         for witness in self._policy.witnesses:
             # Third-party witnesses have a URL, and the genesis record has only a validator's Ed25519 key.
@@ -318,14 +322,14 @@ class SignerCheck:
                     f"witness {witness.name} of the policy is not a validator of the genesis record or of a "
                     "membership change"
                 )
-                self._faults.add(Check.GENESIS, message, entry=0)
+                self._faults.add(AuditCheck.GENESIS, message, entry=0)
 
 
 class LogKeys:
     """The log keys that the authorities have ever had, and which of them are valid at the end of the log."""
 
     def __init__(
-        self, checkpoint: Checkpoint | None, genesis: Genesis | None, tenures: Tenures | None, place: tuple[int, int]
+        self, checkpoint: Checkpoint | None, genesis: Genesis | None, tenures: KeyPeriods | None, place: tuple[int, int]
     ) -> None:
         """`tenures` is None if the log could not be executed; then only the genesis record's keys are known."""
         self._place = place

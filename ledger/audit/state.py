@@ -24,15 +24,15 @@ from comity.ledger.state.stateproof import EMPTY
 from comity.ledger.store.interface import StoreUnavailable
 
 # In-memory limits: about 10 MB of values and 20 MB of pages at typical sizes.
-MAX_HELD_VALUES = 16_384
-MAX_HELD_PAGES = 16_384
+MAX_CACHED_VALUES = 16_384
+MAX_CACHED_PAGES = 16_384
 SCRATCH_CACHE_KIB = 8 * 1024
-MAX_HELD_NUMBERS = 128 * 1024
+MAX_CACHED_NUMBERS = 128 * 1024
 
 T = TypeVar("T")
 
 
-class Scratch:
+class ScratchStore:
     """A temporary key-value store on disk: SQLite without a journal, deleted when the process exits."""
 
     def __init__(self) -> None:
@@ -105,10 +105,10 @@ def _unavailable(error: sqlite3.Error | OSError) -> StoreUnavailable:
     )
 
 
-class Numbers:
+class SpillingIntList:
     """An append-only list of 64-bit numbers that spills all but the latest to an anonymous temporary file."""
 
-    def __init__(self, held: int = MAX_HELD_NUMBERS) -> None:
+    def __init__(self, held: int = MAX_CACHED_NUMBERS) -> None:
         self._held = held
         self._last = array("Q")
         self._file: BinaryIO | None = None
@@ -160,12 +160,12 @@ class Numbers:
             self._file = None
 
 
-class Held(Generic[T]):
+class SpillingCache(Generic[T]):
     """A mapping that keeps recently used items in memory, in two generations, and spills the older one to disk."""
 
     def __init__(
         self,
-        scratch: Scratch,
+        scratch: ScratchStore,
         prefix: bytes,
         most: int,
         spell: Callable[[T], bytes],
@@ -237,10 +237,10 @@ def altered_leaves(changes: Mapping[str, bytes | None]) -> tuple[dict[bytes, byt
 class AuditState:
     """The state map that an audit recomputes, in bounded memory. Not thread-safe."""
 
-    def __init__(self, *, held_values: int = MAX_HELD_VALUES, held_pages: int = MAX_HELD_PAGES) -> None:
-        self._scratch = Scratch()
-        self._values: Held[bytes] = Held(self._scratch, b"v", held_values, bytes, bytes)
-        self._pages: Held[Page] = Held(self._scratch, b"p", held_pages, Page.encode, Page.decode)
+    def __init__(self, *, held_values: int = MAX_CACHED_VALUES, held_pages: int = MAX_CACHED_PAGES) -> None:
+        self._scratch = ScratchStore()
+        self._values: SpillingCache[bytes] = SpillingCache(self._scratch, b"v", held_values, bytes, bytes)
+        self._pages: SpillingCache[Page] = SpillingCache(self._scratch, b"p", held_pages, Page.encode, Page.decode)
         self._top: Slot = EMPTY_SLOT
 
     @property

@@ -8,9 +8,9 @@ above.
 from __future__ import annotations
 
 from comity.ledger.archive.files import read_file
-from comity.ledger.audit.chunks import UNKNOWN_LEAF, Chunk, subtree_root
-from comity.ledger.audit.files import Edge
-from comity.ledger.audit.report import Check, FaultList
+from comity.ledger.audit.chunks import UNKNOWN_LEAF, CheckedBundle, subtree_root
+from comity.ledger.audit.files import PartialTiles
+from comity.ledger.audit.report import AuditCheck, FaultList
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier
 from comity.ledger.tlog.tiles import tile_path, tile_width
 
@@ -21,7 +21,7 @@ MAX_BRIDGED_BUNDLES = 65_536
 class TreeCheck:
     """Recomputes the Merkle tree from chunks, in order of index. `finish` compares the root."""
 
-    def __init__(self, directory: str, size: int, faults: FaultList, edge: Edge | None = None) -> None:
+    def __init__(self, directory: str, size: int, faults: FaultList, edge: PartialTiles | None = None) -> None:
         """`edge` has the partial tiles, if they were already read."""
         self._directory = directory
         self._edge = edge or {}
@@ -31,7 +31,7 @@ class TreeCheck:
         self._upper = Frontier()
         self._upper_counts: dict[int, int] = {}
         self._upper_tiles: dict[int, tuple[int, bytes | None]] = {}
-        self._last: Chunk | None = None
+        self._last: CheckedBundle | None = None
         self._broken_at: int | None = None
 
     def resume(self, upper: Frontier) -> None:
@@ -47,7 +47,7 @@ class TreeCheck:
         """The frontier over the roots of the full bundles so far."""
         return self._upper.hashes
 
-    def add(self, chunk: Chunk) -> list[int]:
+    def add(self, chunk: CheckedBundle) -> list[int]:
         """Add the next chunk. Return the indexes of its entries that the tree shows to be altered."""
         self._bridge(chunk.index)
         if chunk.width < TILE_WIDTH:
@@ -75,7 +75,9 @@ class TreeCheck:
         self._bridge(-(-self._size // TILE_WIDTH) - (1 if self._last is not None else 0))
         if self._broken_at is not None:
             self._faults.add(
-                Check.ROOT, "the root cannot be recomputed: entries are missing from here on", entry=self._broken_at
+                AuditCheck.ROOT,
+                "the root cannot be recomputed: entries are missing from here on",
+                entry=self._broken_at,
             )
             return None
         whole = Frontier(self._upper.size * TILE_WIDTH, self._upper.hashes)
@@ -88,11 +90,11 @@ class TreeCheck:
                 found = self._decide_last(whole, last, found, root)
         if root is not None and found != root and tell:
             self._faults.add(
-                Check.ROOT, f"entries hash to root {found.hex()}, expected {root.hex()} as the checkpoint says"
+                AuditCheck.ROOT, f"entries hash to root {found.hex()}, expected {root.hex()} as the checkpoint says"
             )
         return found
 
-    def _decide_last(self, whole: Frontier, last: Chunk, found: bytes, root: bytes | None) -> bytes:
+    def _decide_last(self, whole: Frontier, last: CheckedBundle, found: bytes, root: bytes | None) -> bytes:
         if found == root:
             self._report_differing(last, "the tile was altered")
             return found
@@ -102,11 +104,11 @@ class TreeCheck:
         )
         return with_tile if with_tile == root else found
 
-    def _report_differing(self, chunk: Chunk, judgement: str) -> None:
+    def _report_differing(self, chunk: CheckedBundle, judgement: str) -> None:
         path = tile_path(0, chunk.index, chunk.width)
         for index in chunk.differing:
             message = f"entry does not hash to its leaf in the tile: {judgement}"
-            self._faults.add(Check.TILES, message, entry=index, file=path)
+            self._faults.add(AuditCheck.TILES, message, entry=index, file=path)
 
     def _bridge(self, index: int) -> None:
         """Fill in the roots of missing chunks from the level above."""
@@ -135,7 +137,7 @@ class TreeCheck:
             if stored is not None and stored != computed:
                 span = TILE_WIDTH**level
                 self._faults.add(
-                    Check.TILES,
+                    AuditCheck.TILES,
                     f"hash {index % TILE_WIDTH} does not match entries {index * span} to {(index + 1) * span - 1}",
                     file=tile_path(level, index // TILE_WIDTH, self._width(level, index // TILE_WIDTH)),
                 )
@@ -161,17 +163,17 @@ class TreeCheck:
         data = self._edge[path] if path in self._edge else read_file(self._directory, path, TILE_WIDTH * HASH_BYTES)
         if isinstance(data, str):
             if data != "is missing":
-                self._faults.add(Check.FILES, data, file=path)
+                self._faults.add(AuditCheck.FILES, data, file=path)
             return None
         if len(data) != expected_bytes:
             self._faults.add(
-                Check.FILES, f"has wrong length: expected {expected_bytes} bytes, got {len(data)}", file=path
+                AuditCheck.FILES, f"has wrong length: expected {expected_bytes} bytes, got {len(data)}", file=path
             )
             return None
         return data
 
 
-def _leaves(chunk: Chunk) -> list[bytes]:
+def _leaves(chunk: CheckedBundle) -> list[bytes]:
     return [chunk.leaves[at : at + HASH_BYTES] for at in range(0, len(chunk.leaves), HASH_BYTES)]
 
 

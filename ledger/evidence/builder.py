@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Protocol
 
 from comity.ledger.audit.archive_tree import ArchiveTree
-from comity.ledger.audit.report import AuditReport, Check, Fault
+from comity.ledger.audit.report import AuditCheck, AuditReport, Fault
 from comity.ledger.errors import LedgerError, Misuse
-from comity.ledger.evidence.bundle import Claim, Evidence, ShownEntry, SignedHead
+from comity.ledger.evidence.bundle import Claim, Evidence, ProvenEntry, SignedHead
 from comity.ledger.evidence.check import check_evidence
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import BlockRecord, parse_entry
@@ -25,7 +25,7 @@ from comity.ledger.tlog.note import Note, NoteSignature, format_note, parse_note
 MAX_BUNDLES = 64
 
 
-class Roots(Protocol):
+class RootSource(Protocol):
     """A source of a log's earlier roots and consistency proofs."""
 
     def consistency_proof(self, old_size: int, new_size: int) -> list[bytes]: ...
@@ -33,7 +33,7 @@ class Roots(Protocol):
     def root_at(self, size: int) -> bytes: ...
 
 
-class Tree(Roots, Protocol):
+class ProofSource(RootSource, Protocol):
     """A source of a log's entries and proofs, such as a `ledger.chain.chain.Chain` or an archive."""
 
     def inclusion_proof(self, index: int, size: int) -> list[bytes]: ...
@@ -41,7 +41,7 @@ class Tree(Roots, Protocol):
     def entry(self, index: int) -> bytes: ...
 
 
-def conflicting_heads(one: SignedHead, other: SignedHead, tree: Roots | None = None) -> Evidence | None:
+def conflicting_heads(one: SignedHead, other: SignedHead, tree: RootSource | None = None) -> Evidence | None:
     """Return evidence that two heads conflict, or None if they are consistent. Signatures are not verified.
 
     `tree` is the larger head's tree. It is required if the sizes differ; without it, Misuse is raised.
@@ -61,14 +61,14 @@ def conflicting_heads(one: SignedHead, other: SignedHead, tree: Roots | None = N
     return Evidence(Claim.INCONSISTENT_TREES, (smaller, larger), prefix_root=root, path=path)
 
 
-def with_last_record(head: SignedHead, tree: Tree) -> SignedHead:
+def with_last_record(head: SignedHead, tree: ProofSource) -> SignedHead:
     """Return the head with the last entry of its tree attached: the record of the block that it was signed for."""
     index = head.checkpoint.size - 1
     path = tuple(tree.inclusion_proof(index, head.checkpoint.size))
-    return SignedHead(head.note, (ShownEntry(index, tree.entry(index), path),))
+    return SignedHead(head.note, (ProvenEntry(index, tree.entry(index), path),))
 
 
-def joined(one: Evidence, other: Evidence) -> Evidence:
+def merge_evidence(one: Evidence, other: Evidence) -> Evidence:
     """Merge two bundles about the same two heads, combining their signatures and last block records.
 
     Each side of a divergence knows only its own last block; the merged bundle shows a third party how they differ.
@@ -118,16 +118,16 @@ def _bundles(tree: ArchiveTree, policy: bytes, report: AuditReport) -> Iterator[
 
 def _candidates(tree: ArchiveTree, fault: Fault) -> Iterator[Evidence]:
     index = fault.entry or 0
-    if fault.check is Check.UNIQUE and fault.other is not None:
+    if fault.check is AuditCheck.UNIQUE and fault.other is not None:
         yield _with_entries(tree, Claim.CTI_TWICE, fault.other, index)
-    elif fault.check is Check.ENTRIES:
+    elif fault.check is AuditCheck.ENTRIES:
         yield _with_entries(tree, Claim.SECOND_GENESIS, index)
-    elif fault.check is Check.SIGNATURES:
+    elif fault.check is AuditCheck.SIGNATURES:
         statement = parse_entry(tree.entry(index))
         key = tree.find_key(statement.kid) if isinstance(statement, Statement) else None
         if key is not None:
             yield replace(_with_entries(tree, Claim.STATEMENT_SIGNATURE, index), key=key)
-    elif fault.check is Check.BLOCKS:
+    elif fault.check is AuditCheck.BLOCKS:
         record = parse_entry(tree.entry(index))
         if not isinstance(record, BlockRecord):
             return
@@ -140,6 +140,6 @@ def _candidates(tree: ArchiveTree, fault: Fault) -> Iterator[Evidence]:
 def _with_entries(tree: ArchiveTree, claim: Claim, *indexes: int) -> Evidence:
     size = tree.checkpoint.size
     entries = tuple(
-        ShownEntry(index, tree.entry(index), tuple(tree.inclusion_proof(index, size))) for index in sorted(indexes)
+        ProvenEntry(index, tree.entry(index), tuple(tree.inclusion_proof(index, size))) for index in sorted(indexes)
     )
     return Evidence(claim, (SignedHead(tree.note, entries),))

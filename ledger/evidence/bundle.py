@@ -69,7 +69,7 @@ _SENTENCES = {
 }
 CONFLICTS = frozenset({Claim.TWO_ROOTS, Claim.INCONSISTENT_TREES})
 # The number of entries that a bundle includes, for each claim about invalid entries.
-SHOWN = {
+ENTRIES_PER_CLAIM = {
     Claim.BLOCK_END: 1,
     Claim.BLOCK_PREVIOUS: 2,
     Claim.BLOCK_HEIGHT: 2,
@@ -81,7 +81,7 @@ SHOWN = {
 
 
 @dataclass(frozen=True, slots=True)
-class ShownEntry:
+class ProvenEntry:
     """A log entry included in evidence, with its inclusion proof for the head that contains it."""
 
     index: int
@@ -94,7 +94,7 @@ class SignedHead:
     """A signed checkpoint note, with some entries of its tree."""
 
     note: bytes
-    entries: tuple[ShownEntry, ...] = ()
+    entries: tuple[ProvenEntry, ...] = ()
 
     @cached_property
     def checkpoint(self) -> Checkpoint:
@@ -202,9 +202,9 @@ def _check_shape(evidence: Evidence, names: Collection[str | int]) -> None:
             raise _bad("entries of a head are not in order")
         if any(index >= head.checkpoint.size for index in indexes):
             raise _bad("an entry is not in the tree of its head")
-    if claim in SHOWN:
-        if len(heads[0].entries) != SHOWN[claim]:
-            raise _bad(f"{claim.value} needs {SHOWN[claim]} entries: got {len(heads[0].entries)}")
+    if claim in ENTRIES_PER_CLAIM:
+        if len(heads[0].entries) != ENTRIES_PER_CLAIM[claim]:
+            raise _bad(f"{claim.value} needs {ENTRIES_PER_CLAIM[claim]} entries: got {len(heads[0].entries)}")
         return
     for head in heads:
         # The last block record shows people how the two histories differ.
@@ -229,7 +229,7 @@ def _head(value: cbor.Value) -> SignedHead:
     return head
 
 
-def _entry(value: cbor.Value) -> ShownEntry:
+def _entry(value: cbor.Value) -> ProvenEntry:
     members = _members(value, "entry", {"index", "entry", "path"})
     index = members["index"]
     if type(index) is not int or not 0 <= index <= MAX_TREE_SIZE:
@@ -237,7 +237,7 @@ def _entry(value: cbor.Value) -> ShownEntry:
     raw = _octets(members["entry"], "entry", None)
     if len(raw) > MAX_ENTRY_BYTES:
         raise _bad(f"entry is too long: expected at most {MAX_ENTRY_BYTES} bytes, got {len(raw)}")
-    return ShownEntry(index, raw, _path(members["path"]))
+    return ProvenEntry(index, raw, _path(members["path"]))
 
 
 def _path(value: cbor.Value) -> tuple[bytes, ...]:

@@ -22,7 +22,7 @@ from typing import Any
 
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import LedgerError, Malformed, Untrue
-from comity.ledger.evidence.bundle import CONFLICTS, Claim, Evidence, ShownEntry, SignedHead, decode_evidence
+from comity.ledger.evidence.bundle import CONFLICTS, Claim, Evidence, ProvenEntry, SignedHead, decode_evidence
 from comity.ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
 from comity.ledger.statement import Statement, verify_statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
@@ -41,7 +41,7 @@ NOT_CHECKED = (
 
 
 @dataclass(frozen=True, slots=True)
-class Signers:
+class HeadSigners:
     """The keys with a valid signature on one head, named as in the policies, and whether they make it final."""
 
     names: Mapping[VerifierKey, str]
@@ -57,7 +57,7 @@ class EvidenceReport:
 
     checks: list[Check] = field(default_factory=list)
     evidence: Evidence | None = None
-    signers: list[Signers] = field(default_factory=list)
+    signers: list[HeadSigners] = field(default_factory=list)
     # The keys that signed both heads, or the invalid entry, by name. Empty if nobody signed both heads.
     accused: tuple[str, ...] = ()
 
@@ -145,7 +145,7 @@ def _check_signers(report: EvidenceReport, policies: Sequence[Policy]) -> None:
     report.add(Verdict.HOLDS, details)
 
 
-def _signers_of(head: SignedHead, policies: Sequence[Policy], claim: Claim) -> Signers:
+def _signers_of(head: SignedHead, policies: Sequence[Policy], claim: Claim) -> HeadSigners:
     """Return a head's signers. Raises Untrue if a known key's signature is invalid, which indicates tampering."""
     note = parse_note(head.note)
     named: dict[VerifierKey, str] = {}
@@ -162,7 +162,7 @@ def _signers_of(head: SignedHead, policies: Sequence[Policy], claim: Claim) -> S
         }
     of_log = (each for each in policies if any(log.key.name == head.checkpoint.origin for log in each.logs))
     final = [_is_final(policy, note) for policy in of_log]
-    return Signers(named, bool(final) and all(final))
+    return HeadSigners(named, bool(final) and all(final))
 
 
 def _is_final(policy: Policy, note: Note) -> bool:
@@ -274,7 +274,7 @@ def _block_end(evidence: Evidence) -> str | None:
     )
 
 
-def _before_and_record(evidence: Evidence) -> tuple[ShownEntry, BlockRecord] | None:
+def _before_and_record(evidence: Evidence) -> tuple[ProvenEntry, BlockRecord] | None:
     """Return the entry before a block and the record that closes the block, or None if the two entries are not
     those.
     """
@@ -346,7 +346,7 @@ def _second_genesis(evidence: Evidence) -> str | None:
     return f"entry {entry.index} is a genesis record"
 
 
-def _parsed(entry: ShownEntry) -> Genesis | Statement | BlockRecord | None:
+def _parsed(entry: ProvenEntry) -> Genesis | Statement | BlockRecord | None:
     """Parse an entry, or return None if this release cannot: a later release might, so that proves nothing."""
     try:
         return parse_entry(entry.raw)
@@ -367,7 +367,7 @@ _CLAIMS: dict[Claim, Callable[[Evidence], str | None]] = {
 }
 
 
-def _conclusion(evidence: Evidence, signers: Sequence[Signers], accused: Sequence[str]) -> str:
+def _conclusion(evidence: Evidence, signers: Sequence[HeadSigners], accused: Sequence[str]) -> str:
     who = " and ".join(accused)
     if evidence.claim not in CONFLICTS:
         return f"{who} vouched for a log in which {_lower(evidence.claim.sentence)}"

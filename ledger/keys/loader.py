@@ -15,23 +15,23 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.algorithms.pkcs8 import MAX_PEM_BYTES
 from comity.ledger.errors import Malformed
 from comity.ledger.keys.token_uri import SCHEME, TokenUri, parse_token_uri
-from comity.ledger.parsing.text import pem_of
+from comity.ledger.parsing.text import decode_pem
 
 if TYPE_CHECKING:
     from comity.ledger.tlog.note import NoteSigner
 
 # The location of a key: a file, or an object in a hardware token.
-KeyPlace = Path | TokenUri
+KeyLocation = Path | TokenUri
 
 
-def key_place(text: str, folder: Path | None = None) -> KeyPlace:
+def parse_key_location(text: str, folder: Path | None = None) -> KeyLocation:
     """Parse a key location: a PKCS #11 URI, or else a file path relative to `folder`. Raises Malformed."""
     if text.startswith(SCHEME):
         return parse_token_uri(text)
     return Path(text) if folder is None else (folder / text).resolve()
 
 
-def private_key(place: KeyPlace | str) -> PrivateKey:
+def private_key(place: KeyLocation | str) -> PrivateKey:
     """Load a private signing key from a file or a hardware token.
 
     Args:
@@ -46,7 +46,7 @@ def private_key(place: KeyPlace | str) -> PrivateKey:
         KeyUnavailable: The hardware token is absent, does not respond or refuses the PIN.
     """
     if isinstance(place, str):
-        place = key_place(place)
+        place = parse_key_location(place)
     if isinstance(place, TokenUri):
         from comity.ledger.keys.token import token_key
 
@@ -55,18 +55,18 @@ def private_key(place: KeyPlace | str) -> PrivateKey:
         data = file.read(MAX_PEM_BYTES + 1)
     if len(data) > MAX_PEM_BYTES:
         raise Malformed("too_large", f"expected a private key of at most {MAX_PEM_BYTES} bytes")
-    return key_of_file(data)
+    return parse_key_file(data)
 
 
-def key_of_file(data: bytes) -> PrivateKey:
+def parse_key_file(data: bytes) -> PrivateKey:
     """Load a key from the contents of a key file: PEM or a PKCS #11 URI. Raises as `private_key` does."""
-    text = pem_of(data)
+    text = decode_pem(data)
     if text.startswith(SCHEME.encode()):
         return private_key(text.decode().strip())
     return PrivateKey.from_pem(text)
 
 
-def file_of_key(key: PrivateKey | NoteSigner) -> bytes:
+def format_key_file(key: PrivateKey | NoteSigner) -> bytes:
     """Return the contents of a key file for this key: unencrypted PEM, or the URI of a hardware key."""
     from comity.ledger.keys.token import TokenSigner
 

@@ -306,7 +306,7 @@ class TokenSigner:
         if self.alg == EDDSA:
             return bytes(self._key.sign(message, mechanism=mechanisms.EDDSA, pin=pin))
         # Hash here, because few tokens support ECDSA combined with hashing.
-        return es256.in_lower_half(self._key.sign(sha256(message).digest(), mechanism=mechanisms.ECDSA, pin=pin))
+        return es256.normalise_signature(self._key.sign(sha256(message).digest(), mechanism=mechanisms.ECDSA, pin=pin))
 
     def sign(self, message: bytes) -> bytes:
         """Return a verified, canonical signature. Raises KeyUnavailable."""

@@ -18,7 +18,7 @@ from pathlib import Path
 from urllib.parse import quote, unquote_to_bytes
 
 from comity.ledger.errors import Malformed
-from comity.ledger.parsing.text import NotUnderstood, text_of
+from comity.ledger.parsing.text import UnparsableInput, decode_text
 
 SCHEME = "pkcs11:"
 PIN_VARIABLE = "COMITY_PKCS11_PIN"
@@ -97,8 +97,8 @@ class TokenUri:
         with Path(path).open("rb") as file:
             data = file.read(MAX_PIN_BYTES + 1)
         try:
-            pin = text_of(data).removesuffix("\n")
-        except NotUnderstood as error:
+            pin = decode_text(data).removesuffix("\n")
+        except UnparsableInput as error:
             raise Malformed("bad_pin", f"{path}: {error}") from error
         if not pin or "\n" in pin or len(data) > MAX_PIN_BYTES:
             raise Malformed("bad_pin", f"{path}: expected one line with the PIN and nothing else")

@@ -10,7 +10,7 @@ import re
 import unicodedata
 from collections.abc import Collection
 
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.text import UnparsableInput
 
 LOOK_ALIKES = str.maketrans("АВЕЗІЈКМНОРСТУХЅҺавеіјкмнорстухѕһ", "ABE3IJKMHOPCTYXSHabeijkmhopctyxsh")
 _LATIN = "~QWERTYUIOP{}ASDFGHJKL:\"ZXCVBNM<>`qwertyuiop[]asdfghjkl;'zxcvbnm,./?@#$^&"
@@ -28,12 +28,12 @@ _HASH = re.compile(r"[0-9a-f]{64}", re.ASCII)
 _FORMULA = re.compile(r'="([^"]*)"')
 
 
-def made_a_number(text: str) -> bool:
+def is_spreadsheet_number(text: str) -> bool:
     """Return whether a spreadsheet has converted a code to a number, such as 4.02212E+08 or 402211800.0."""
-    return _NUMBER_FORMAT.fullmatch(plainly(text)) is not None
+    return _NUMBER_FORMAT.fullmatch(normalise_code(text)) is not None
 
 
-def plainly(text: str) -> str:
+def normalise_code(text: str) -> str:
     """Remove spaces and invisible characters, and convert full-width letters and dashes to ASCII."""
     usual = unicodedata.normalize("NFKC", text).translate(_DASHES)
     return "".join(each for each in usual if not each.isspace() and unicodedata.category(each) not in ("Cf", "Cc"))
@@ -43,7 +43,7 @@ def hash_digits(text: str) -> str:
     """Normalise a SHA-256 from PowerShell, certutil or a mail to 64 lower-case hex digits. Return "" if it is
     invalid.
     """
-    digits = plainly(text).replace(":", "").lower()
+    digits = normalise_code(text).replace(":", "").lower()
     return digits if _HASH.fullmatch(digits) else ""
 
 
@@ -53,22 +53,24 @@ def code_digits(text: str, widths: Collection[int]) -> str:
     Raises NotUnderstood if the code is invalid, or if a spreadsheet has converted it to a number and may have lost
     digits.
     """
-    written = plainly(text).removeprefix("'")
+    written = normalise_code(text).removeprefix("'")
     if formula := _FORMULA.fullmatch(written):
         written = formula[1]
     advice = "format the column as text before entering the codes"
-    if made_a_number(written):
-        raise NotUnderstood(
+    if is_spreadsheet_number(written):
+        raise UnparsableInput(
             f"a spreadsheet has converted the code to a number, and digits may be lost: got {text[:40]!r}; {advice}"
         )
     if _DATE_FORMAT.fullmatch(written):
-        raise NotUnderstood(f"a spreadsheet has converted the code to a date: got {text[:40]!r}; {advice}")
+        raise UnparsableInput(f"a spreadsheet has converted the code to a date: got {text[:40]!r}; {advice}")
     lost = "a spreadsheet may have removed a zero"
     if _ODD_BEGINNING.fullmatch(written):
-        raise NotUnderstood(f"expected two or four digits before the first point, got {text[:40]!r}; {lost}; {advice}")
+        raise UnparsableInput(
+            f"expected two or four digits before the first point, got {text[:40]!r}; {lost}; {advice}"
+        )
     digits = re.sub(r"[.-]", "", written)
     if not digits.isascii() or not digits.isdigit():
-        raise NotUnderstood(f"expected a code of digits, got {text[:40]!r}")
+        raise UnparsableInput(f"expected a code of digits, got {text[:40]!r}")
     if len(digits) in widths:
         return digits
     *others, last = map(str, sorted(widths))
@@ -76,4 +78,4 @@ def code_digits(text: str, widths: Collection[int]) -> str:
     if len(digits) + 1 in widths:
         meant = f": 0{digits}" if digits == written else ""
         message += f"; {lost}{meant}; {advice}"
-    raise NotUnderstood(message)
+    raise UnparsableInput(message)

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Any, NoReturn
 
-from comity.ledger.parsing.text import NotUnderstood, filled_lines, nearest_line, text_of, written_for
+from comity.ledger.parsing.text import UnparsableInput, decode_text, look_alike_error, nearest_line, non_empty_lines
 
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s"{}\[\],:]+')
 _is_clearly_valid = re.compile(r'["{\[].*|-?\d{1,19}|true|false|null', re.ASCII | re.DOTALL).fullmatch
@@ -26,13 +26,13 @@ class JsonText:
     """A parsed JSON document: its `value`, and the line number of each field. Raises NotUnderstood."""
 
     def __init__(self, data: bytes | str) -> None:
-        self._text = text_of(data) if isinstance(data, bytes) else data
+        self._text = decode_text(data) if isinstance(data, bytes) else data
         try:
             self.value: Any = json.loads(self._text, object_pairs_hook=_unique_members, **_NUMBERS)
         except json.JSONDecodeError as error:
             raise self._malformed(error) from error
         except RecursionError as error:
-            raise NotUnderstood("is nested too deeply") from error
+            raise UnparsableInput("is nested too deeply") from error
         except _InvalidValue as error:
             raise self._locate(error) from error
 
@@ -44,23 +44,23 @@ class JsonText:
     def _lines(self) -> dict[str, int]:
         return {_format_path(path): line for line, path, _ in _fields(self._text)}
 
-    def _malformed(self, error: json.JSONDecodeError) -> NotUnderstood:
+    def _malformed(self, error: json.JSONDecodeError) -> UnparsableInput:
         if not self._text.strip():
-            return NotUnderstood("the file is empty")
+            return UnparsableInput("the file is empty")
         found = self._text[error.pos : error.pos + 1]
         message = f"{error.msg}, got {found!r}" if found else f"{error.msg}, got the end"
-        if quoted := written_for(found):
+        if quoted := look_alike_error(found):
             message = quoted
         elif found in ("}", "]") and self._text[: error.pos].rstrip().endswith(","):
             message = f"there is a comma before {found}, and nothing follows it"
-        return NotUnderstood(f"is not JSON: {message}", error.lineno, error.colno)
+        return UnparsableInput(f"is not JSON: {message}", error.lineno, error.colno)
 
-    def _locate(self, fault: _InvalidValue) -> NotUnderstood:
+    def _locate(self, fault: _InvalidValue) -> UnparsableInput:
         """Return the error with its line and field, which the parser does not report."""
         seen: dict[tuple[str | int, ...], int] = {}
         for line, path, token in _fields(self._text):
             if path in seen:
-                return NotUnderstood(
+                return UnparsableInput(
                     f"is given twice, the first time in line {seen[path]}", line, 0, _format_path(path)
                 )
             seen[path] = line
@@ -68,30 +68,30 @@ class JsonText:
                 if not _is_clearly_valid(token):
                     json.loads(token, **_NUMBERS)
             except _InvalidValue as error:
-                return NotUnderstood(str(error), line, 0, _format_path(path))
-        return NotUnderstood(str(fault))
+                return UnparsableInput(str(error), line, 0, _format_path(path))
+        return UnparsableInput(str(fault))
 
 
-def json_of(data: bytes | str) -> Any:
+def parse_json_text(data: bytes | str) -> Any:
     """Parse a JSON document and return its value. Raises NotUnderstood."""
     return JsonText(data).value
 
 
-def json_lines_of(data: bytes) -> Iterator[tuple[int, Any]]:
+def parse_json_lines(data: bytes) -> Iterator[tuple[int, Any]]:
     """Yield the line number and value of each item of a JSON Lines file or a JSON array. Empty lines are skipped.
 
     Raises NotUnderstood.
     """
-    text = text_of(data)
+    text = decode_text(data)
     if text.lstrip()[:1] == "[":
         document = JsonText(text)
         yield from ((document.line_of(f"[{place}]"), value) for place, value in enumerate(document.value))
         return
-    for number, line in filled_lines(text):
+    for number, line in non_empty_lines(text):
         try:
-            yield number, json_of(line)
-        except NotUnderstood as error:
-            raise NotUnderstood(error.message, number, error.column, error.field) from error
+            yield number, parse_json_text(line)
+        except UnparsableInput as error:
+            raise UnparsableInput(error.message, number, error.column, error.field) from error
 
 
 class _InvalidValue(Exception):

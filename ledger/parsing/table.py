@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from io import StringIO
 from itertools import islice
 
-from comity.ledger.parsing.text import NotUnderstood, text_of
+from comity.ledger.parsing.text import UnparsableInput, decode_text
 
 SEPARATORS = ",;\t|"
 # The header row is searched for in this many rows.
@@ -24,7 +24,7 @@ _NOT_ALPHANUMERIC = re.compile(r"[\W_]+")
 Row = tuple[int, dict[str, str]]
 
 
-def table_of(
+def parse_csv_table(
     data: bytes,
     columns: Mapping[str, Collection[str]],
     needed: Collection[str],
@@ -35,7 +35,7 @@ def table_of(
     `columns` lists the accepted headings of each column, in lower case without spaces or punctuation. If no header row
     has all `needed` columns, the columns are read in `order`, if that is given. Raises NotUnderstood.
     """
-    text = text_of(data)
+    text = decode_text(data)
     declared = _SEPARATOR_LINE.match(text)
     separators = SEPARATORS
     if declared:
@@ -50,7 +50,9 @@ def table_of(
         return
     wanted = " and ".join(f"{name} ({' or '.join(columns[name])})" for name in needed)
     line, row = next(_rows(text, separators[0]), (1, []))
-    raise NotUnderstood(f"expected a heading with the columns {wanted}, got {' | '.join(row)[:120] or 'nothing'}", line)
+    raise UnparsableInput(
+        f"expected a heading with the columns {wanted}, got {' | '.join(row)[:120] or 'nothing'}", line
+    )
 
 
 def _heading(
@@ -67,7 +69,7 @@ def _heading(
             }
             if found.keys() >= set(needed):
                 return line, len(row), found
-    except NotUnderstood:
+    except UnparsableInput:
         return None  # the quoting is invalid with this separator
     return None
 
@@ -75,7 +77,7 @@ def _heading(
 def _rows_below_header(text: str, separator: str, at: int, width: int, places: dict[str, int]) -> Iterator[Row]:
     for line, row in _rows(text, separator, following=at):
         if any(row[width:]) or len(row) <= max(places.values()):
-            raise NotUnderstood(f"expected {width} columns as in the heading, got {len(row)}", line)
+            raise UnparsableInput(f"expected {width} columns as in the heading, got {len(row)}", line)
         yield line, {column: row[place] for column, place in places.items()}
 
 
@@ -86,18 +88,18 @@ def _rows_by_position(text: str, separators: str, order: Sequence[str]) -> Itera
     def is_begun_by(separator: str) -> bool:
         try:
             return any(fits(row) for _, row in islice(_rows(text, separator), MAX_ROWS_TO_HEADING))
-        except NotUnderstood:
+        except UnparsableInput:
             return False
 
     separator = next(filter(is_begun_by, separators), separators[0])
     begun = False
-    title: NotUnderstood | None = None
+    title: UnparsableInput | None = None
     for line, row in _rows(text, separator):
         if fits(row):
             begun = True
             yield line, dict(zip(order, row, strict=False))
             continue
-        error = NotUnderstood(f"expected {len(order)} columns, got {len(row)}", line)
+        error = UnparsableInput(f"expected {len(order)} columns, got {len(row)}", line)
         if begun or sum(map(bool, row)) > 1:
             raise error
         title = title or error  # a row of one cell above the data is a title
@@ -114,4 +116,4 @@ def _rows(text: str, separator: str, following: int = 0) -> Iterator[tuple[int, 
             if reader.line_num > following and any(cells):
                 yield reader.line_num, cells
     except csv.Error as error:
-        raise NotUnderstood(str(error), reader.line_num) from error
+        raise UnparsableInput(str(error), reader.line_num) from error

@@ -28,7 +28,7 @@ _WORD = re.compile(rb"[A-Za-z\x80-\xff]+")
 _END_OF_A_WORD = re.compile(rb"[A-Za-z\x80-\xff]+\Z")
 
 
-class NotUnderstood(ValueError):
+class UnparsableInput(ValueError):
     """User-supplied input cannot be parsed. `line` and `column` count from 1, and are 0 if unknown."""
 
     def __init__(self, message: str, line: int = 0, column: int = 0, field: str = "") -> None:
@@ -40,40 +40,40 @@ class NotUnderstood(ValueError):
         self.field = field
 
 
-def text_of(data: bytes) -> str:
+def decode_text(data: bytes) -> str:
     """Decode a text file, without its byte order mark and with `\\n` line endings. Raises NotUnderstood."""
     for start, what in _BINARY_FORMATS:
         if data.startswith(start):
-            raise NotUnderstood(f"expected text, got {what}")
-    encoding = utf_of(data)
+            raise UnparsableInput(f"expected text, got {what}")
+    encoding = detect_utf(data)
     try:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
         if encoding not in ("utf-8", "utf-8-sig"):
-            raise NotUnderstood(
+            raise UnparsableInput(
                 f"is truncated or is not text: it begins as {encoding.upper()} but is not valid in that encoding"
             ) from error
         raise _not_utf8(data, error.start) from error
     zero = text.find("\0")
     if zero >= 0:
-        raise NotUnderstood("expected text, got a zero byte: is the file damaged?", text.count("\n", 0, zero) + 1)
+        raise UnparsableInput("expected text, got a zero byte: is the file damaged?", text.count("\n", 0, zero) + 1)
     return _LINE_END.sub("\n", text)
 
 
-def pem_of(data: bytes) -> bytes:
+def decode_pem(data: bytes) -> bytes:
     """Convert a PEM file to UTF-8, because PowerShell saves redirected output as UTF-16."""
     try:
-        return text_of(data).encode()
-    except NotUnderstood:
+        return decode_text(data).encode()
+    except UnparsableInput:
         return data  # the PEM parser reports the error
 
 
-def utf_of(data: bytes) -> str:
+def detect_utf(data: bytes) -> str:
     """Detect the UTF encoding from the byte order mark or the position of zero bytes (RFC 4627 section 3)."""
     return json.detect_encoding(data)
 
 
-def filled_lines(text: str) -> Iterator[tuple[int, str]]:
+def non_empty_lines(text: str) -> Iterator[tuple[int, str]]:
     """Yield the number and the stripped text of each non-empty line."""
     for number, line in enumerate(text.split("\n"), 1):
         if line.strip():
@@ -89,7 +89,7 @@ def nearest_line(field: str, lines: Mapping[str, int]) -> int:
     return 1
 
 
-def written_for(character: str) -> str:
+def look_alike_error(character: str) -> str:
     """Return an error message for a typographic quotation mark or non-ASCII space, and "" for any other character."""
     if character and character in "“”„‟«»‘’":
         return f'expected a straight quotation mark ", got {character}, as word processors write it'
@@ -98,7 +98,7 @@ def written_for(character: str) -> str:
     return ""
 
 
-def _not_utf8(data: bytes, at: int) -> NotUnderstood:
+def _not_utf8(data: bytes, at: int) -> UnparsableInput:
     data = data.removeprefix(codecs.BOM_UTF8)
     before = _END_OF_A_WORD.search(data[max(at - MAX_SHOWN_CHARS, 0) : at])
     after = _WORD.match(data[at : at + MAX_SHOWN_CHARS])
@@ -112,7 +112,7 @@ def _not_utf8(data: bytes, at: int) -> NotUnderstood:
         if read.isprintable():
             readings.append(f"{read!r} in {page}")
     said = f": its first non-ASCII word is {', '.join(readings)}" if readings else ""
-    return NotUnderstood(
+    return UnparsableInput(
         f"is not UTF-8: save it as UTF-8 (in Excel: `CSV UTF-8`), or convert it with `iconv`{said}",
         data.count(b"\n", 0, at) + 1,
     )

@@ -11,7 +11,7 @@ import tomllib
 from functools import cached_property
 from typing import Any
 
-from comity.ledger.parsing.text import NotUnderstood, nearest_line, text_of, written_for
+from comity.ledger.parsing.text import UnparsableInput, decode_text, look_alike_error, nearest_line
 
 _HEADER = re.compile(r"^\s*(\[\[|\[)([A-Za-z0-9_.\-\s]+)(\]\]|\])\s*(?:#.*)?$")
 _KEY = re.compile(r"^\s*([A-Za-z0-9_\-]+)\s*=")
@@ -22,21 +22,21 @@ class TomlText:
     """A parsed TOML document: its `values`, and the line number of each field. Raises NotUnderstood."""
 
     def __init__(self, data: bytes | str) -> None:
-        self._text = text_of(data) if isinstance(data, bytes) else data
+        self._text = decode_text(data) if isinstance(data, bytes) else data
         try:
             self.values: dict[str, Any] = tomllib.loads(self._text)
         except ValueError as error:  # a TOMLDecodeError, or a number with thousands of digits
             raise self._malformed(str(error)) from error
         except RecursionError as error:
-            raise NotUnderstood("is nested too deeply") from error
+            raise UnparsableInput("is nested too deeply") from error
 
-    def _malformed(self, message: str) -> NotUnderstood:
+    def _malformed(self, message: str) -> UnparsableInput:
         place = _PLACE.search(message)
         lines = self._text.split("\n")
         line, column = (int(place[1]), int(place[2])) if place and place[1] else (len(lines), 0)
         found = lines[line - 1][column - 1 : column] if column else ""
-        what = written_for(found) or _PLACE.sub("", message)
-        return NotUnderstood(f"is not TOML: {what}", line, column)
+        what = look_alike_error(found) or _PLACE.sub("", message)
+        return UnparsableInput(f"is not TOML: {what}", line, column)
 
     def line_of(self, field: str) -> int:
         """Return the line of a field, such as `peers[0].name`, or of the nearest enclosing table."""

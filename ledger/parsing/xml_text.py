@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from comity.ledger.parsing.text import NotUnderstood, text_of, utf_of
+from comity.ledger.parsing.text import UnparsableInput, decode_text, detect_utf
 
 # Declared encoding names and their Python codecs. Other codecs are not used in this region, and some are not for text.
 _ENCODINGS = {
@@ -31,20 +31,20 @@ _DECLARED = re.compile(
 _NON_ASCII = re.compile(rb"[\x80-\xff]+")
 
 
-def utf8_of_xml(data: bytes) -> bytes:
+def xml_to_utf8(data: bytes) -> bytes:
     """Convert an XML document to UTF-8. Its declaration is left unchanged. Raises NotUnderstood."""
     declared = _DECLARED.match(data)
     name = declared[1].decode("ascii").lower() if declared else "utf-8"
-    if name in _UNICODE or utf_of(data) != "utf-8":
-        return text_of(data).encode()
+    if name in _UNICODE or detect_utf(data) != "utf-8":
+        return decode_text(data).encode()
     if name not in _ENCODINGS:
         known = ", ".join(("UTF-8", "UTF-16", *_ENCODINGS))
-        raise NotUnderstood(f"expected one of the encodings {known}, got {name!r}", 1)
+        raise UnparsableInput(f"expected one of the encodings {known}, got {name!r}", 1)
     codec = _ENCODINGS[name]
     foreign = _NON_ASCII.search(data)
     if foreign and _is_utf8(data):
         this, that = (foreign[0][:60].decode(each, "replace") for each in (codec, "utf-8"))
-        raise NotUnderstood(
+        raise UnparsableInput(
             f"declares {name}, but is also valid UTF-8: this line has either {this!r} or {that!r}; save it as "
             "UTF-8, and declare that in its first line",
             data.count(b"\n", 0, foreign.start()) + 1,
@@ -53,10 +53,10 @@ def utf8_of_xml(data: bytes) -> bytes:
         text = data.decode(codec)
     except UnicodeDecodeError as error:
         line = data.count(b"\n", 0, error.start) + 1
-        raise NotUnderstood(
+        raise UnparsableInput(
             f"is not valid {name}, which its first line declares: got byte {data[error.start]:#04x}", line
         ) from error
-    return text_of(text.encode()).encode()
+    return decode_text(text.encode()).encode()
 
 
 def _is_utf8(data: bytes) -> bool:

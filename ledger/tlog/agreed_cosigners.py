@@ -24,7 +24,7 @@ MAX_AGREED_COSIGNERS = 32
 
 
 @dataclass(frozen=True, slots=True)
-class Agreed:
+class AgreedCosigners:
     """The agreed list of extra cosigners, with the block and the proposal that put it in force."""
 
     text: str
@@ -81,7 +81,7 @@ def agreed_lines(file: bytes) -> str | None:
 
 def with_agreed(members: Policy, agreed: Policy) -> Policy:
     """Merge the validators' policy with the agreed extra cosigners. The result requires both quorums."""
-    agreed = beside(members, agreed)
+    agreed = without_validator_keys(members, agreed)
     if agreed.quorum == NONE:
         return members
     taken = {each.name for each in members.witnesses} | {each.name for each in members.groups}
@@ -102,7 +102,7 @@ def with_agreed(members: Policy, agreed: Policy) -> Policy:
     )
 
 
-def beside(members: Policy, agreed: Policy) -> Policy:
+def without_validator_keys(members: Policy, agreed: Policy) -> Policy:
     """Remove the validators' keys from the agreed policy. A threshold is lowered only if too few members remain."""
     keys = {
         each.key.public_key for each in members.witnesses if each.url is None and each.key.algorithm == COSIGNATURE_V1

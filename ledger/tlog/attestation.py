@@ -55,7 +55,7 @@ def check_log(policy: Policy, origin: str) -> None:
         raise Untrue("unknown_log", f"made for another log: expected {known}, got {origin}")
 
 
-def check_enough(policy: Policy, signed: Iterable[str]) -> None:
+def check_quorum(policy: Policy, signed: Iterable[str]) -> None:
     """Raise Untrue unless these witnesses meet the policy's quorum."""
     names = list(dict.fromkeys(signed))
     if names and policy.quorum_met_by(names):
@@ -76,7 +76,7 @@ def check_kids(code: str, kids: list[bytes]) -> None:
         raise Malformed(code, "one key has signed twice")
 
 
-def members(code: str, what: str, data: bytes, labels: set[int], max_bytes: int) -> dict[str | int, cbor.Value]:
+def decode_header(code: str, what: str, data: bytes, labels: set[int], max_bytes: int) -> dict[str | int, cbor.Value]:
     """Decode a COSE header map. Raises Malformed unless it has exactly these labels."""
     header = cbor.decode(data, max_bytes=max_bytes)
     if type(header) is not dict or header.keys() != labels:

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Tenure:
+class KeyPeriod:
     """The validity period of one log key or CA certificate (by its SHA-256) of an authority."""
 
     authority: str
@@ -49,9 +49,9 @@ class Tenure:
         return f"{self.authority} {self.value.hex()} {held}"
 
 
-Tenures = Mapping[str, tuple[Tenure, ...]]
+KeyPeriods = Mapping[str, tuple[KeyPeriod, ...]]
 
 
-def counting(tenures: Iterable[Tenure], height: int, time_ms: int) -> tuple[Tenure, ...]:
+def valid_periods(tenures: Iterable[KeyPeriod], height: int, time_ms: int) -> tuple[KeyPeriod, ...]:
     """Return the keys that are valid at a block: the current one first, then those in their overlap, newest first."""
     return tuple(each for each in reversed(tuple(tenures)) if each.counts(height, time_ms))

@@ -3,8 +3,8 @@
 A change is a C2SP signed note with human-readable text. It names the log, the genesis record, the number of the change,
 the hash of the membership that it applies to, and the steps. It is valid only with the signatures of the registrars of
 *all* authorities; no node stores their keys. The number and hash chain each change to the previous one. So a change
-cannot be replayed, reordered or used in another network, and everybody derives the same `Register` from the genesis
-record and the changes.
+cannot be replayed, reordered or used in another network, and everybody derives the same `MembershipRegister` from the
+genesis record and the changes.
 
 Guarantees: each change has one canonical form: it is parsed, formatted again and compared. A validator's name and
 cosigner key are never reused: a validator that returned under its name with an empty disk could sign or vote twice. A
@@ -67,7 +67,7 @@ class Role(Enum):
     OBSERVER = "observer"
 
 
-class Verb(Enum):
+class StepAction(Enum):
     """The action of a step. `promote` makes an authority's observer a voter, and a neutral party's a witness."""
 
     ADD = "add"
@@ -112,7 +112,7 @@ class Member:
 class Step:
     """One line of a membership change, such as adding or promoting a member."""
 
-    verb: Verb
+    verb: StepAction
     name: str
     # The new member, for `add` and `appoint`. Other steps identify a member by name alone.
     member: Member | None = None
@@ -134,7 +134,7 @@ class Step:
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class MembershipChange:
     """A membership change, without its signatures."""
 
     origin: str
@@ -146,7 +146,7 @@ class Change:
     @property
     def recovery(self) -> bool:
         """True if the change recovers an authority that has lost all its validators."""
-        return any(step.verb in (Verb.LOST, Verb.APPOINT) for step in self.steps)
+        return any(step.verb in (StepAction.LOST, StepAction.APPOINT) for step in self.steps)
 
     def text(self) -> str:
         """Return the canonical text, which the registrars sign."""
@@ -161,7 +161,7 @@ class Change:
 
 
 @dataclass(frozen=True)
-class Register:
+class MembershipRegister:
     """The members of the network after `number` changes, and every retired name and key."""
 
     origin: str
@@ -179,7 +179,7 @@ class Register:
     founding: Mapping[bytes, str] = field(default_factory=dict, compare=False, repr=False)
 
     @classmethod
-    def of_genesis(cls, genesis: Genesis) -> Register:
+    def of_genesis(cls, genesis: Genesis) -> MembershipRegister:
         """Return the membership that the genesis record defines."""
         members = {
             validator.name: Member(validator.name, authority.name, Role.VOTER, "", validator.cosigner_key)
@@ -216,14 +216,14 @@ class Register:
             each for each in self.members.values() if each.role is role and (party is None or each.party == party)
         )
 
-    def change(self, steps: Iterable[Step]) -> Change:
+    def change(self, steps: Iterable[Step]) -> MembershipChange:
         """Build the change that applies these steps to this membership. Raises Untrue if it is not allowed."""
-        change = Change(self.origin, self.network, self.number + 1, self.digest, tuple(steps))
+        change = MembershipChange(self.origin, self.network, self.number + 1, self.digest, tuple(steps))
         parse_change(change.text())
         self.after_new(change)
         return change
 
-    def after_new(self, change: Change, since: Mapping[bytes, str] | None = None) -> Register:
+    def after_new(self, change: MembershipChange, since: Mapping[bytes, str] | None = None) -> MembershipRegister:
         """Return the membership after a newly created, signed or submitted change. Raises Untrue if it is not allowed.
 
         This is stricter than `after`, which must still accept the stored changes of earlier releases. `since` has the
@@ -244,7 +244,7 @@ class Register:
         }
         for step in change.steps:
             who, what, used = step.name, "key", None
-            if step.verb is Verb.TRUST and step.signer is not None:
+            if step.verb is StepAction.TRUST and step.signer is not None:
                 who, used = step.signer.name, used_keys.get(step.signer.public_key)
             elif step.member is not None and step.member.ca_certificate:
                 what, used = "CA", used_keys.get(sha256(step.member.ca_certificate).digest())
@@ -255,7 +255,7 @@ class Register:
                 raise Untrue("key_used", f"{step.verb.value} {who}: {text}")
         return after
 
-    def after(self, change: Change) -> Register:
+    def after(self, change: MembershipChange) -> MembershipRegister:
         """Return the membership after a change. Raises Untrue if it is not allowed. `verify_change` checks
         signatures.
         """
@@ -280,7 +280,7 @@ class Register:
             member = self.members.get(step.name)
             if member is None:
                 raise Untrue("unknown_member", f"{step.verb.value} {step.name}: is not a member")
-            if step.verb in (Verb.REMOVE, Verb.LOST):
+            if step.verb in (StepAction.REMOVE, StepAction.LOST):
                 del members[step.name]
                 retired[step.name] = member.credential
             else:
@@ -301,12 +301,12 @@ class Register:
                 raise Untrue("authority_without_voter", f"would leave {authority} without a voter")
         return after
 
-    def _check_recovery(self, change: Change) -> None:
+    def _check_recovery(self, change: MembershipChange) -> None:
         """Raise Untrue unless the recovery affects only authorities that have lost every voter.
 
         A voter of any other authority may have the only copy of a committed entry.
         """
-        lost = {step.name for step in change.steps if step.verb is Verb.LOST}
+        lost = {step.name for step in change.steps if step.verb is StepAction.LOST}
         sides = {
             name
             for name in self.authorities
@@ -324,15 +324,15 @@ class Register:
         used = {each.cosigner_key for each in self.members.values()}
         for step in change.steps:
             member = self.members.get(step.name) if step.member is None else step.member
-            if step.verb not in (Verb.LOST, Verb.APPOINT):
+            if step.verb not in (StepAction.LOST, StepAction.APPOINT):
                 raise Untrue("not_of_a_recovery", f"{step.verb.value} {step.name}: expected lost and appoint only")
-            neutral = step.verb is Verb.LOST and member is not None and member.party not in self.authorities
+            neutral = step.verb is StepAction.LOST and member is not None and member.party not in self.authorities
             if member is not None and member.party not in sides and not neutral:
                 raise Untrue("has_others", f"{step.verb.value} {step.name}: {member.party} has not lost all its voters")
             if step.member is not None and step.member.cosigner_key in used:
                 raise Untrue("key_used", f"appoint {step.name}: its cosigner key is or was used by another member")
 
-    def _check_sequence(self, change: Change) -> None:
+    def _check_sequence(self, change: MembershipChange) -> None:
         for code, what, expected, got in (
             ("other_network", "origin", self.origin, change.origin),
             ("other_network", "network", self.network.hex(), change.network.hex()),
@@ -349,7 +349,7 @@ class Register:
             raise Untrue(
                 "unknown_authority", f"{step.verb.value} {step.name}: is not an authority of the genesis record"
             )
-        if step.verb is Verb.DISTRUST:
+        if step.verb is StepAction.DISTRUST:
             if key not in keys:
                 raise Untrue("unknown_signer", f"distrust {key.name}: is not a signing key of {step.name}")
             if len(keys) == 1:
@@ -384,8 +384,8 @@ class Register:
                 if not credential.startswith(_CERTIFICATE) and parse_vkey(credential).public_key == new.cosigner_key:
                     raise Untrue("key_used", f"add {new.name}: its cosigner key was that of {name}")
 
-    def _new_role(self, verb: Verb, member: Member) -> Role:
-        if verb is Verb.PROMOTE:
+    def _new_role(self, verb: StepAction, member: Member) -> Role:
+        if verb is StepAction.PROMOTE:
             if member.role is not Role.OBSERVER:
                 raise Untrue("nothing_changes", f"promote {member.name}: is a {member.role.value} already")
             return Role.VOTER if member.cosigner_key else Role.WITNESS
@@ -407,14 +407,14 @@ def genesis_signers(genesis: Genesis) -> dict[str, tuple[VerifierKey, ...]]:
 # --- the text of a change --------------------------------------------------------------------------------------------
 
 
-def newcomer(name: str, party: str, address: str, credential: str) -> Step:
+def add_step(name: str, party: str, address: str, credential: str) -> Step:
     """Build the step that adds an observer. Raises Malformed."""
-    return parse_step(f"{Verb.ADD.value} {name} {party} {address} {credential}")
+    return parse_step(f"{StepAction.ADD.value} {name} {party} {address} {credential}")
 
 
-def appointed(added: Step) -> Step:
+def appoint_step(added: Step) -> Step:
     """Convert an `add` step to the `appoint` step of a recovery, whose member votes at once."""
-    return parse_step(added.line().rstrip("\n").replace(Verb.ADD.value, Verb.APPOINT.value, 1))
+    return parse_step(added.line().rstrip("\n").replace(StepAction.ADD.value, StepAction.APPOINT.value, 1))
 
 
 def ca_credential(der: bytes) -> str:
@@ -431,13 +431,13 @@ def parse_step(line: str) -> Step:
     verb, _, rest = line.partition(" ")
     items = rest.split(" ")
     try:
-        kind = Verb(verb)
+        kind = StepAction(verb)
     except ValueError as error:
-        verbs = ", ".join(each.value for each in Verb)
+        verbs = ", ".join(each.value for each in StepAction)
         raise _bad(f"expected one of {verbs}, got {line[:80]!r}") from error
-    if kind in (Verb.TRUST, Verb.DISTRUST):
+    if kind in (StepAction.TRUST, StepAction.DISTRUST):
         return _signer_step(kind, items, line)
-    adds_member = kind in (Verb.ADD, Verb.APPOINT)
+    adds_member = kind in (StepAction.ADD, StepAction.APPOINT)
     if len(items) != (4 if adds_member else 1):
         expected = f"{verb} NAME PARTY HOST:PORT KEY" if adds_member else f"{verb} NAME"
         raise _bad(f"expected {expected}, got {line[:80]!r}")
@@ -452,7 +452,7 @@ def parse_step(line: str) -> Step:
     port = _match_address(address)
     if port is None or len(address) > MAX_ADDRESS_CHARS or int(port[1]) > 65_535:
         raise _bad(f"address of {name}: expected host:port, got {address[:80]!r}")
-    if credential.startswith(_CERTIFICATE) and kind is Verb.ADD:
+    if credential.startswith(_CERTIFICATE) and kind is StepAction.ADD:
         der = decode_base64(credential.removeprefix(_CERTIFICATE), f"CA certificate of {party}")
         if not 0 < len(der) <= MAX_CERTIFICATE_BYTES:
             raise _bad(f"CA certificate of {party}: expected 1 to {MAX_CERTIFICATE_BYTES} bytes, got {len(der)}")
@@ -462,11 +462,11 @@ def parse_step(line: str) -> Step:
         raise _bad(
             f"key of {name}: expected a cosigner key with that name, got that of {key.name} type {key.algorithm:#04x}"
         )
-    role = Role.VOTER if kind is Verb.APPOINT else Role.OBSERVER
+    role = Role.VOTER if kind is StepAction.APPOINT else Role.OBSERVER
     return Step(kind, name, Member(name, party, role, address, key.public_key))
 
 
-def _signer_step(kind: Verb, items: list[str], line: str) -> Step:
+def _signer_step(kind: StepAction, items: list[str], line: str) -> Step:
     if len(items) != 2 or not _match_name(items[0]):
         raise _bad(f"expected {kind.value} AUTHORITY KEY, got {line[:80]!r}")
     key = parse_vkey(items[1])
@@ -489,7 +489,7 @@ def _digest(line: str, name: str) -> bytes:
     return bytes.fromhex(value)
 
 
-def parse_change(text: str) -> Change:
+def parse_change(text: str) -> MembershipChange:
     """Parse the text of a membership change. Raises Malformed."""
     if len(text.encode("utf-8", "surrogatepass")) > MAX_CHANGE_BYTES:
         raise Malformed("too_large", f"change is too large: expected at most {MAX_CHANGE_BYTES} bytes")
@@ -501,7 +501,7 @@ def parse_change(text: str) -> Change:
     origin = _field(lines[1], "origin")
     if not is_key_name(origin):
         raise _bad(f"origin: expected text usable as a key name, got {origin[:80]!r}")
-    change = Change(
+    change = MembershipChange(
         origin,
         _digest(lines[2], "network"),
         parse_decimal(_field(lines[3], "number"), "number of the change", MAX_NUMBER),

@@ -21,7 +21,7 @@ from dataclasses import replace
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.cosignature import cosigner_verifier
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Member, Register, Role
+from comity.ledger.tlog.membership import Member, MembershipRegister, Role
 from comity.ledger.tlog.note import COSIGNATURE_V1, parse_note
 from comity.ledger.tlog.policy import Group, Policy, Witness, format_policy, is_trust_file, parse_policy
 from comity.ledger.tlog.signed_changes import verify_chain
@@ -41,7 +41,7 @@ def succeeding_policies(policy: bytes, genesis: Genesis, changes: Sequence[bytes
     return [policy, *map(format_policy, later)]
 
 
-def policies_over(policy: Policy, registers: Sequence[Register]) -> list[Policy]:
+def policies_over(policy: Policy, registers: Sequence[MembershipRegister]) -> list[Policy]:
     """Like `succeeding_policies`, for already verified memberships from genesis on."""
     named = {(each.name, each.key) for each in policy.witnesses if _is_validator(each)}
     at = next((at for at in reversed(range(len(registers))) if _voters(registers[at]).keys() == named), None)
@@ -60,7 +60,7 @@ def policies_over(policy: Policy, registers: Sequence[Register]) -> list[Policy]
     return found
 
 
-def policy_that_takes(note: bytes, policy: bytes, genesis: Genesis, changes: Sequence[bytes]) -> bytes:
+def policy_for_checkpoint(note: bytes, policy: bytes, genesis: Genesis, changes: Sequence[bytes]) -> bytes:
     """Return the policy if a checkpoint note is final under it, or else the newest successor under which it is final.
 
     Raises Malformed, or Untrue if there is no such policy or the changes are invalid.
@@ -84,7 +84,7 @@ def policy_that_takes(note: bytes, policy: bytes, genesis: Genesis, changes: Seq
     return policy
 
 
-def continuing(policy: bytes, offered: TrustFile) -> TrustFile:
+def upgrade_to_trust_file(policy: bytes, offered: TrustFile) -> TrustFile:
     """Return a trust file with the steps of `offered` that requires what a policy requires. Raises Malformed, Untrue.
 
     A plain policy has no genesis record, so then `offered` must come from a trusted source, such as one's own
@@ -109,13 +109,13 @@ def _is_validator(witness: Witness) -> bool:
     return witness.url is None and witness.key.algorithm == COSIGNATURE_V1
 
 
-def _voters(register: Register) -> dict[tuple[str, object], Member]:
+def _voters(register: MembershipRegister) -> dict[tuple[str, object], Member]:
     """Return the voters by name and cosigner key, in the order in which policies list them."""
     members = (member for party in register.authorities for member in register.of(Role.VOTER, party))
     return {(each.name, cosigner_verifier(each.name, each.cosigner_key)): each for each in members}
 
 
-def _next_policy(policy: Policy, before: Register, after: Register) -> Policy:
+def _next_policy(policy: Policy, before: MembershipRegister, after: MembershipRegister) -> Policy:
     groups = list(policy.groups)
     for party in after.authorities:
         old = {each.name for each in before.of(Role.VOTER, party)}

@@ -27,7 +27,7 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Pin, Policy, QuorumResult, parse_policy
 from comity.ledger.tlog.proof import Proof, parse_proof
-from comity.ledger.tlog.receipt import without_open_header
+from comity.ledger.tlog.receipt import without_unprotected_header
 
 NOT_CHECKED = (
     "the statement's own signature: both authorities checked it against their registry before cosigning; "
@@ -90,7 +90,7 @@ class ProofReport:
 
 def check_proof(policy_bytes: bytes, proof_bytes: bytes, statement_bytes: bytes) -> ProofReport:
     """Run the six checks. Never raises for invalid files. The statement may include its receipts."""
-    statement_bytes = without_open_header(statement_bytes)
+    statement_bytes = without_unprotected_header(statement_bytes)
     report = ProofReport()
     policy = _policy(report, policy_bytes)
     proof = _proof(report, proof_bytes)

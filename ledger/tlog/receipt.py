@@ -30,11 +30,11 @@ from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statem
 from comity.ledger.tlog.attestation import (
     ALG,
     KID,
-    check_enough,
     check_kids,
     check_log,
+    check_quorum,
+    decode_header,
     kid_of,
-    members,
     period_of,
     witness_of,
 )
@@ -82,7 +82,7 @@ class Receipt:
 
 
 @dataclass(frozen=True, slots=True)
-class Transparent:
+class TransparentStatement:
     """A statement as stored in the log, together with its receipts."""
 
     statement: Statement
@@ -118,7 +118,7 @@ def sign_receipt(key: NoteSigner, signer: str, origin: str, root: bytes) -> byte
 def parse_receipt(data: bytes) -> Receipt:
     """Parse a receipt, without verifying it. Raises Malformed unless it is canonical."""
     protected, unprotected, payload, signature = _sign1(data, "bad_receipt", "receipt", MAX_RECEIPT_BYTES)
-    header = members(
+    header = decode_header(
         "bad_receipt", "receipt header", protected, {ALG, KID, _CWT_CLAIMS, _TYP, _VDS}, MAX_RECEIPT_PROTECTED_BYTES
     )
     kid, claims = header[KID], header[_CWT_CLAIMS]
@@ -191,7 +191,7 @@ def format_transparent(statement: bytes, receipts: Sequence[Receipt]) -> bytes:
     return raw
 
 
-def parse_transparent(data: bytes) -> Transparent:
+def parse_transparent(data: bytes) -> TransparentStatement:
     """Parse a statement with receipts, without verifying them. Raises Malformed unless it is canonical."""
     what = "transparent statement"
     protected, unprotected, payload, signature = _sign1(data, "bad_transparent", what, MAX_TRANSPARENT_BYTES)
@@ -207,10 +207,10 @@ def parse_transparent(data: bytes) -> Transparent:
             raise Malformed("bad_transparent", "a receipt is not a byte string")
         receipts.append(parse_receipt(raw))
     check_kids("bad_transparent", [receipt.kid for receipt in receipts])
-    return Transparent(statement, tuple(receipts))
+    return TransparentStatement(statement, tuple(receipts))
 
 
-def without_open_header(data: bytes) -> bytes:
+def without_unprotected_header(data: bytes) -> bytes:
     """Empty a statement's unprotected header, which gives the bytes stored in the log.
 
     Input that is not a COSE_Sign1, or whose header is already empty, is returned unchanged.
@@ -259,12 +259,12 @@ def verify_receipts(receipts: Sequence[Receipt], leaf: bytes, policy: Policy) ->
     return names
 
 
-def verify_transparent(transparent: Transparent, policy: Policy) -> tuple[str, ...]:
+def verify_transparent(transparent: TransparentStatement, policy: Policy) -> tuple[str, ...]:
     """Verify a statement's receipts and return the witnesses that signed. Raises Untrue unless they meet the quorum."""
     policy, end = period_of(policy, [receipt.kid for receipt in transparent.receipts])
     leaf = leaf_hash(transparent.statement.raw)
     names = tuple(name for name in verify_receipts(transparent.receipts, leaf, policy) if name is not None)
-    check_enough(policy, names)
+    check_quorum(policy, names)
     if end is not None:
         end.check_statement(transparent.statement.iat_s)
     return names

@@ -14,7 +14,14 @@ from dataclasses import dataclass
 from comity.ledger.algorithms import EDDSA, PrivateKey, PublicKey
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import HEADER, MAX_CHANGE_BYTES, Change, Register, genesis_signers, parse_change
+from comity.ledger.tlog.membership import (
+    HEADER,
+    MAX_CHANGE_BYTES,
+    MembershipChange,
+    MembershipRegister,
+    genesis_signers,
+    parse_change,
+)
 from comity.ledger.tlog.note import (
     ED25519,
     Note,
@@ -29,7 +36,7 @@ MAX_CHAIN_BYTES = 64 * 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Signatures:
+class ChangeSignatures:
     """Which authorities have signed a change, and which have not."""
 
     signed: tuple[str, ...]
@@ -45,7 +52,7 @@ class Signatures:
             )
 
 
-def registrar_verifiers(by: Genesis | Register) -> dict[str, tuple[VerifierKey, ...]]:
+def registrar_verifiers(by: Genesis | MembershipRegister) -> dict[str, tuple[VerifierKey, ...]]:
     """Return the keys that may sign changes, by authority, according to the genesis record or a membership.
 
     Raises Untrue if an authority has none, because its registrar's key is not Ed25519.
@@ -65,7 +72,7 @@ def signer_key(name: str, cose_key: bytes) -> VerifierKey:
     return VerifierKey(name, ED25519, key.material)
 
 
-def sign_change(data: bytes, key: PrivateKey, by: Genesis | Register) -> bytes:
+def sign_change(data: bytes, key: PrivateKey, by: Genesis | MembershipRegister) -> bytes:
     """Add a signature to an unsigned or partly signed change. Raises Untrue unless the key is a registrar's."""
     change, signatures = split_change(data)
     signers = registrar_verifiers(by)
@@ -88,7 +95,9 @@ def _owners(signers: Mapping[str, tuple[VerifierKey, ...]], lines: Iterable[Note
     return [known.get((line.name, line.key_id)) for line in lines]
 
 
-def _format_signed(change: Change, signers: Mapping[str, tuple[VerifierKey, ...]], lines: list[NoteSignature]) -> bytes:
+def _format_signed(
+    change: MembershipChange, signers: Mapping[str, tuple[VerifierKey, ...]], lines: list[NoteSignature]
+) -> bytes:
     """Format the signed note, with its signature lines in the order of the authorities."""
     order = {name: number for number, name in enumerate(signers)}
     owners = _owners(signers, lines)
@@ -125,7 +134,7 @@ def _signing_key(keys: Sequence[VerifierKey], message: bytes, signature: bytes) 
     return keys[-1]
 
 
-def split_change(data: bytes) -> tuple[Change, tuple[NoteSignature, ...]]:
+def split_change(data: bytes) -> tuple[MembershipChange, tuple[NoteSignature, ...]]:
     """Parse a signed or unsigned change into the change and its unverified signature lines. Raises Malformed."""
     if len(data) > MAX_CHANGE_BYTES:
         raise Malformed("too_large", f"change is too large: expected at most {MAX_CHANGE_BYTES} bytes, got {len(data)}")
@@ -139,7 +148,9 @@ def split_change(data: bytes) -> tuple[Change, tuple[NoteSignature, ...]]:
     return parse_change(note.text), note.signatures
 
 
-def check_signatures(by: Genesis | Register, change: Change, lines: Sequence[NoteSignature]) -> Signatures:
+def check_signatures(
+    by: Genesis | MembershipRegister, change: MembershipChange, lines: Sequence[NoteSignature]
+) -> ChangeSignatures:
     """Verify a change's signature lines, and return who has signed. Raises Untrue for an unknown, repeated or invalid
     one.
 
@@ -159,10 +170,10 @@ def check_signatures(by: Genesis | Register, change: Change, lines: Sequence[Not
     order = list(signers)
     if signed != sorted(signed, key=order.index):
         raise Untrue("wrong_order", f"signatures: expected in the order {', '.join(order)}")
-    return Signatures(tuple(signed), tuple(name for name in signers if name not in signed))
+    return ChangeSignatures(tuple(signed), tuple(name for name in signers if name not in signed))
 
 
-def verify_change(by: Genesis | Register, data: bytes) -> Change:
+def verify_change(by: Genesis | MembershipRegister, data: bytes) -> MembershipChange:
     """Return the change if all authorities have signed it with the keys of `by`. Raises Malformed or Untrue."""
     change, lines = split_change(data)
     check_signatures(by, change, lines).check()
@@ -187,9 +198,9 @@ def split_chain(data: bytes) -> list[bytes]:
     return [*(start + part + b"\n" for part in parts[:-1]), start + parts[-1]]
 
 
-def verify_chain(genesis: Genesis, notes: Sequence[bytes]) -> list[Register]:
+def verify_chain(genesis: Genesis, notes: Sequence[bytes]) -> list[MembershipRegister]:
     """Verify a chain of changes. Return the membership at genesis and after each change. Raises Malformed or Untrue."""
-    registers = [Register.of_genesis(genesis)]
+    registers = [MembershipRegister.of_genesis(genesis)]
     for number, note in enumerate(notes, 1):
         try:
             registers.append(registers[-1].after(verify_change(registers[-1], note)))

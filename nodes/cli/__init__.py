@@ -153,10 +153,10 @@ def _run() -> None:
     try:
         comity()
     except Exception as error:
-        from comity.ledger.algorithms.eddsa import UnfitLibrary
+        from comity.ledger.algorithms.eddsa import IncompatibleLibsodium
         from comity.ledger.keys.token import KeyUnavailable
 
-        if isinstance(error, UnfitLibrary | KeyUnavailable):
+        if isinstance(error, IncompatibleLibsodium | KeyUnavailable):
             click.echo(f"error: {error}", err=True)
             raise SystemExit(EXIT_UNAVAILABLE) from error
         if isinstance(error, OSError) and error.errno in (*_SYSTEM_ERRNOS, *_PATH_ERRNOS):

@@ -8,7 +8,7 @@ import time
 import click
 
 from comity.api.tokens import JOSE_NAMES, TOKEN_LIFETIME_MAX_S, sign_token
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import is_participant_id
 from comity.nodes.cli._ledger import ledger_at
 from comity.nodes.cli.connection import gateway_option, open_client
@@ -30,7 +30,7 @@ from comity.nodes.exit_status import EXIT_USAGE
     help="Seconds until the token expires.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the token and its expiry time as JSON.")
-def token(gateway: str, participant_id: str, key: KeyPlace, lifetime_s: int, as_json: bool) -> None:
+def token(gateway: str, participant_id: str, key: KeyLocation, lifetime_s: int, as_json: bool) -> None:
     """Print a read token, to send as `Authorization: Bearer TOKEN`.
 
     It is valid at the gateways of this gateway's authority, on this ledger. Until it expires, whoever has it reads what

@@ -16,7 +16,7 @@ import click
 from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity.nodes.cli._ledger import command_parameter, held_ledger, ledger_at, ledger_option, signing_ledger
 from comity.nodes.cli.gateway_errors import is_proxy_error, unknown_ca_hint
@@ -59,7 +59,7 @@ def signer_options(command: F) -> F:
 
 
 @contextmanager
-def connect(url: str, participant_id: str | None = None, key: KeyPlace | None = None) -> Iterator[Client]:
+def connect(url: str, participant_id: str | None = None, key: KeyLocation | None = None) -> Iterator[Client]:
     """Yield a gateway client, authenticated if a participant and key are given. Raises the client's errors."""
     from comity.api.client import http
 
@@ -113,7 +113,7 @@ def _further_checkpoint(client: Client, note: bytes) -> bytes:
 
 
 @contextmanager
-def open_client(url: str, participant_id: str | None = None, key: KeyPlace | None = None) -> Iterator[Client]:
+def open_client(url: str, participant_id: str | None = None, key: KeyLocation | None = None) -> Iterator[Client]:
     """Yield a gateway client like `connect`, but turn its errors into a message and an exit status."""
     from comity.api.client import http
 

@@ -22,10 +22,10 @@ from comity.ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, name_o
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, write_new_file
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys import loader
-from comity.ledger.keys.loader import KeyPlace, key_place
+from comity.ledger.keys.loader import KeyLocation, parse_key_location
 from comity.ledger.keys.token import PinRefused, describe_token, make_token_key
 from comity.ledger.keys.token_uri import SCHEME, TokenUri
-from comity.ledger.parsing.text import pem_of
+from comity.ledger.parsing.text import decode_pem
 from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.note import format_vkey, parse_vkey
 from comity.nodes.cli.offline import read_small_file, stop
@@ -44,7 +44,7 @@ Key = TypeVar("Key")
 F = TypeVar("F", bound=Callable[..., Any])
 
 
-class _KeyPlaceType(click.ParamType[KeyPlace]):
+class _KeyPlaceType(click.ParamType[KeyLocation]):
     """The parameter type of `--key` and similar options: a file path or a PKCS #11 URI."""
 
     name = "key"
@@ -52,14 +52,14 @@ class _KeyPlaceType(click.ParamType[KeyPlace]):
     def get_metavar(self, param: click.Parameter, ctx: click.Context) -> str:
         return "FILE|URI"
 
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> KeyPlace:
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> KeyLocation:
         if isinstance(value, TokenUri):
             return value
         if not str(value).startswith(SCHEME):
             path: Path = click.Path(path_type=Path, dir_okay=False).convert(value, param, ctx)
             return path
         try:
-            place = key_place(str(value))
+            place = parse_key_location(str(value))
         except LedgerError as error:
             self.fail(str(error), param, ctx)
         if isinstance(place, TokenUri) and place.pin_value:
@@ -78,18 +78,18 @@ KEY = _KeyPlaceType()
 def read_pem(path: Path, parse: Callable[[bytes], Key]) -> Key:
     """Read a key from a PEM file with `parse`. Exit with an error if the file is invalid."""
     try:
-        return parse(pem_of(read_small_file(path)))
+        return parse(decode_pem(read_small_file(path)))
     except LedgerError as error:
         stop(f"{path}: {error}", EXIT_USAGE)
 
 
-def private_key(place: KeyPlace) -> PrivateKey:
+def private_key(place: KeyLocation) -> PrivateKey:
     """Load a private key from a file or a hardware token. Exit with an error if it is invalid or the PIN is wrong.
 
     Raises KeyUnavailable if the token cannot be reached; unless the caller catches it, the command exits with status 3.
     """
     try:
-        return read_pem(place, loader.key_of_file) if isinstance(place, Path) else loader.private_key(place)
+        return read_pem(place, loader.parse_key_file) if isinstance(place, Path) else loader.private_key(place)
     except (LedgerError, PinRefused) as error:
         stop(str(error), EXIT_USAGE)
 
@@ -137,7 +137,7 @@ def token_option(command: F) -> F:
     """Add `--token`. The command's parameter `new_key` gets a function that creates a named key in the token."""
 
     def maker(
-        _ctx: click.Context, _param: click.Parameter, place: KeyPlace | None
+        _ctx: click.Context, _param: click.Parameter, place: KeyLocation | None
     ) -> Callable[[str], PrivateKey] | None:
         if place is None:
             return None
@@ -171,7 +171,7 @@ def keys() -> None:
 @click.argument("place", metavar="FILE|URI", type=KEY)
 @click.option("--alg", type=click.Choice(list(_ALGORITHMS)), default="eddsa", show_default=True)
 @click.option("--json", "as_json", is_flag=True, help="Print the public key as JSON.")
-def keys_new(place: KeyPlace, alg: str, as_json: bool) -> None:
+def keys_new(place: KeyLocation, alg: str, as_json: bool) -> None:
     """Create a key: FILE (PKCS #8 PEM, private, readable only by you) and FILE.pub (COSE_Key, to be enrolled).
 
     With a PKCS #11 URI, such as 'pkcs11:token=TOKEN;object=NAME', the key is created in that token and never leaves it,
@@ -206,7 +206,7 @@ def keys_new(place: KeyPlace, alg: str, as_json: bool) -> None:
     "--log", "origin", metavar="ORIGIN", help="Also print the policy line that makes it the log key of this log."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the public key as JSON.")
-def keys_show(place: KeyPlace, out: Path | None, origin: str | None, as_json: bool) -> None:
+def keys_show(place: KeyLocation, out: Path | None, origin: str | None, as_json: bool) -> None:
     """Show the public part of a private key, in a file or in a token, or of a .pub file."""
     if isinstance(place, Path) and is_cbor(read_small_file(place)):
         public = read_public_key(place)
@@ -220,7 +220,7 @@ def keys_show(place: KeyPlace, out: Path | None, origin: str | None, as_json: bo
 @keys.command("check")
 @click.argument("place", metavar="FILE|URI", type=KEY)
 @click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
-def keys_check(place: KeyPlace, as_json: bool) -> None:
+def keys_check(place: KeyLocation, as_json: bool) -> None:
     """Test a key: show what it can be used for, and how long a signature takes.
 
     For a hardware token, it also shows the model and the supported algorithms. A URI without ;object= and ;id= shows

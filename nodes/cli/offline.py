@@ -77,12 +77,12 @@ def read_scanned(path: Path) -> bytes:
 
     If the scanner used the wrong keyboard layout, exit with a usage error: that does not make the pass invalid.
     """
-    from comity.contracts.documents.pass_code import WrongKeyboard, check_keyboard
+    from comity.contracts.documents.pass_code import WrongKeyboardLayout, check_keyboard
 
     data = read_small_file(path)
     try:
         check_keyboard(data)
-    except WrongKeyboard as error:
+    except WrongKeyboardLayout as error:
         stop(f"{path}: nothing was checked: {error.args[0]}", EXIT_USAGE)
     return data
 
@@ -184,12 +184,12 @@ def follow_membership(policy: bytes, note: bytes, genesis_path: Path | None, cha
     Without a genesis record, `policy` is returned unchanged. `changes` are signed, so their source need not be trusted.
     """
     from comity.ledger.tlog.entry import Genesis
-    from comity.ledger.tlog.policy_succession import policy_that_takes
+    from comity.ledger.tlog.policy_succession import policy_for_checkpoint
     from comity.ledger.tlog.signed_changes import split_chain
 
     if genesis_path is None:
         return policy
-    return policy_that_takes(note, policy, Genesis.decode(read_small_file(genesis_path)), split_chain(changes))
+    return policy_for_checkpoint(note, policy, Genesis.decode(read_small_file(genesis_path)), split_chain(changes))
 
 
 def stale_policy_hint(policy: Path | str) -> str:

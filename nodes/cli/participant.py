@@ -13,7 +13,7 @@ import click
 from comity.ledger import cbor
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.parsing.codes import hash_digits
 from comity.ledger.statement import parse_statement, parse_statement_sequence
 from comity.ledger.time_format import DAY, time_text
@@ -55,7 +55,7 @@ MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
 )
 @ledger_option
 @click.option("--json", "as_json", is_flag=True, help="Print the statement's id as JSON.")
-def sign(key: KeyPlace, iss: str, kind: str, sub: str, payload_path: Path | None, out: Path, as_json: bool) -> None:
+def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | None, out: Path, as_json: bool) -> None:
     """Sign a statement. The command first checks the payload against the contract's schema.
 
     With --ledger, or the variable COMITY_LEDGER, the statement is valid on that ledger only.
@@ -93,7 +93,7 @@ def sign(key: KeyPlace, iss: str, kind: str, sub: str, payload_path: Path | None
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def enrol(
     gateway: str,
-    key: KeyPlace,
+    key: KeyLocation,
     registrar: str,
     participant: str,
     public_key: Path,
@@ -258,7 +258,7 @@ def proof(
     archive: str | None,
     policy_path: Path | None,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     wait_s: float,
     form: str,
     authority: str,

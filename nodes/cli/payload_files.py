@@ -7,7 +7,7 @@ from typing import Any
 
 from comity.ledger import cbor
 from comity.ledger.errors import LedgerError
-from comity.ledger.parsing.json_text import JsonText, json_of
+from comity.ledger.parsing.json_text import JsonText, parse_json_text
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_USAGE
 
@@ -26,7 +26,7 @@ def json_payload(path: Path) -> Any:
     """Read any value from a CBOR or JSON file, where {"hex": "00ff"} stands for bytes. Exit if it is neither."""
     data = read_small_file(path)
     try:
-        return cbor.decode(data) if is_cbor(data) else payload_from_json(json_of(data))
+        return cbor.decode(data) if is_cbor(data) else payload_from_json(parse_json_text(data))
     except (LedgerError, ValueError) as error:
         stop(f"{path}: {error}", EXIT_USAGE)
 

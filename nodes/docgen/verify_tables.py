@@ -7,7 +7,7 @@ from typing import Any
 
 from comity.api.certificates.translations import EVENTS
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.documents.crossing_history import BESIDE, ESCORT, FOR_GOOD
+from comity.contracts.documents.crossing_history import ESCORT, IRREVERSIBLE_EVENTS, REPORT_EVENTS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
@@ -39,8 +39,8 @@ def tables_js() -> str:
             for code, incident in INCIDENTS.items()
             if incident.breaks_seal or incident.opens_seal
         },
-        "BESIDE": list(BESIDE),
-        "FOR_GOOD": list(FOR_GOOD),
+        "BESIDE": list(REPORT_EVENTS),
+        "FOR_GOOD": list(IRREVERSIBLE_EVENTS),
         "MOVEMENT_PROGRESS": list(progress_names()),
         "EVENTS": EVENTS,
     }

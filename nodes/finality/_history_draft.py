@@ -15,7 +15,7 @@ from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.governance.key_decisions import key_topics, read_key_decisions
 from comity.contracts.governance.record import last_change_key
 from comity.ledger.chain.chain import Chain
-from comity.ledger.tlog.key_periods import Tenure, Tenures
+from comity.ledger.tlog.key_periods import KeyPeriod, KeyPeriods
 from comity.ledger.tlog.policy import Pin
 from comity.ledger.tlog.trust.history import Decision, KeyHistory, log_key_subject, voter_changes, voters_subject
 from comity.nodes.membership.roster import Roster
@@ -35,7 +35,7 @@ class HistoryDrafter:
         self._authorities = [authority.name for authority in chain.genesis.authorities]
         self._decided_by: list[bytes | None] | None = None
         self._decisions: tuple[Decision, ...] = ()
-        self._log_keys: Tenures = {}
+        self._log_keys: KeyPeriods = {}
         self._log_key_pins: dict[str, Pin] = {}
 
     def draft(self, known: KeyHistory, now_s: int) -> KeyHistory | None:
@@ -117,7 +117,7 @@ class HistoryDrafter:
                     self._log_key_pins[subject] = self._log_key_pin(subject, tenure, last.height)
                 yield self._log_key_pins[subject]
 
-    def _log_key_pin(self, subject: str, tenure: Tenure, height: int) -> Pin:
+    def _log_key_pin(self, subject: str, tenure: KeyPeriod, height: int) -> Pin:
         chain = self._chain
         size = self._size_before(
             lambda at: at >= tenure.from_height and not tenure.counts(at, chain.block(at).time_ms), height

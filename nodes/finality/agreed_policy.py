@@ -13,7 +13,7 @@ from comity.contracts.governance.extra_cosigners import read_agreed_cosigners
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError
-from comity.ledger.tlog.agreed_cosigners import Agreed, parse_agreed, with_agreed
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners, parse_agreed, with_agreed
 from comity.ledger.tlog.policy import Policy
 
 
@@ -27,7 +27,7 @@ class AgreedPolicyReader:
         """Create the reader. `members` returns the current finality policy."""
         self._chain = chain
         self._members = members
-        self._made: tuple[Policy, Agreed | None] | None = None
+        self._made: tuple[Policy, AgreedCosigners | None] | None = None
         self._policy: Policy | None = None
         # The smallest checkpoint size to which the agreed policy applies.
         self.from_size = 0

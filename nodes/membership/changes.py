@@ -28,7 +28,7 @@ from comity import consensus
 from comity.api.proto import validator_pb2
 from comity.consensus import ChangeRefused, ProposalDropped
 from comity.ledger.errors import LedgerError, Malformed, Untrue
-from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, Change, Role, Verb
+from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, MembershipChange, Role, StepAction
 from comity.ledger.tlog.signed_changes import split_change, verify_change
 from comity.nodes.config import PeerEntry
 from comity.nodes.membership.own_role import MembershipView
@@ -215,9 +215,9 @@ class MembershipCoordinator:
         finally:
             self._waiting -= 1
 
-    def _recover(self, change: Change, note: bytes) -> ChangeResult | None:
+    def _recover(self, change: MembershipChange, note: bytes) -> ChangeResult | None:
         """Store a recovery and take part in it. Return a refusal, or None on success."""
-        lost = [step.name for step in change.steps if step.verb is Verb.LOST]
+        lost = [step.name for step in change.steps if step.verb is StepAction.LOST]
         there = sorted(self._node.reachable().intersection(lost))
         if there:
             return _refused(
@@ -248,7 +248,7 @@ class MembershipCoordinator:
         except LedgerError as error:
             self._log.info("recovery_not_taken", peer=peer, reason=str(error))
 
-    async def _send_to_leader(self, change: Change, note: bytes) -> ChangeResult | None:
+    async def _send_to_leader(self, change: MembershipChange, note: bytes) -> ChangeResult | None:
         """Pass a change to the leader. Return a refusal, or None if it may have been proposed."""
         ordering = self._node.ordering
         if ordering.leading:
@@ -271,7 +271,7 @@ class MembershipCoordinator:
                 del self._answers[digest]
         return _refused(change.number, answer.refused, answer.detail) if answer.refused else None
 
-    async def _await_commit(self, change: Change, note: bytes) -> ChangeResult:
+    async def _await_commit(self, change: MembershipChange, note: bytes) -> ChangeResult:
         roster = self._roster
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(COMMIT_TIMEOUT_S):
@@ -293,9 +293,9 @@ class MembershipCoordinator:
             )
         return ChangeResult(ChangeState.COMMITTED, change.number)
 
-    def _unreachable_for(self, recovery: Change) -> list[str]:
+    def _unreachable_for(self, recovery: MembershipChange) -> list[str]:
         """Return the unreachable validators that must or may take part in a recovery."""
-        lost = {step.name for step in recovery.steps if step.verb is Verb.LOST}
+        lost = {step.name for step in recovery.steps if step.verb is StepAction.LOST}
         members = self._roster.known().values()
         voters = {each.name for each in members if each.role is not Role.OBSERVER}
         # Newcomers are not members yet.
@@ -314,7 +314,7 @@ class MembershipCoordinator:
             register.after_new(change, self._participation.of_authorities())
             proposal = change_of(register, change, note)
             # Ignore the versions of members that are leaving, and of those that have never announced one.
-            leaving = [step.name for step in change.steps if step.verb is Verb.REMOVE]
+            leaving = [step.name for step in change.steps if step.verb is StepAction.REMOVE]
             silent = [name for name in self._roster.members() if self._node.versions.said(name) is None]
             self._node.versions.require(ProtocolFeature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
             if any(step.signer is not None for step in change.steps):

@@ -20,11 +20,11 @@ from pathlib import Path
 from comity.consensus import Membership
 from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace, private_key
+from comity.ledger.keys.loader import KeyLocation, private_key
 from comity.ledger.keys.token import PinRefused, TokenSigner
 from comity.ledger.tlog.cosignature import GostCosigner, MlDsaCosigner, Sm2Cosigner, SubtreeCosigner
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Member, Register, Role
+from comity.ledger.tlog.membership import Member, MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
@@ -137,9 +137,9 @@ def check_against_own_data(
     _check_log_key(config, identity.genesis, identity.policy, identity.log_key, keys)
 
 
-def _known_changes(config: ValidatorConfig, genesis: Genesis) -> tuple[tuple[bytes, ...], list[Register]]:
+def _known_changes(config: ValidatorConfig, genesis: Genesis) -> tuple[tuple[bytes, ...], list[MembershipRegister]]:
     if config.membership is None:
-        return (), [Register.of_genesis(genesis)]
+        return (), [MembershipRegister.of_genesis(genesis)]
     try:
         notes = split_chain(_read(config.membership))
         return tuple(notes), verify_chain(genesis, notes)
@@ -304,7 +304,7 @@ def _check_log_key(
         owners |= {each.value: each.authority for tenures in keys.log_keys.values() for each in tenures}
         owners |= {each.value: each.authority for each in keys.log_keys_waiting}
     # A newcomer's key may be newer than its copy of the ledger. It signs with it only where the key is valid.
-    is_founder = config.name in Register.of_genesis(genesis).members
+    is_founder = config.name in MembershipRegister.of_genesis(genesis).members
     if owners.get(log_key.public_key, None if is_founder else config.authority) != config.authority:
         raise ConfigError(
             f"{config.log_key}: is not the log key of {config.authority} in the genesis record, nor one that "
@@ -326,7 +326,7 @@ def _check_next(
         raise ConfigError(f"{config.log_key_next}: is the log key of another authority")
 
 
-def _key(place: KeyPlace) -> NoteSigner:
+def _key(place: KeyLocation) -> NoteSigner:
     """Load a signing key. Raises KeyUnavailable while its hardware token is unavailable, otherwise ConfigError."""
     try:
         return NoteSigner.of(private_key(place))

@@ -16,7 +16,7 @@ from collections.abc import Iterable
 
 from comity.ledger.errors import LedgerError
 from comity.ledger.tlog.checkpoint import log_verifier
-from comity.ledger.tlog.membership import Member, Register, Role
+from comity.ledger.tlog.membership import Member, MembershipRegister, Role
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.policy_succession import policies_over
@@ -248,5 +248,5 @@ class MembershipView:
 
     def ever(self) -> list[Member]:
         """Return every past and present member that has a cosigner key."""
-        registers: list[Register] = self._roster.registers()
+        registers: list[MembershipRegister] = self._roster.registers()
         return [member for register in registers for member in register.members.values() if member.cosigner_key]

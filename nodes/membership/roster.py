@@ -44,7 +44,15 @@ from comity.ledger import cbor
 from comity.ledger.errors import LedgerError, UnknownDurableState, Untrue
 from comity.ledger.store.interface import Store
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, MAX_NUMBER, Change, Member, Register, Role, Verb
+from comity.ledger.tlog.membership import (
+    MAX_CHANGE_BYTES,
+    MAX_NUMBER,
+    Member,
+    MembershipChange,
+    MembershipRegister,
+    Role,
+    StepAction,
+)
 from comity.ledger.tlog.signed_changes import split_change, verify_change
 from comity.nodes.transport.certificates import certificate_pem
 
@@ -62,11 +70,11 @@ class _IndexedRegister:
     """A register, with the Raft index and the signed note of the change that produced it."""
 
     index: int
-    register: Register
+    register: MembershipRegister
     note: bytes
 
 
-def configuration_of(register: Register) -> Configuration:
+def configuration_of(register: MembershipRegister) -> Configuration:
     """Convert a register into a Raft configuration."""
     return Configuration(
         {member.name: member.party for member in register.of(Role.VOTER)},
@@ -75,14 +83,14 @@ def configuration_of(register: Register) -> Configuration:
     )
 
 
-def steps_of(register: Register, change: Change) -> tuple[consensus.ChangeStep, ...]:
+def steps_of(register: MembershipRegister, change: MembershipChange) -> tuple[consensus.ChangeStep, ...]:
     """Convert the steps of a signed change into Raft configuration steps."""
     steps = []
     after = register.after(change)
     for step in change.steps:
         if step.signer is not None:
             continue  # a registrar's key does not concern Raft
-        if step.verb in (Verb.REMOVE, Verb.LOST):
+        if step.verb in (StepAction.REMOVE, StepAction.LOST):
             steps.append(consensus.ChangeStep(ChangeAction.REMOVE, step.name, None))
             continue
         member = after.members[step.name]
@@ -96,12 +104,12 @@ def steps_of(register: Register, change: Change) -> tuple[consensus.ChangeStep, 
     return tuple(steps)
 
 
-def change_of(register: Register, change: Change, note: bytes) -> ConfigurationChange:
+def change_of(register: MembershipRegister, change: MembershipChange, note: bytes) -> ConfigurationChange:
     """Return the Raft configuration change that the leader proposes for a signed change."""
     return ConfigurationChange(steps_of(register, change), note, change.recovery)
 
 
-def _check_certificates(change: Change) -> None:
+def _check_certificates(change: MembershipChange) -> None:
     """Check that each neutral party's CA in a change is a valid certificate, because TLS will trust it."""
     for step in change.steps:
         if step.member is not None and step.member.ca_certificate:
@@ -117,7 +125,7 @@ class Roster:
     def __init__(self, genesis: Genesis, store: Store) -> None:
         """Load the stored changes; call `replay` next. Raises UnknownDurableState."""
         self._store = store
-        self._placed = [_IndexedRegister(0, Register.of_genesis(genesis), b"")]
+        self._placed = [_IndexedRegister(0, MembershipRegister.of_genesis(genesis), b"")]
         # Changes beyond our committed ones, which peers report as committed.
         self._hints: list[_IndexedRegister] = []
         for number, index, note in self._read_records():
@@ -134,11 +142,11 @@ class Roster:
         self._reported: dict[str, tuple[int, tuple[bytes, ...]]] = {}
         # The parties of peers that we know only from the notes that they sent.
         self._strangers: dict[str, str] = {}
-        self._verified_notes: dict[tuple[bytes, bytes], Change] = {}
+        self._verified_notes: dict[tuple[bytes, bytes], MembershipChange] = {}
         # How many of the hints a member of every authority has reported.
         self._vouched = 0
         # The registers that an incoming append would produce, while Raft decides whether to accept it.
-        self._offered: dict[bytes, Register] = {}
+        self._offered: dict[bytes, MembershipRegister] = {}
         self._joint = False
         # The indexes of the configuration entries that this process has seen in the log, ascending.
         self._configuration_indexes: list[int] = []
@@ -167,7 +175,7 @@ class Roster:
         return self.newest.number
 
     @property
-    def newest(self) -> Register:
+    def newest(self) -> MembershipRegister:
         """The register after the newest change that is known here, in the log or from a peer."""
         hinted = self._hints[-1].register if self._hints else self.register
         return max(self.register, hinted, key=lambda register: register.number)
@@ -175,12 +183,12 @@ class Roster:
     # --- members ------------------------------------------------------------------------------------------------------
 
     @property
-    def register(self) -> Register:
+    def register(self) -> MembershipRegister:
         """The register in force: the newest in the log, committed or not."""
         return self._placed[-1].register
 
     @property
-    def committed(self) -> Register:
+    def committed(self) -> MembershipRegister:
         """The newest committed register."""
         return self._placed[self._recorded].register
 
@@ -252,7 +260,7 @@ class Roster:
                 since = placed.index if since is None else since
         return since if name in self.register.members else None
 
-    def registers(self) -> list[Register]:
+    def registers(self) -> list[MembershipRegister]:
         """Return all known registers from genesis on: those in the log, then the hints from peers."""
         return [placed.register for placed in (*self._placed, *self._hints)]
 
@@ -276,7 +284,7 @@ class Roster:
                 return placed.register.number
         return None
 
-    def knows(self, number: int) -> Register | None:
+    def knows(self, number: int) -> MembershipRegister | None:
         """Return the register after `number` changes, from the log or from a peer's hint, or None."""
         for placed in (*self._hints, *self._placed):
             if placed.register.number == number:
@@ -359,7 +367,7 @@ class Roster:
                 raise refuse(f"membership change at {entry.index}: {error}") from error
             self._placed.append(_IndexedRegister(entry.index, register, change.authorisation))
 
-    def _verified(self, register: Register, change: ConfigurationChange) -> Register:
+    def _verified(self, register: MembershipRegister, change: ConfigurationChange) -> MembershipRegister:
         document = verify_change(register, change.authorisation)
         after = register.after(document)
         _check_certificates(document)
@@ -367,7 +375,7 @@ class Roster:
             raise ChangeRefused("other_steps", "the steps are not those that were signed")
         return after
 
-    def at(self, index: int) -> Register:
+    def at(self, index: int) -> MembershipRegister:
         """Return the register in force after the entry at `index`."""
         return next(placed.register for placed in reversed(self._placed) if placed.index <= index or not placed.index)
 
@@ -486,7 +494,7 @@ class Roster:
             step.name
             for placed in (*self._placed[self._recorded + 1 :], *self._hints)
             for step in split_change(placed.note)[0].steps
-            if step.verb is Verb.APPOINT
+            if step.verb is StepAction.APPOINT
         }
 
     def learn_recovery(self, note: bytes) -> bool:
@@ -539,7 +547,7 @@ class Roster:
         self._count_vouched()
         return [hint.note for hint in self._hints] != before or self._vouched != vouched
 
-    def _verify(self, register: Register, note: bytes) -> Change:
+    def _verify(self, register: MembershipRegister, note: bytes) -> MembershipChange:
         """Verify a note against a register, caching the result for all peers."""
         key = (register.digest, note)
         change = self._verified_notes.get(key)

@@ -27,7 +27,7 @@ from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, che
 from comity.ledger.algorithms import EDDSA, PublicKey
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.tlog.entry import MAX_CA_CERTIFICATE_BYTES, MAX_TIME_MS, Genesis, GenesisAuthority, GenesisValidator
-from comity.ledger.tlog.membership import Member, newcomer
+from comity.ledger.tlog.membership import Member, add_step
 from comity.ledger.tlog.note import (
     ED25519,
     Note,
@@ -206,7 +206,7 @@ def _parse_part_text(text: str) -> AuthorityPart:
         if len(items) != 3 or items[0] != f"{name}-{number}":
             raise _bad_part(f"expected 'validator {name}-{number} HOST:PORT KEY', got {line[:80]!r}")
         try:
-            member = newcomer(items[0], name, items[1], items[2]).member
+            member = add_step(items[0], name, items[1], items[2]).member
         except Malformed as error:
             raise _bad_part(error.args[0]) from error
         if member is None or not member.cosigner_key:

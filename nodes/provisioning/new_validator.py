@@ -21,7 +21,7 @@ from comity.api.runtime.proxies import is_loopback
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Register, Step, ca_credential, newcomer
+from comity.ledger.tlog.membership import MembershipRegister, Step, add_step, ca_credential
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
 from comity.nodes.config import Address, AuthorityEntry, ConfigError, ValidatorConfig, parse_address
@@ -124,7 +124,7 @@ def make_new_validator(
     else:
         credential = format_vkey(key.verifier(name, COSIGNATURE_V1))
     try:
-        step = newcomer(name, owner, address, credential)
+        step = add_step(name, owner, address, credential)
     except LedgerError as error:
         raise ConfigError(str(error)) from error
     # An empty ledger knows only the genesis record's CA, so the configuration must name the newest other one.
@@ -194,7 +194,7 @@ def _check_reachable(name: str, address: str, peers: Sequence[Peer]) -> None:
         )
 
 
-def _register(genesis: Genesis, notes: Sequence[bytes], name: str) -> Register:
+def _register(genesis: Genesis, notes: Sequence[bytes], name: str) -> MembershipRegister:
     """Return the current register, after checking that the new name has never been used."""
     try:
         register = verify_chain(genesis, notes)[-1]
@@ -205,7 +205,7 @@ def _register(genesis: Genesis, notes: Sequence[bytes], name: str) -> Register:
     return register
 
 
-def _peers(like: ValidatorConfig, register: Register, like_address: Address | None) -> tuple[Peer, ...]:
+def _peers(like: ValidatorConfig, register: MembershipRegister, like_address: Address | None) -> tuple[Peer, ...]:
     """Return the current members and their addresses, without those removed since the other folder was created."""
     peers = {peer.name: Peer(peer.name, peer.authority, str(peer.address)) for peer in like.peers}
     peers[like.name] = Peer(like.name, like.authority, str(like_address or like.peer_address))

@@ -19,7 +19,7 @@ from typing import TypeAlias
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE, sync, write_new_file
-from comity.ledger.keys.loader import file_of_key
+from comity.ledger.keys.loader import format_key_file
 from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.config import Address, ConfigError
 from comity.nodes.transport import certificates
@@ -129,9 +129,9 @@ def authority_files(
     directory: Path, ca: certificates.CertificateAuthority, log_key: NoteSigner, role_keys: Mapping[str, PrivateKey]
 ) -> FileContents:
     """Return an authority's own files, which it keeps away from the machines that run nodes."""
-    files = ca_files(directory, ca) | {directory / "log.key": file_of_key(log_key)}
+    files = ca_files(directory, ca) | {directory / "log.key": format_key_file(log_key)}
     for role, key in role_keys.items():
-        files |= {directory / f"{role}.key": file_of_key(key), directory / f"{role}.key.pub": key.public.cose_key}
+        files |= {directory / f"{role}.key": format_key_file(key), directory / f"{role}.key.pub": key.public.cose_key}
     return files
 
 
@@ -146,7 +146,7 @@ def validator_keys(
     certificate, key_pem = certificates.issue(ca, name, datetime.datetime.now(datetime.UTC))
     files: FileContents = {directory / "certificate.pem": certificate, directory / "certificate.key": key_pem}
     signing = {"cosigner.key": cosigner_key, "log.key": log_key}
-    return files | {directory / name: file_of_key(key) for name, key in signing.items() if key is not None}
+    return files | {directory / name: format_key_file(key) for name, key in signing.items() if key is not None}
 
 
 def validator_settings(

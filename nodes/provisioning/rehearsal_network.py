@@ -35,7 +35,7 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.ledger.parsing.toml_text import TomlText
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator, GenesisWitness
-from comity.ledger.tlog.membership import Register, Role
+from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.config import Address, ConfigError, parse_address
@@ -448,7 +448,9 @@ def free_ports(base_port: int | None, host: str) -> Iterator[int]:
 
 def policy_text(genesis: Genesis, authority: str, *, majority: bool = False) -> str:
     """Return the policy text for this authority's verifiers, as of genesis."""
-    return policy_of_members(genesis, authority, Register.of_genesis(genesis).of(Role.VOTER), majority=majority)
+    return policy_of_members(
+        genesis, authority, MembershipRegister.of_genesis(genesis).of(Role.VOTER), majority=majority
+    )
 
 
 def check_node_name(name: str) -> None:

@@ -35,7 +35,7 @@ from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 from comity.ledger.tlog.membership import Role
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
-from comity.ledger.tlog.policy_succession import policy_that_takes
+from comity.ledger.tlog.policy_succession import policy_for_checkpoint
 from comity.ledger.tlog.signed_changes import verify_chain
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.data_files import DataFiles, give_to_owner
@@ -90,7 +90,7 @@ def restore(
         raise Misuse(f"{config.data} has a ledger already; nothing is overwritten")
     note = ArchiveFolder(archive).checkpoint()
     # The configuration has the network's own genesis record, so membership changes are verified from there.
-    policy = policy_that_takes(note, policy, identity.genesis, identity.notes)
+    policy = policy_for_checkpoint(note, policy, identity.genesis, identity.notes)
     checkpoint = verify_checkpoint(note, parse_policy(policy))
     _check_network(next(read_entries(archive, checkpoint), b""), identity.genesis)
     _check_known(config, identity, note)

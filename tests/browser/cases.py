@@ -10,10 +10,10 @@ from functools import cache
 from hashlib import sha256, sha512
 from typing import Any
 
-from comity.contracts.documents.crossing_history import told_in_a_certificate
+from comity.contracts.documents.crossing_history import is_certificate_kind
 from comity.contracts.documents.crossing_pass import CrossingPass
 from comity.contracts.documents.file_verifier import Context, Verification, verify_file
-from comity.contracts.documents.pass_code import code_of
+from comity.contracts.documents.pass_code import encode_pass_code
 from comity.ledger.tlog.checkpoint import checkpoint_body
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, NoteSigner, format_note, parse_note
@@ -92,9 +92,9 @@ def good() -> tuple[Case, ...]:
         Case("a.pass", crossing_pass().encode()),
         Case("petrol.pass", _with_petrol().encode()),
         Case("back.pass", signed(replace(crossing_pass().facts, state="sent_back")).encode()),
-        Case("typed.pass", code_of(crossing_pass().encode()).encode() + b"\r\n"),
-        Case("saved.pass", code_of(crossing_pass().encode()).lower().encode("utf-16")),
-        Case("mailed.pass", re.sub(b"(.{76})", rb"\1\r\n", code_of(crossing_pass().encode()).encode())),
+        Case("typed.pass", encode_pass_code(crossing_pass().encode()).encode() + b"\r\n"),
+        Case("saved.pass", encode_pass_code(crossing_pass().encode()).lower().encode("utf-16")),
+        Case("mailed.pass", re.sub(b"(.{76})", rb"\1\r\n", encode_pass_code(crossing_pass().encode()).encode())),
         Case("a.crossing", book.certificate(record=False)),
         Case("recorded.crossing", book.certificate()),
         Case("alone.crossing", book.certificate(ucrs=())),
@@ -182,7 +182,7 @@ def on_the_way() -> tuple[Case, ...]:
         for number, (kind, iss, payload) in enumerate(steps, 1):
             book.send((kind, iss, c.MRN, payload))
             way = repr(steps[:number])
-            if told_in_a_certificate(kind) and way not in known:
+            if is_certificate_kind(kind) and way not in known:
                 known.add(way)
                 cases.append(Case(f"{name}, {kind}.crossing", book.certificate()))
                 cases.append(Case(f"{name}, without {kind}.crossing", left_out(book, kind, last=True)))

@@ -22,7 +22,7 @@ import pytest
 import segno
 
 from comity.api.gateway.routes.verify import HEADERS, MEDIA_TYPES, pages
-from comity.contracts.documents.pass_code import code_of
+from comity.contracts.documents.pass_code import encode_pass_code
 from comity.ledger.evidence.bundle import Claim
 from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import POLICY, Case, good, spoilt, tampered, under_trust
@@ -66,7 +66,7 @@ def refused() -> tuple[Case, ...]:
 def scanned() -> dict[str, Any]:
     """A picture of a code, and what is read from it."""
     a_pass = Case("a.pass", crossing_pass().encode())
-    code, picture = code_of(a_pass.file), BytesIO()
+    code, picture = encode_pass_code(a_pass.file), BytesIO()
     segno.make_qr(code).save(picture, kind="png")
     return a_pass.as_json() | {"code": code, "picture": base64.b64encode(picture.getvalue()).decode()}
 

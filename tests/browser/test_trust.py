@@ -10,7 +10,7 @@ from pathlib import Path
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.cosignature import MlDsaCosigner
-from comity.ledger.tlog.membership import Step, Verb, appointed, ca_credential, newcomer
+from comity.ledger.tlog.membership import Step, StepAction, add_step, appoint_step, ca_credential
 from comity.ledger.tlog.note import format_vkey
 from comity.ledger.tlog.signed_changes import signer_key
 from tests.browser.cases import Case, flipped, under_trust
@@ -58,13 +58,15 @@ def test_an_old_trust_file_says_to_update_it(node, tmp_path):
 def test_every_kind_of_step_and_all_terms_are_followed(node, tmp_path):
     ledger = Periods()
     deputy, old = PrivateKey.generate(), ledger.register.signers[KZ][0]
-    trusted = Step(Verb.TRUST, KZ, signer=signer_key("kz-kgd/deputy", deputy.public.cose_key))
+    trusted = Step(StepAction.TRUST, KZ, signer=signer_key("kz-kgd/deputy", deputy.public.cose_key))
     ledger.change(
-        newcomer("wco-1", "wco", "host:99", ca_credential(b"der")), trusted, Step(Verb.DISTRUST, KZ, signer=old)
+        add_step("wco-1", "wco", "host:99", ca_credential(b"der")), trusted, Step(StepAction.DISTRUST, KZ, signer=old)
     )
     ledger.registrars[KZ] = deputy
-    ledger.change(Step(Verb.PROMOTE, "wco-1"), Step(Verb.DEMOTE, "cn-gacc-1"))
-    ledger.change(Step(Verb.LOST, "kz-kgd-1"), Step(Verb.LOST, "kz-kgd-2"), appointed(ledger.newcomer(KZ)))
+    ledger.change(Step(StepAction.PROMOTE, "wco-1"), Step(StepAction.DEMOTE, "cn-gacc-1"))
+    ledger.change(
+        Step(StepAction.LOST, "kz-kgd-1"), Step(StepAction.LOST, "kz-kgd-2"), appoint_step(ledger.newcomer(KZ))
+    )
     ledger.decide(
         "further_cosigners", f"witness pq {format_vkey(MlDsaCosigner.generate().verifier('pq'))}\nquorum pq\n".encode()
     )

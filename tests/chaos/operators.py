@@ -16,7 +16,7 @@ import grpc
 from comity.api.proto import validator_pb2
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Register, Step
+from comity.ledger.tlog.membership import MembershipRegister, Step
 from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.cli.registrar.membership import RETRYABLE_REFUSALS
 from comity.nodes.config import load_validator_config
@@ -43,7 +43,7 @@ class Operators:
         self._registrars = [
             PrivateKey.from_pem(authority.key("registrar").read_bytes()) for authority in network.authorities
         ]
-        self.register = Register.of_genesis(self._genesis)
+        self.register = MembershipRegister.of_genesis(self._genesis)
         self._notes: list[bytes] = []
 
     def make(self, name: str, like: str, party: str | None = None, *, to_stay: bool = False) -> NewValidator:

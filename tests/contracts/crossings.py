@@ -10,7 +10,7 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Any
 
-from comity.contracts.documents.certificate import belongs, make_certificate
+from comity.contracts.documents.certificate import belongs_in_certificate, make_certificate
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.algorithms import PublicKey
@@ -117,7 +117,7 @@ class RealLedger:
         chosen = {0: self.chain.entry(0)}
         for index in range(1, self.size):
             entry = parse_entry(self.chain.entry(index))
-            if isinstance(entry, Statement) and belongs(entry, mrn, ucrs):
+            if isinstance(entry, Statement) and belongs_in_certificate(entry, mrn, ucrs):
                 closing = self.chain.block_of(index)
                 chosen[index] = entry.raw
                 chosen[closing.first + closing.count] = self.chain.entry(closing.first + closing.count)

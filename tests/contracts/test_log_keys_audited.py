@@ -8,8 +8,8 @@ import pytest
 
 from comity.contracts.replay import ContractReplay
 from comity.ledger.archive.export import POLICY, archive_policy, export_archive
-from comity.ledger.audit.run import AuditReport, Check, audit_archive
-from comity.ledger.tlog.key_periods import Tenure
+from comity.ledger.audit.run import AuditCheck, AuditReport, audit_archive
+from comity.ledger.tlog.key_periods import KeyPeriod
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import parse_policy
 from tests.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
@@ -22,7 +22,7 @@ def audit(world: RotatedWorld, directory: Path, policy: list[NoteSigner], lines:
     return audit_archive(directory, raw, ContractReplay())
 
 
-def told(report: AuditReport) -> list[tuple[Check, str]]:
+def told(report: AuditReport) -> list[tuple[AuditCheck, str]]:
     return [(fault.check, fault.message) for fault in report.faults]
 
 
@@ -36,8 +36,8 @@ def test_before_any_change_the_report_names_the_keys_of_the_genesis_record(world
     report = audit(world, tmp_path / "a", [world.old], [world.old, world.log_signers[CN]])
     assert told(report) == []
     assert report.log_keys == (
-        Tenure(KZ, world.old.public_key, 0),
-        Tenure(CN, world.log_signers[CN].public_key, 0),
+        KeyPeriod(KZ, world.old.public_key, 0),
+        KeyPeriod(CN, world.log_signers[CN].public_key, 0),
     )
 
 
@@ -66,17 +66,17 @@ def test_after_the_overlap_only_the_new_key_counts(world: RotatedWorld, tmp_path
     world.idle()
     assert told(audit(world, tmp_path / "new", [world.new], [world.new, world.log_signers[CN]])) == []
     found = told(audit(world, tmp_path / "old", [world.old], [world.old, world.log_signers[CN]]))
-    assert [check for check, _ in found] == [Check.LOG_SIGNATURE]
+    assert [check for check, _ in found] == [AuditCheck.LOG_SIGNATURE]
     assert "is not valid at height" in found[0][1]
     # Nor does it beside the new one: whoever made that line had a key that was over.
     both = told(audit(world, tmp_path / "both", [world.new], [world.new, world.old]))
-    assert [check for check, _ in both] == [Check.LOG_SIGNATURE]
+    assert [check for check, _ in both] == [AuditCheck.LOG_SIGNATURE]
 
 
 def test_the_last_millisecond_of_the_overlap_counts_and_the_next_does_not(world: RotatedWorld, tmp_path: Path) -> None:
     world.rotate()
     began_ms = world.time_ms
-    for after_ms, faults in ((OVERLAP_S * 1000 - 1, []), (OVERLAP_S * 1000, [Check.LOG_SIGNATURE])):
+    for after_ms, faults in ((OVERLAP_S * 1000 - 1, []), (OVERLAP_S * 1000, [AuditCheck.LOG_SIGNATURE])):
         world.time_ms = began_ms + after_ms - 250  # which the next block adds
         world.idle()
         report = audit(world, tmp_path / str(after_ms), [world.old], [world.old])
@@ -93,11 +93,11 @@ def test_a_key_used_before_its_height_is_reported(world: RotatedWorld, tmp_path:
     else:
         world.idle(5)
     report = audit(world, tmp_path / "a", [world.new], [world.new, world.log_signers[CN]])
-    assert [check for check, _ in told(report)] == [Check.GENESIS]
+    assert [check for check, _ in told(report)] == [AuditCheck.GENESIS]
     assert "nor did the log bring one into force" in told(report)[0][1]
     # Beside a key that counts, the line is that of a stranger.
     beside = audit(world, tmp_path / "b", [world.old], [world.old, world.new])
-    assert [check for check, _ in told(beside)] == [Check.SIGNATURE_LINES]
+    assert [check for check, _ in told(beside)] == [AuditCheck.SIGNATURE_LINES]
 
 
 def test_an_invalid_signature_of_a_new_key_is_reported(world: RotatedWorld, tmp_path: Path) -> None:
@@ -111,14 +111,14 @@ def test_an_invalid_signature_of_a_new_key_is_reported(world: RotatedWorld, tmp_
     export_archive(world.chain, tmp_path / "a", raw, world.signed_by(world.old, world.new))
     (tmp_path / "a" / "checkpoint").write_bytes(note)
     report = audit_archive(tmp_path / "a", raw, ContractReplay())
-    assert [fault.check for fault in report.faults] == [Check.SIGNATURE_LINES]
+    assert [fault.check for fault in report.faults] == [AuditCheck.SIGNATURE_LINES]
 
 
 def test_the_archive_s_policy_may_name_the_new_key_and_nobody_else_s(world: RotatedWorld, tmp_path: Path) -> None:
     world.rotate()
     own = world.policy_of([world.old])
     export_archive(world.chain, tmp_path, own, world.signed_by(world.old, world.new))
-    for signer, faults in ((world.new, []), (NoteSigner(bytes(range(32))), [Check.ARCHIVE_POLICY])):
+    for signer, faults in ((world.new, []), (NoteSigner(bytes(range(32))), [AuditCheck.ARCHIVE_POLICY])):
         (tmp_path / POLICY).write_bytes(archive_policy(parse_policy(world.policy_of([signer]))))
         report = audit_archive(tmp_path, own, ContractReplay())
         assert [fault.check for fault in report.faults] == faults
@@ -135,5 +135,5 @@ def test_where_the_log_cannot_be_executed_only_the_genesis_record_s_keys_are_kno
     raw = world.policy_of([world.new])
     export_archive(world.chain, tmp_path / "a", raw, world.signed_by(world.new))
     report = audit_archive(tmp_path / "a", raw, Broken())  # type: ignore[arg-type]
-    assert {fault.check for fault in report.faults} == {Check.GENESIS, Check.OUTCOMES}
+    assert {fault.check for fault in report.faults} == {AuditCheck.GENESIS, AuditCheck.OUTCOMES}
     assert report.log_keys == ()

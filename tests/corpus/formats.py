@@ -32,7 +32,7 @@ from comity.ledger.state.status_proof import parse_status_proof, verify_status_p
 from comity.ledger.statement import parse_statement, verify_statement
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.entry import BlockRecord, Genesis
-from comity.ledger.tlog.membership import Register, newcomer
+from comity.ledger.tlog.membership import MembershipRegister, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey, parse_note, parse_vkey
 from comity.ledger.tlog.policy import format_policy, parse_policy, verify_checkpoint
 from comity.ledger.tlog.proof import format_proof, parse_proof, verify_proof
@@ -181,8 +181,8 @@ def _pass(data: bytes) -> object:
 
 def _change() -> bytes:
     key = format_vkey(NoteSigner(corridor.seed("kz-kgd-3")).verifier("kz-kgd-3", COSIGNATURE_V1))
-    step = newcomer("kz-kgd-3", "kz-kgd", "10.0.0.3:7001", key)
-    data = Register.of_genesis(genesis()).change([step]).text().encode()
+    step = add_step("kz-kgd-3", "kz-kgd", "10.0.0.3:7001", key)
+    data = MembershipRegister.of_genesis(genesis()).change([step]).text().encode()
     for registrar in _REGISTRARS:
         data = sign_change(data, registrar, genesis())
     return data

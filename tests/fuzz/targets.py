@@ -26,11 +26,11 @@ from comity.contracts.documents.file_verifier import Context, verify_file
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr, parse_vehicle
 from comity.ledger import cbor
 from comity.ledger.errors import Malformed, UnknownDurableState, Untrue
-from comity.ledger.parsing.json_text import json_of
-from comity.ledger.parsing.table import table_of
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.json_text import parse_json_text
+from comity.ledger.parsing.table import parse_csv_table
+from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
-from comity.ledger.parsing.xml_text import utf8_of_xml
+from comity.ledger.parsing.xml_text import xml_to_utf8
 from comity.ledger.statement import parse_statement_sequence
 from comity.ledger.tlog.entry import parse_entry
 from comity.ledger.tlog.note import format_note, parse_note
@@ -154,10 +154,15 @@ def _written_seeds() -> Iterator[bytes]:
 
 def _written(data: bytes) -> None:
     """What people make: nobody knows which of these it is to be."""
-    for read in (json_of, TomlText, utf8_of_xml, lambda raw: list(table_of(raw, {"code": ("code",)}, ("code",)))):
+    for read in (
+        parse_json_text,
+        TomlText,
+        xml_to_utf8,
+        lambda raw: list(parse_csv_table(raw, {"code": ("code",)}, ("code",))),
+    ):
         try:
             read(data)
-        except NotUnderstood:
+        except UnparsableInput:
             continue
 
 

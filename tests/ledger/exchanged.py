@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import cosign
-from comity.ledger.tlog.membership import Register, Role, Step, Verb, newcomer
+from comity.ledger.tlog.membership import MembershipRegister, Role, Step, StepAction, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
 from comity.ledger.tlog.signed_changes import sign_change
 from tests.ledger.toy import ORIGIN, World
@@ -24,15 +24,15 @@ class Exchanged:
     changes: list[bytes] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        self.register = Register.of_genesis(self.world.genesis)
+        self.register = MembershipRegister.of_genesis(self.world.genesis)
         self.signers = dict(self.world.cosigners)
         self.signers |= {name: NoteSigner.generate() for name in NEW}
         for port, name in enumerate(NEW, 1):
             key = format_vkey(VerifierKey(name, COSIGNATURE_V1, self.signers[name].public_key))
-            self.change(newcomer(name, name.rpartition("-")[0], f"h:{port}", key))
+            self.change(add_step(name, name.rpartition("-")[0], f"h:{port}", key))
         for party in ("cn-gacc", "kz-kgd"):
-            old = [Step(Verb.REMOVE, name) for name in OLD if name.startswith(party)]
-            self.change(*(Step(Verb.PROMOTE, name) for name in NEW if name.startswith(party)), *old)
+            old = [Step(StepAction.REMOVE, name) for name in OLD if name.startswith(party)]
+            self.change(*(Step(StepAction.PROMOTE, name) for name in NEW if name.startswith(party)), *old)
 
     def change(self, *steps: Step) -> None:
         change = self.register.change(steps)

@@ -121,7 +121,7 @@ def crossing() -> crossing_pass.CrossingPass:
         vehicle="fleet/BKT-0001",
         containers=("CSQU3054383",),
         seals=("KZE0000001",),
-        declarations=(crossing_pass.PassedDeclaration("KZ-2026-000123", 1, 1, "released", "recognised", 1),),
+        declarations=(crossing_pass.PassDeclaration("KZ-2026-000123", 1, 1, "released", "recognised", 1),),
     )
     signatures = [crossing_pass.sign_pass(corridor.COSIGNERS[name], facts) for name in ("kz-kgd-1", "cn-gacc-2")]
     return crossing_pass.CrossingPass(facts, tuple(signatures))

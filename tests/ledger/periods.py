@@ -15,7 +15,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.tlog.attestation import kid_of
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.cosignature import cosign
-from comity.ledger.tlog.membership import Register, Role, Step, Verb, newcomer
+from comity.ledger.tlog.membership import MembershipRegister, Role, Step, StepAction, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, format_note, format_vkey
 from comity.ledger.tlog.policy import Pin
 from comity.ledger.tlog.proof import Proof, format_proof
@@ -54,7 +54,7 @@ class Periods:
         self.book = crossed("start")
         self.chain = self.book.chain
         self.registrars = {name: corridor_registrar(f"{name}/registrar") for name in (KZ, CN)}
-        self.register = Register.of_genesis(self.book.genesis)
+        self.register = MembershipRegister.of_genesis(self.book.genesis)
         self.cosigners = dict(corridor.COSIGNERS)
         self.log_keys = {KZ: [corridor.LOG_KEYS["kz"]], CN: [corridor.LOG_KEYS["cn"]]}
         self.changes: list[bytes] = []
@@ -101,13 +101,13 @@ class Periods:
         name = f"{side}-{len(self.cosigners) + 1}"
         self.cosigners[name] = NoteSigner(corridor.seed(name))
         key = format_vkey(self.cosigners[name].verifier(name, COSIGNATURE_V1))
-        return newcomer(name, side, f"host:{len(self.cosigners)}", key)
+        return add_step(name, side, f"host:{len(self.cosigners)}", key)
 
     def replace_validators(self) -> None:
         added = [self.newcomer(side) for side in (KZ, CN)]
-        old = [Step(Verb.REMOVE, each.name) for each in self.register.of(Role.VOTER)]
+        old = [Step(StepAction.REMOVE, each.name) for each in self.register.of(Role.VOTER)]
         self.change(*added)
-        self.change(*(Step(Verb.PROMOTE, each.name) for each in added), *old)
+        self.change(*(Step(StepAction.PROMOTE, each.name) for each in added), *old)
 
     def replace_log_keys(self) -> None:
         for side, keys in self.log_keys.items():

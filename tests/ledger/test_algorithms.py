@@ -239,12 +239,12 @@ def test_nothing_is_verified_with_a_libsodium_that_fails_the_self_test(
 ) -> None:
     key = PrivateKey.generate(EDDSA)
     signature = key.sign(b"hello")
-    eddsa.require_fit.cache_clear()
+    eddsa.check_libsodium.cache_clear()
     monkeypatch.setattr(eddsa, function, answers)
     try:
-        with pytest.raises(eddsa.UnfitLibrary, match=wrong):
+        with pytest.raises(eddsa.IncompatibleLibsodium, match=wrong):
             eddsa.verify(key.public.material, b"hello", signature)
     finally:
         monkeypatch.undo()
-        eddsa.require_fit()
+        eddsa.check_libsodium()
     eddsa.verify(key.public.material, b"hello", signature)

@@ -42,9 +42,9 @@ def wrapped(data: bytes) -> str:
     return "\n".join(textwrap.wrap(data.hex(), 64))
 
 
-def saved_header() -> audit_saved.Header:
+def saved_header() -> audit_saved.SavedAuditHeader:
     record = block_record().encode()
-    return audit_saved.Header(
+    return audit_saved.SavedAuditHeader(
         program="comity 0.1.0 00000000000000000000000000000000",
         policy_sha256=sha256(corridor.policy_text("kz")).digest(),
         note=corridor.PROOF.checkpoint_note,

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.ledger.safe_text import plain
+from comity.ledger.safe_text import escape_controls
 
 
 @pytest.mark.parametrize(
@@ -28,21 +28,21 @@ from comity.ledger.safe_text import plain
     ],
 )
 def test_characters_that_move_hide_or_reverse_text_are_escaped(text: str, shown: str) -> None:
-    assert plain(text) == shown
+    assert escape_controls(text) == shown
 
 
 def test_characters_that_the_caller_keeps_are_not_escaped() -> None:
-    assert plain("two\nlines\x1b", "\n") == "two\nlines\\u001b"
+    assert escape_controls("two\nlines\x1b", "\n") == "two\nlines\\u001b"
 
 
 @given(st.text(st.characters(exclude_categories=[])))
 def test_nothing_else_is_left_and_json_stays_the_same_json(text: str) -> None:
-    shown = plain(text)
+    shown = escape_controls(text)
     assert not any(unicodedata.category(each) in ("Cc", "Cf", "Cs", "Zl", "Zp") for each in shown)
     document = json.dumps({"text": text}, ensure_ascii=False)
-    assert json.loads(plain(document)) == json.loads(document)
+    assert json.loads(escape_controls(document)) == json.loads(document)
 
 
 def test_no_control_character_gets_through() -> None:
-    shown = plain("".join(map(chr, range(sys.maxunicode + 1))))
+    shown = escape_controls("".join(map(chr, range(sys.maxunicode + 1))))
     assert not {"\x1b", "\x07", "\x9b", "\r", "\u202e", "\u2066", "\u061c", "\u200f"} & set(shown)

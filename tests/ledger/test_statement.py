@@ -17,9 +17,9 @@ from comity.ledger.statement import (
     MAX_IAT_S,
     MAX_PARTICIPANT_ID_CHARS,
     MAX_STATEMENT_BYTES,
+    max_payload_bytes,
     parse_statement,
     parse_statement_sequence,
-    payload_room,
     sign_statement,
     verify_statement,
 )
@@ -351,7 +351,7 @@ def test_a_typical_header_takes_the_fast_path_for_every_algorithm(alg: int) -> N
 
 def test_the_payload_limit_is_exact_for_the_longest_issuer_name() -> None:
     kind, sub = "declaration.lodge", "KZ-AGRO-2026/77"
-    room = payload_room(kind, sub)
+    room = max_payload_bytes(kind, sub)
     around = len(cbor.encode({"a": bytes(room)})) - room
     longest: dict[str, Any] = {"kind": kind, "sub": sub, "iss": "a" * MAX_PARTICIPANT_ID_CHARS, "iat_s": MAX_IAT_S}
     assert len(signed(**longest, payload={"a": bytes(room - around)}).raw) == MAX_STATEMENT_BYTES

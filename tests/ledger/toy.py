@@ -20,7 +20,7 @@ from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature, log_verifier
 from comity.ledger.tlog.cosignature import cosign, cosigner_verifier
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
-from comity.ledger.tlog.key_periods import Tenure
+from comity.ledger.tlog.key_periods import KeyPeriod
 from comity.ledger.tlog.note import Note, NoteSigner, format_note
 from comity.ledger.tlog.policy import Group, Log, Policy, Witness, format_policy
 
@@ -38,7 +38,7 @@ class Replay:
     def begin_block(self, state: StateReader, time_ms: int, height: int) -> ToyBlock:
         return ToyBlock(state, time_ms)
 
-    def log_keys(self, state: StateReader, authorities: Iterable[str]) -> dict[str, tuple[Tenure, ...]]:
+    def log_keys(self, state: StateReader, authorities: Iterable[str]) -> dict[str, tuple[KeyPeriod, ...]]:
         """Return the genesis log keys, which are never replaced here."""
         return {}
 

@@ -9,7 +9,7 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Member, Register, Role
+from comity.ledger.tlog.membership import Member, MembershipRegister, Role
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.membership.roster import Roster
@@ -31,12 +31,12 @@ class _Beginning:
     """A roster before any change."""
 
     def __init__(self) -> None:
-        self.committed = Register.of_genesis(WORLD.genesis)
+        self.committed = MembershipRegister.of_genesis(WORLD.genesis)
 
     def voters(self) -> dict[str, Member]:
         return {member.name: member for member in self.committed.of(Role.VOTER)}
 
-    def registers(self) -> list[Register]:
+    def registers(self) -> list[MembershipRegister]:
         return [self.committed]
 
 
@@ -44,7 +44,7 @@ class _Members:
     """A roster after a change: a third validator of the first authority has a vote."""
 
     def __init__(self) -> None:
-        genesis = Register.of_genesis(WORLD.genesis)
+        genesis = MembershipRegister.of_genesis(WORLD.genesis)
         self.members = [*genesis.of(Role.VOTER)]
         third = dataclasses.replace(self.members[0], name="kz-kgd-3", cosigner_key=THIRD_KEY)
         self.members.append(third)

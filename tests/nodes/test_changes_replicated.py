@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 
 from comity.consensus import Config, Entry, Membership, Message, MessageType, decode_change
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.tlog.membership import Step, Verb
+from comity.ledger.tlog.membership import Step, StepAction
 from comity.nodes.membership.roster import Roster, configuration_of
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.raft_ordering import RaftOrdering
@@ -58,7 +58,11 @@ class Follower:
     def changes(self) -> list[Entry]:
         """Three changes of the membership, with something else in between: positions 2, 5 and 8."""
         register, entries = self.log.register, [Entry(1, 1)]
-        steps = (Step(Verb.DEMOTE, "kz-kgd-1"), Step(Verb.PROMOTE, "kz-kgd-1"), Step(Verb.DEMOTE, "kz-kgd-1"))
+        steps = (
+            Step(StepAction.DEMOTE, "kz-kgd-1"),
+            Step(StepAction.PROMOTE, "kz-kgd-1"),
+            Step(StepAction.DEMOTE, "kz-kgd-1"),
+        )
         for number, step in enumerate(steps):
             change = self.log.change(step, on=register)
             register = register.after(register.change([step]))

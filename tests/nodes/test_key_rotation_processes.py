@@ -21,11 +21,11 @@ from comity.api.proto import validator_pb2
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.run import AuditReport, Check, audit_archive
+from comity.ledger.audit.run import AuditCheck, AuditReport, audit_archive
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Register, Role
+from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSigner, parse_note
 from comity.ledger.tlog.proof_check import check_proof
 from comity.nodes.membership.member_policy import policy_of_members
@@ -58,7 +58,7 @@ class Border:
         self.log_key = NoteSigner.generate()
         self.signer = Signer(self.network)
         self.old_policy = self.network.authorities[0].policy.read_bytes()
-        voters = Register.of_genesis(self.genesis).of(Role.VOTER)
+        voters = MembershipRegister.of_genesis(self.genesis).of(Role.VOTER)
         self.new_policy = policy_of_members(self.genesis, "kz-kgd", voters, self.log_key.public_key).encode()
 
     def home(self, name: str) -> Path:
@@ -194,7 +194,7 @@ async def test_log_key_and_ca_are_replaced_on_a_running_network(tmp_path: Path) 
     assert report.faults == ()
     assert [each.from_height for each in report.log_keys if each.authority == "kz-kgd"] == [0, 5]
     old = audit_archive(tmp_path / "archive", border.old_policy, ContractReplay())
-    assert {fault.check for fault in old.faults} == {Check.LOG_SIGNATURE}
+    assert {fault.check for fault in old.faults} == {AuditCheck.LOG_SIGNATURE}
 
 
 async def refused_with_the_old_certificate(border: Border) -> None:

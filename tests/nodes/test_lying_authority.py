@@ -23,7 +23,7 @@ from comity.consensus import (
 from comity.consensus.storage import MemoryStorage
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.ledger.tlog.membership import Register, Role
+from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import Note, format_note, parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.nodes.finality.cosigning import FinalityTracker
@@ -138,7 +138,7 @@ def test_a_liar_with_two_validators_signs_each_history_with_another_and_is_not_n
 
 
 def test_a_policy_of_majorities_has_no_two_sets_of_one_side_without_a_validator_in_both() -> None:
-    voters = Register.of_genesis(WORLD.genesis).of(Role.VOTER)
+    voters = MembershipRegister.of_genesis(WORLD.genesis).of(Role.VOTER)
     policy = parse_policy(policy_of_members(WORLD.genesis, "kz-kgd", voters, majority=True).encode())
     assert not policy.quorum_met_by({HONEST[0], LIAR, OTHER_LIAR})
     assert policy.quorum_met_by({*HONEST, LIAR, OTHER_LIAR})

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from comity.ledger.keys.loader import key_place
+from comity.ledger.keys.loader import parse_key_location
 from comity.nodes.cli import comity
 from comity.nodes.cli.connection import connect
 from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, ROOT, many_items, wheat
@@ -110,7 +110,7 @@ def check_large_declaration(url):
 
 
 def check_routes(url):
-    with connect(url, "kz/declarant/agro", key_place("declarant.key", Path())) as client:
+    with connect(url, "kz/declarant/agro", parse_key_location("declarant.key", Path())) as client:
         assert [file["kind"] for file in client.documents(EXAMPLE_UCR)].count("document") == 3
         report = client.import_declaration(wheat(NUMBER))
         assert (report["ready"], report["subject"], report["payload"]["home"]) == (True, EXAMPLE_UCR, "kz-kgd")

@@ -25,7 +25,7 @@ from comity.ledger.store.checksummed import ChecksummedStore, with_checksum
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.overlay import OverlayStore
 from comity.ledger.tlog.membership import Member
-from comity.ledger.tlog.signed_changes import Signatures
+from comity.ledger.tlog.signed_changes import ChangeSignatures
 from comity.nodes.execution.executor import Accepted, BlockProcessor
 from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.finality.cosigning import Cosigner, FinalityTracker, SigningIntent
@@ -361,7 +361,7 @@ def a_leader_answers_reads_unasked() -> list[Patch]:
 def takes_a_change_that_one_has_signed() -> list[Patch]:
     """A change of the membership that one side signed is taken."""
 
-    return [(Signatures, "check", lambda self: None)]
+    return [(ChangeSignatures, "check", lambda self: None)]
 
 
 @_bug(30, "commit rule", changing=True, shape=PAIR)

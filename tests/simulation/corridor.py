@@ -25,7 +25,7 @@ from cryptography.x509.oid import NameOID
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator, GenesisWitness
-from comity.ledger.tlog.membership import Step, ca_credential, newcomer
+from comity.ledger.tlog.membership import Step, add_step, ca_credential
 from comity.ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, VerifierKey, format_vkey
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.nodes.config import Address, AuthorityEntry, PeerEntry, Tuning, ValidatorConfig
@@ -230,7 +230,7 @@ def corridor(shape: str) -> Corridor:
         validators,
         parties,
         {
-            name: newcomer(
+            name: add_step(
                 name,
                 party,
                 f"127.0.0.1:{1000 + number}",

@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterable
 from typing import Any
 
 from comity.api.proto import validator_pb2
-from comity.ledger.tlog.membership import Change, Register, Role, Step, Verb, appointed
+from comity.ledger.tlog.membership import MembershipChange, MembershipRegister, Role, Step, StepAction, appoint_step
 from comity.ledger.tlog.signed_changes import sign_change, split_change
 from comity.nodes.config import Address, PeerEntry
 from tests.simulation.corridor import NEUTRAL, Corridor
@@ -43,20 +43,20 @@ class Operators:
         self.oracle = oracle
         self.nodes = nodes
         self.pace_us = pace_us
-        self.register = Register.of_genesis(corridor.genesis)
+        self.register = MembershipRegister.of_genesis(corridor.genesis)
         self.finishing = False
         self.kinds: tuple[str, ...] = (
             *("replace", "renew", "join", "join", "welcome"),
             *("promote", "promote", "demote", "remove"),
         )
         # What was signed for the next number, by both: one, or two that compete. And what no longer has a place.
-        self.pending: dict[bytes, Register] = {}
+        self.pending: dict[bytes, MembershipRegister] = {}
         self.spent: list[bytes] = []
-        self.abandoned: dict[bytes, Register] = {}
+        self.abandoned: dict[bytes, MembershipRegister] = {}
         # What has taken its place, from genesis on.
         self.done: list[bytes] = []
         # All that both have signed, ordered or not.
-        self.signed: list[tuple[bytes, Change]] = []
+        self.signed: list[tuple[bytes, MembershipChange]] = []
         self.competing = COMPETING
         # An authority that has lost all its machines: nothing else is changed before it has others.
         self.burnt: str | None = None
@@ -92,11 +92,11 @@ class Operators:
         flipped = any(platter.flipped for platter in node.disk.platters.values())
         return node.lost is not None or node.lies or flipped or not node.present
 
-    def registers(self) -> list[Register]:
+    def registers(self) -> list[MembershipRegister]:
         """Those that may come to be in force as things stand."""
         return [self.register, *self.pending.values()]
 
-    def bears(self, register: Register, damaged: Collection[str]) -> bool:
+    def bears(self, register: MembershipRegister, damaged: Collection[str]) -> bool:
         """Whether the sound members of a register can commit without these."""
         electors = [*register.of(Role.VOTER), *register.of(Role.WITNESS)]
         sound = [each for each in electors if each.name not in damaged and not self._unsound(each.name)]
@@ -216,12 +216,12 @@ class Operators:
 
     def _recover(self, party: str) -> list[Step]:
         """All members of the party are lost, and some of its newcomers take their place."""
-        lost = [Step(Verb.LOST, each.name) for each in self.register.members.values() if each.party == party]
+        lost = [Step(StepAction.LOST, each.name) for each in self.register.members.values() if each.party == party]
         free = self.free(party)
         if not free:
             return []
         some = self.world.rng.sample(free, self.world.rng.randrange(1, len(free) + 1))
-        return [*lost, *(appointed(self.corridor.newcomers[name]) for name in some)]
+        return [*lost, *(appoint_step(self.corridor.newcomers[name]) for name in some)]
 
     def _pick(self, names: Iterable[str]) -> str | None:
         found = sorted(names)
@@ -244,7 +244,7 @@ class Operators:
 
     def _promote(self) -> list[Step]:
         name = self._pick(self._ready())
-        return [Step(Verb.PROMOTE, name)] if name is not None else []
+        return [Step(StepAction.PROMOTE, name)] if name is not None else []
 
     def _replace(self) -> list[Step]:
         """One machine of a party for another of it, through a joint configuration."""
@@ -276,8 +276,12 @@ class Operators:
             if name is None:
                 continue
             going.add(name)
-            verb = self.world.rng.choice((Verb.REMOVE, Verb.DEMOTE)) if self.nodes[name].lost is None else Verb.REMOVE
-            steps += [Step(Verb.PROMOTE, new), Step(verb, name)]
+            verb = (
+                self.world.rng.choice((StepAction.REMOVE, StepAction.DEMOTE))
+                if self.nodes[name].lost is None
+                else StepAction.REMOVE
+            )
+            steps += [Step(StepAction.PROMOTE, new), Step(verb, name)]
         return steps
 
     def _spare_voter(self) -> str | None:
@@ -287,9 +291,9 @@ class Operators:
 
     def _demote(self) -> list[Step]:
         name = self._spare_voter()
-        return [Step(Verb.DEMOTE, name)] if name is not None else []
+        return [Step(StepAction.DEMOTE, name)] if name is not None else []
 
     def _remove(self) -> list[Step]:
         name = self._pick([each.name for each in self.register.of(Role.OBSERVER)])
         name = self._spare_voter() if name is None or self.world.rng.random() < 0.5 else name
-        return [Step(Verb.REMOVE, name)] if name is not None else []
+        return [Step(StepAction.REMOVE, name)] if name is not None else []

@@ -6,7 +6,7 @@ import pytest
 
 from comity.consensus import ChangeAction, Configuration, ConfigurationChange, encode_change
 from comity.consensus import ChangeStep as RaftStep
-from comity.ledger.tlog.membership import Register, Verb
+from comity.ledger.tlog.membership import MembershipRegister, StepAction
 from comity.ledger.tlog.membership import Step as SignedStep
 from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.membership.roster import change_of
@@ -27,7 +27,7 @@ PARTIES = {"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn", "w1": "neutral"}
 
 
 def note(network: Corridor, *steps: SignedStep, signers: tuple[str, ...] = ("kz-kgd", "cn-gacc")) -> bytes:
-    data = Register.of_genesis(network.genesis).change(steps).text().encode()
+    data = MembershipRegister.of_genesis(network.genesis).change(steps).text().encode()
     for name in signers:
         data = sign_change(data, network.registrars[name], network.genesis)
     return data
@@ -68,8 +68,12 @@ def test_a_signature_over_another_text_does_not_count() -> None:
 
 
 def test_a_leaders_proposed_steps_match_the_signed_change() -> None:
-    register = Register.of_genesis(CORRIDOR.genesis)
-    steps = (CORRIDOR.newcomers["kz-kgd-3"], SignedStep(Verb.DEMOTE, "cn-gacc-2"), SignedStep(Verb.REMOVE, "kz-kgd-2"))
+    register = MembershipRegister.of_genesis(CORRIDOR.genesis)
+    steps = (
+        CORRIDOR.newcomers["kz-kgd-3"],
+        SignedStep(StepAction.DEMOTE, "cn-gacc-2"),
+        SignedStep(StepAction.REMOVE, "kz-kgd-2"),
+    )
     change = register.change(steps)
     read = read_change(encode_change(change_of(register, change, note(CORRIDOR, *steps))))
     before = at_genesis(CORRIDOR.genesis, CORRIDOR.parties).incoming

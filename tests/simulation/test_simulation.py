@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from comity.ledger.tlog.membership import Step, Verb
+from comity.ledger.tlog.membership import Step, StepAction
 from comity.nodes.proto import peer_pb2
 from tests.simulation.node import Node
 from tests.simulation.simulation import Simulation, simulate
@@ -120,8 +120,8 @@ def test_a_validator_rejoins_after_all_members_it_knew_were_replaced(
         changes = [
             [newcomers[away]],
             [newcomers["kz-kgd-3"], newcomers["cn-gacc-2"]],
-            [Step(Verb.PROMOTE, "kz-kgd-3"), Step(Verb.REMOVE, "kz-kgd-1")],
-            [Step(Verb.PROMOTE, "cn-gacc-2"), Step(Verb.REMOVE, "cn-gacc-1")],
+            [Step(StepAction.PROMOTE, "kz-kgd-3"), Step(StepAction.REMOVE, "kz-kgd-1")],
+            [Step(StepAction.PROMOTE, "cn-gacc-2"), Step(StepAction.REMOVE, "cn-gacc-1")],
         ]
         operators.competing = 0
         node = simulation.nodes[away]

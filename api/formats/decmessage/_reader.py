@@ -19,8 +19,8 @@ from comity.api.formats.xml import Element
 from comity.contracts.declaration.v3.payloads import MAX_DESCRIPTION_CHARS, MAX_NATIONAL_FIELDS
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
-from comity.ledger.parsing.codes import code_digits, plainly
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.codes import code_digits, normalise_code
+from comity.ledger.parsing.text import UnparsableInput
 
 _KILOGRAMS = {"KGM": Decimal(1), "TNE": Decimal(1000), "DTN": Decimal(100), "GRM": Decimal("0.001")}
 _CERTIFICATES = {
@@ -297,7 +297,9 @@ class _Reader:
             packing_group = form.PACKING_GROUPS.get(group.text, "")
             if packing_group:
                 group.take(f"{to}.dangerous")
-            item.dangerous = model.DangerousGoods(plainly(un_number).upper().removeprefix("UN"), "", packing_group)
+            item.dangerous = model.DangerousGoods(
+                normalise_code(un_number).upper().removeprefix("UN"), "", packing_group
+            )
         for limit in row.find_all(f"{form.LIMITS}/DecGoodsLimit"):
             limit.find("GoodsNo").derive("documents", "the item that the licence is listed under")
             if number := self._coded_document(limit, "LicTypeCode", "LicenceNo", position + 1):
@@ -321,7 +323,7 @@ class _Reader:
             return
         try:
             code = code_digits(element.text, (6, 8, 10, 13))
-        except NotUnderstood as error:
+        except UnparsableInput as error:
             element.fault(field, error.message)
             return
         if len(code) == 8:  # older programs have the last two digits in an element of their own
@@ -379,7 +381,7 @@ class _Reader:
 
     def _item_positions(self, element: Element, to: str) -> list[int]:
         """Return the positions of the items that an element names by their numbers: `1,3` or `1-3`."""
-        text = plainly(element.derive(to, "the items that it refers to").replace(" ", ","))
+        text = normalise_code(element.derive(to, "the items that it refers to").replace(" ", ","))
         positions: dict[int, None] = {}
         for part in filter(None, re.split("[,;、]", text)):
             found = re.fullmatch(r"(\d{1,4})(?:-(\d{1,4}))?", part, re.ASCII)
@@ -448,7 +450,7 @@ class _Reader:
         declaration = self._declaration
         for row in self._message.find_all("DecContainers/Container"):
             to = f"containers[{len(declaration.containers)}]"
-            number = plainly(row.find("ContainerId").take(to)).upper().replace("-", "")
+            number = normalise_code(row.find("ContainerId").take(to)).upper().replace("-", "")
             if not number:
                 continue
             if number not in declaration.containers:

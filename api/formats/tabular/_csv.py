@@ -15,7 +15,7 @@ from comity.api.formats.tabular._grid import Kind, Sheet
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, heading_score
 from comity.api.formats.tabular._mapping import ColumnMapping
 from comity.ledger.parsing.table import SEPARATORS
-from comity.ledger.parsing.text import CODE_PAGES, NotUnderstood, text_of, utf_of
+from comity.ledger.parsing.text import CODE_PAGES, UnparsableInput, decode_text, detect_utf
 
 MAX_ROWS = 100_000
 MAX_FIELDS = 1_000_000  # empty ones included
@@ -29,7 +29,7 @@ _CONTROL = re.compile(r"[\x00-\x08\x0e-\x19]")
 
 def looks_like_csv(data: bytes) -> bool:
     """Whether a file is text with a separator, and is neither XML, JSON nor PDF."""
-    start = data[:_SAMPLE_CHARS].decode(utf_of(data), "replace").lstrip()
+    start = data[:_SAMPLE_CHARS].decode(detect_utf(data), "replace").lstrip()
     if start.startswith(("<", "{", "[", "%PDF-")) or len(_CONTROL.findall(start)) > 1 + len(start) // 100:
         return False
     return any(separator in start for separator in SEPARATORS)
@@ -80,13 +80,13 @@ def _score(text: str, separator: str, mapping: ColumnMapping) -> int:
 
 def _decode(data: bytes, mapping: ColumnMapping, report: Report) -> str:
     try:
-        return text_of(data)
-    except NotUnderstood as error:
+        return decode_text(data)
+    except UnparsableInput as error:
         refusal = error
     readings = {}
     for page in (mapping.encoding,) if mapping.encoding else CODE_PAGES:
-        with suppress(UnicodeError, NotUnderstood):
-            readings[page] = text_of(data.decode(page).encode())
+        with suppress(UnicodeError, UnparsableInput):
+            readings[page] = decode_text(data.decode(page).encode())
     scores = {page: max(_score(text, each, mapping) for each in SEPARATORS) for page, text in readings.items()}
     if mapping.encoding in readings:
         return readings[mapping.encoding]

@@ -18,7 +18,7 @@ from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_ke
 from comity.api.formats.tabular._numbers import decimal_mark, read_code, read_number, require_value
 from comity.api.formats.tabular._rows import Role, Row, sort_rows
 from comity.api.formats.tabular._totals import ColumnSum
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.text import UnparsableInput
 
 # The field of `model.Item` that each column goes into. `Declaration` has the same names for the sums.
 FIELDS = {
@@ -37,7 +37,7 @@ _MASSES = ("net_mass", "gross_mass")
 _FORMAT_LITERAL = re.compile(r'"([^"]*)"|\[\$([^\]-]*)[^\]]*\]|([$¥￥€₸₽])')
 
 
-class _MissingUnit(NotUnderstood):
+class _MissingUnit(UnparsableInput):
     """A figure has no unit. This is reported once for its column."""
 
 
@@ -135,7 +135,7 @@ class _TableReader:
                 continue
             try:
                 value = readers.get(name, self._figure)(line, name, to)
-            except NotUnderstood as error:
+            except UnparsableInput as error:
                 self._fault(cell, name, to, error)
             else:
                 if value is not None:
@@ -143,7 +143,7 @@ class _TableReader:
         self._check_price(line, f"{item}.value")
         return line
 
-    def _fault(self, cell: Cell, name: str, to: str, error: NotUnderstood) -> None:
+    def _fault(self, cell: Cell, name: str, to: str, error: UnparsableInput) -> None:
         if isinstance(error, _MissingUnit) and name in self._without_unit:
             cell.value.skip(error.message)
         else:
@@ -185,7 +185,7 @@ class _TableReader:
         country = self._tables.get("sheet-countries").to_standard(key)
         if not country and not re.fullmatch("[a-z]{2}", key):
             advice = "write its two-letter code, or add it to [countries] in the mapping"
-            raise NotUnderstood(f"expected a country, got {text!r:.40}: {advice}")
+            raise UnparsableInput(f"expected a country, got {text!r:.40}: {advice}")
         return country or key.upper()
 
     def _figure(self, line: Line, name: str, to: str) -> Any:
@@ -221,7 +221,7 @@ class _TableReader:
         if name == "quantity":
             return number, self._unit(row, cell, written, to)
         if number != number.to_integral_value() or re.search(r"\d", written):
-            raise NotUnderstood(f"expected a whole number of packages, got {cell.text!r:.40}")
+            raise UnparsableInput(f"expected a whole number of packages, got {cell.text!r:.40}")
         return number, ""
 
     def _stated(self, cell: Cell, find: Callable[[str], set[str]]) -> set[str]:
@@ -234,18 +234,18 @@ class _TableReader:
 
     def _mass_unit(self, cell: Cell, written: str) -> str:
         if written and not words.as_mass_unit(written):
-            raise NotUnderstood(f"expected a mass such as 1234.5 or 1234.5 kg, got {cell.text!r:.40}")
+            raise UnparsableInput(f"expected a mass such as 1234.5 or 1234.5 kg, got {cell.text!r:.40}")
         units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
         return _only(units, self._mapping.mass_unit, "unit of mass", 'mass_unit = "kg"')
 
     def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
         if written and not words.as_currency(written):
-            raise NotUnderstood(f"expected an amount such as 1234.50 or 1234.50 USD, got {cell.text!r:.40}")
+            raise UnparsableInput(f"expected an amount such as 1234.50 or 1234.50 USD, got {cell.text!r:.40}")
         found = words.currencies_in(written) | self._stated(cell, words.currencies_in)
         if own := row.cell("currency"):
             code = words.as_currency(own.text) or own.text.upper()
             if not re.fullmatch("[A-Z]{3}", code):
-                raise NotUnderstood(f"expected a currency such as USD in {own.value.path}, got {own.text!r:.40}")
+                raise UnparsableInput(f"expected a currency such as USD in {own.value.path}, got {own.text!r:.40}")
             own.value.take(to)
             found.add(code)
         if not found and (price := row.cell("unit_price")):
@@ -274,7 +274,7 @@ class _TableReader:
         for text in texts:
             if not self._unit_code(text):
                 advice = 'add it to [units] in the mapping, as "pcs" or as a code of UN/ECE Recommendation 20'
-                raise NotUnderstood(f"expected a known unit of the quantity, got {text!r:.40}: {advice}")
+                raise UnparsableInput(f"expected a known unit of the quantity, got {text!r:.40}: {advice}")
         if own:
             own.value.take(to)
         in_heading = re.findall(r"[^\W_]+", self._table.heading(cell.column))[1:]
@@ -293,7 +293,7 @@ class _TableReader:
             return
         try:
             price, _ = read_number(cell, self._mark)
-        except NotUnderstood:
+        except UnparsableInput:
             cell.value.skip("an unreadable unit price; the item's value is taken from its own column")
             return
         cell.value.derive(to, "compared with quantity and value")
@@ -309,7 +309,7 @@ class _TableReader:
                 continue
             try:
                 number, _ = self._number(row, name, "")
-            except NotUnderstood as error:
+            except UnparsableInput as error:
                 if self._sums[name].is_readable:
                     self._warn(cell.value.path, f"this total is not checked: {error.message}")
                 continue
@@ -355,5 +355,5 @@ def _only(found: set[str], default: str, what: str, setting: str) -> str:
     if default and (not found or default in found):
         return default
     if found:
-        raise NotUnderstood(f"expected one {what}, got {' and '.join(sorted(found))}")
+        raise UnparsableInput(f"expected one {what}, got {' and '.join(sorted(found))}")
     raise _MissingUnit(f"expected a {what}, got none: name it in the heading, or set {setting} in a mapping")

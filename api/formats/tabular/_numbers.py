@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from decimal import Decimal
 
 from comity.api.formats.tabular._grid import Cell, Kind
-from comity.ledger.parsing.codes import code_digits, plainly
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.codes import code_digits, normalise_code
+from comity.ledger.parsing.text import UnparsableInput
 
 MAX_WHOLE_DIGITS = 15
 # Thirteen digits are China's ten and its CIQ code.
@@ -60,17 +60,17 @@ def decimal_mark(cells: Iterable[Cell]) -> str:
 def require_value(cell: Cell) -> None:
     """Refuse a cell that has an error or a formula in the place of its value."""
     if cell.kind is Kind.ERROR:
-        raise NotUnderstood(f"expected a value, got the error {cell.text:.20}: repair the formula")
+        raise UnparsableInput(f"expected a value, got the error {cell.text:.20}: repair the formula")
     if cell.kind is Kind.FORMULA:
         advice = "open the file in a spreadsheet program and save it, so that the result is stored"
-        raise NotUnderstood(f"expected a value, got the formula {cell.text!r:.40} without a result: {advice}")
+        raise UnparsableInput(f"expected a value, got the formula {cell.text!r:.40} without a result: {advice}")
 
 
 def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
     """Return a number that is not negative, and the unit written beside it. `mark` decides what `1,234` means."""
     require_value(cell)
     if cell.kind is Kind.DATE:
-        raise NotUnderstood(
+        raise UnparsableInput(
             f"expected a number, got the date {cell.text}: format the cell as a number and type it again"
         )
     # `3.31E+01` is exact. In `1.2E+07`, a narrow column may have hidden digits.
@@ -82,18 +82,18 @@ def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
     parts = split_number(cell.text)
     readings = _readings(parts[0]) if parts else {}
     if parts is None or not readings:
-        raise NotUnderstood(f"expected a number that is not negative, such as 1234.5, got {cell.text!r:.40}")
+        raise UnparsableInput(f"expected a number that is not negative, such as 1234.5, got {cell.text!r:.40}")
     if cell.kind is Kind.NUMBER:
         mark = "."
     if len(set(readings.values())) > 1 and not mark:
         low, high = sorted(readings.values())
         advice = 'set decimal = "." or decimal = "," in the mapping'
-        raise NotUnderstood(f"{cell.text!r:.40} is ambiguous: it can mean {high} or {low.normalize():f}; {advice}")
+        raise UnparsableInput(f"{cell.text!r:.40} is ambiguous: it can mean {high} or {low.normalize():f}; {advice}")
     if mark and mark not in readings:
-        raise NotUnderstood(f"expected the decimal mark {mark!r}, as the mapping says, got {cell.text!r:.40}")
+        raise UnparsableInput(f"expected the decimal mark {mark!r}, as the mapping says, got {cell.text!r:.40}")
     number = readings[mark] if mark else next(iter(readings.values()))
     if number.adjusted() >= MAX_WHOLE_DIGITS:
-        raise NotUnderstood(f"expected a number of at most {MAX_WHOLE_DIGITS} digits, got {cell.text!r:.40}")
+        raise UnparsableInput(f"expected a number of at most {MAX_WHOLE_DIGITS} digits, got {cell.text!r:.40}")
     return number, parts[1]
 
 
@@ -101,12 +101,12 @@ def read_code(cell: Cell) -> tuple[str, bool]:
     """Return the digits of a tariff code, and whether a leading zero had to be restored."""
     require_value(cell)
     if cell.kind is Kind.DATE:
-        raise NotUnderstood(f"expected a tariff code, got the date {cell.text}: format the column as text")
-    text = re.sub(r"(?<=\d{5})[.,]0+$", "", plainly(cell.text))  # data tools write whole numbers as 1001990000.0
+        raise UnparsableInput(f"expected a tariff code, got the date {cell.text}: format the column as text")
+    text = re.sub(r"(?<=\d{5})[.,]0+$", "", normalise_code(cell.text))  # data tools write whole numbers as 1001990000.0
     typed_as_text = cell.kind is Kind.TEXT or " " in cell.text
     if not typed_as_text and len(text) + 1 in CODE_LENGTHS and text.isascii() and text.isdigit():
         # A number cannot keep its leading zero. Without such a heading, a digit is missing somewhere else.
         if not 1 <= int(text[1:3]) <= _LAST_HEADINGS.get(text[0], 0):
-            raise NotUnderstood(f"expected a tariff code of 6, 8 or 10 digits, got {len(text)}: {text}")
+            raise UnparsableInput(f"expected a tariff code of 6, 8 or 10 digits, got {len(text)}: {text}")
         return f"0{text}", True
     return code_digits(text, CODE_LENGTHS), False

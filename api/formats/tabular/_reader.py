@@ -20,7 +20,7 @@ from comity.api.formats.tabular._numbers import CODE_LENGTHS
 from comity.api.formats.tabular._rows import Role, sort_rows
 from comity.api.formats.tabular._vocabulary import multiplier_in
 from comity.ledger.parsing.codes import code_digits
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.text import UnparsableInput
 
 _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"
@@ -179,7 +179,7 @@ def _supply_codes(lines: list[Line], mapping: ColumnMapping, report: Report) -> 
             continue
         try:
             line.values["tariff_code"] = code_digits(mapping.codes[lookup_key(line.text(key))], CODE_LENGTHS)
-        except NotUnderstood as error:
+        except UnparsableInput as error:
             raise FormatError(
                 "bad_table", error.message, found="mapping", where=f"codes.{line.text(key):.60}"
             ) from error

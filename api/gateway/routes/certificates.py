@@ -31,7 +31,7 @@ from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, Genesis
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import parse_policy
-from comity.ledger.tlog.policy_succession import continuing
+from comity.ledger.tlog.policy_succession import upgrade_to_trust_file
 from comity.ledger.tlog.trust import parse_trust_file
 
 _STATEMENT_START = b"\xd2"
@@ -206,7 +206,7 @@ async def _present_policy(gateway: Gateway, policy: bytes, certificate: bytes) -
         if parse_policy(policy).check(parse_note(parse_certificate(certificate).checkpoint_note)).satisfied:
             return policy
         offered = await gateway.pool.trust_file()
-        return await asyncio.to_thread(lambda: continuing(policy, parse_trust_file(offered)).encode())
+        return await asyncio.to_thread(lambda: upgrade_to_trust_file(policy, parse_trust_file(offered)).encode())
     except (Malformed, Untrue):
         return policy  # printing reports why it fails
 

@@ -48,7 +48,7 @@ from comity.contracts.declaration.record import Declaration, declaration_key, nu
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.queries import governed_settings
 from comity.ledger.cbor import decode
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
 
 # A declaration of 999 items has tens of thousands of elements, and parsing it is CPU-bound.
@@ -365,7 +365,7 @@ async def post_import(
         raise Problem("unsupported_media_type", f"expected {', '.join(_IMPORT_MEDIA_TYPES)}, got {media_type[:80]!r}")
     try:
         read = ReadOptions(gateway.code_tables, TomlText(mapping).values, sheet)
-    except NotUnderstood as error:
+    except UnparsableInput as error:
         raise Problem("bad_request", f"mapping: {error}") from error
     if not all("=" in each for each in overrides or ()):
         raise Problem("bad_request", "set: expected FIELD=VALUE")

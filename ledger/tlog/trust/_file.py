@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.tlog._policy import TRUST_MAGIC
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Register
+from comity.ledger.tlog.membership import MembershipRegister
 from comity.ledger.tlog.note import check_unaltered, decode_base64, encode_base64
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
 from comity.ledger.tlog.trust.history import HEADER as HISTORY_HEADER
@@ -41,7 +41,7 @@ class TrustFile:
     # The signed steps: membership changes, oldest first, and the key history. A first day's file has none.
     changes: tuple[bytes, ...] = ()
     history_note: bytes = b""
-    registers: tuple[Register, ...] = field(init=False, compare=False, repr=False)
+    registers: tuple[MembershipRegister, ...] = field(init=False, compare=False, repr=False)
     history: KeyHistory = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:

@@ -23,7 +23,7 @@ from comity.ledger.tlog._policy import Group, Pin, Policy, Witness
 from comity.ledger.tlog.agreed_cosigners import parse_agreed
 from comity.ledger.tlog.cosignature import cosigner_verifier
 from comity.ledger.tlog.entry import MAX_TIME_MS, Genesis
-from comity.ledger.tlog.membership import MAX_NUMBER, Member, Register, Role
+from comity.ledger.tlog.membership import MAX_NUMBER, Member, MembershipRegister, Role
 from comity.ledger.tlog.note import (
     ED25519,
     NoteSignature,
@@ -100,16 +100,16 @@ def log_key_subject(authority: str, position: int) -> str:
     return f"{LOG_KEY}/{authority}/{position}"
 
 
-def voter_changes(registers: Sequence[Register]) -> list[int]:
+def voter_changes(registers: Sequence[MembershipRegister]) -> list[int]:
     """Return the numbers of the changes after which other validators cosign."""
     return [after.number for before, after in pairwise(registers) if _names(before) != _names(after)]
 
 
-def _names(register: Register) -> set[str]:
+def _names(register: MembershipRegister) -> set[str]:
     return {member.name for member in register.of(Role.VOTER)}
 
 
-def voters_policy(genesis: Genesis, register: Register, *, majority: bool) -> Policy:
+def voters_policy(genesis: Genesis, register: MembershipRegister, *, majority: bool) -> Policy:
     """Return the quorum of a membership, without a log: one validator of each authority, or most of each."""
     witnesses: list[Witness] = []
     groups: list[Group] = []
@@ -170,7 +170,9 @@ def _parse_pin(subject: str, size: str, root: str, time_s: str) -> Pin:
     return Pin(subject, parse_decimal(size, "size", MAX_TREE_SIZE), digest, at_s)
 
 
-def verify_history(note: bytes, genesis: Genesis, registers: Sequence[Register], *, majority: bool) -> KeyHistory:
+def verify_history(
+    note: bytes, genesis: Genesis, registers: Sequence[MembershipRegister], *, majority: bool
+) -> KeyHistory:
     """Return the history of a signed note. Raises Malformed, Untrue.
 
     `registers`: the verified memberships from genesis on. The history must name one of them.
@@ -197,7 +199,7 @@ def verify_history(note: bytes, genesis: Genesis, registers: Sequence[Register],
     return history
 
 
-def _check_contents(history: KeyHistory, genesis: Genesis, registers: Sequence[Register]) -> None:
+def _check_contents(history: KeyHistory, genesis: Genesis, registers: Sequence[MembershipRegister]) -> None:
     names = [authority.name for authority in genesis.authorities]
     for decision in history.decisions:
         kind, _, authority = decision.topic.partition("/")

@@ -19,7 +19,7 @@ from comity.api.gateway.viewers import Principal, Viewers
 from comity.api.problems import Problem
 from comity.contracts.archived_state import ArchivedState
 from comity.contracts.queries.mentions import Mention, mentions
-from comity.ledger.audit.state import Held, Scratch
+from comity.ledger.audit.state import ScratchStore, SpillingCache
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli.offline import read_archive, read_policy, stop
 from comity.nodes.exit_status import EXIT_USAGE
@@ -48,7 +48,9 @@ class ArchiveMatchPage(NamedTuple):
 class ArchiveLookup:
     """Offers the search methods of a gateway client, but reads an archive."""
 
-    def __init__(self, directory: Path, policy_path: Path, state: ArchivedState, first_entries: Held[bytes]) -> None:
+    def __init__(
+        self, directory: Path, policy_path: Path, state: ArchivedState, first_entries: SpillingCache[bytes]
+    ) -> None:
         self._directory = directory
         self._policy_path = policy_path
         self._state = state
@@ -136,8 +138,8 @@ class _UnrestrictedAccess:
 @contextmanager
 def open_archive(directory: Path, policy_path: Path) -> Iterator[ArchiveLookup]:
     """Verify and execute an archive, and yield a lookup over it. Exit with an error if the archive is invalid."""
-    scratch = Scratch()
-    first_entries: Held[bytes] = Held(scratch, b"f", MAX_SUBJECTS_IN_MEMORY, bytes, bytes)
+    scratch = ScratchStore()
+    first_entries: SpillingCache[bytes] = SpillingCache(scratch, b"f", MAX_SUBJECTS_IN_MEMORY, bytes, bytes)
 
     def note(index: int, statement: Statement) -> None:
         subject = statement.sub.encode()

@@ -15,14 +15,14 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.ledger.safe_text import plain
+from comity.ledger.safe_text import escape_controls
 from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, read_small_file, stale_policy_hint, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity.ledger.audit.run import AuditReport, Spread
+    from comity.ledger.audit.run import AuditReport, BundleRunner
     from comity.ledger.audit.saved_audit import SavedAudit
-    from comity.ledger.audit.saved_states import KeptStates
+    from comity.ledger.audit.saved_states import SavedStates
 
 _file = click.Path(path_type=Path, dir_okay=False)
 _folder = click.Path(path_type=Path, file_okay=False)
@@ -88,7 +88,7 @@ def audit(
     from comity.contracts.queries.audit_figures import AuditStatistics
     from comity.contracts.replay import ContractReplay
     from comity.ledger.archive.export import is_archive
-    from comity.ledger.audit.run import NotSaved, Save, audit_archive
+    from comity.ledger.audit.run import AuditNotSaved, SaveTarget, audit_archive
     from comity.ledger.errors import Misuse
     from comity.ledger.store.interface import StoreUnavailable
 
@@ -118,7 +118,7 @@ def audit(
                 jobs,
                 progress,
                 since=since,
-                save=None if save_path is None else Save(save_path, program),
+                save=None if save_path is None else SaveTarget(save_path, program),
                 spread=spread,
                 observe=None if figures is None else figures.observe,
                 kept=kept,
@@ -127,7 +127,7 @@ def audit(
         stop(str(error), EXIT_USAGE)
     except StoreUnavailable as error:
         stop(str(error), EXIT_UNAVAILABLE)
-    except NotSaved as error:
+    except AuditNotSaved as error:
         report, saved = error.report, False
         unwritten.append(f"{save_path}: {error.strerror}")
     if kept is not None and kept.unwritten is not None:
@@ -172,7 +172,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
     from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP
     from comity.ledger.errors import LedgerError
     from comity.ledger.tlog.entry import Genesis
-    from comity.ledger.tlog.policy_succession import policy_that_takes, succeeding_policies
+    from comity.ledger.tlog.policy_succession import policy_for_checkpoint, succeeding_policies
     from comity.ledger.tlog.signed_changes import split_chain
 
     if genesis_path is None:
@@ -184,7 +184,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
     try:
         changes = split_chain(read_small_file(directory / MEMBERSHIP)) if (directory / MEMBERSHIP).exists() else []
         known = succeeding_policies(policy, genesis, changes)
-        return [policy_that_takes(read_small_file(directory / CHECKPOINT), policy, genesis, changes), *known]
+        return [policy_for_checkpoint(read_small_file(directory / CHECKPOINT), policy, genesis, changes), *known]
     except LedgerError as error:
         click.echo(f"{directory}: the policy file could not be brought up to date: {error}", err=True)
         return [policy]
@@ -221,8 +221,8 @@ def _load_saved_audit(path: Path, program: str, policies: Sequence[bytes]) -> Sa
     return since
 
 
-def _open_state_folder(folder: Path, archive: Path) -> KeptStates:
-    from comity.ledger.audit.saved_states import KeptStates
+def _open_state_folder(folder: Path, archive: Path) -> SavedStates:
+    from comity.ledger.audit.saved_states import SavedStates
     from comity.ledger.errors import Misuse
 
     if folder.resolve().is_relative_to(archive.resolve()):
@@ -231,7 +231,7 @@ def _open_state_folder(folder: Path, archive: Path) -> KeptStates:
             EXIT_USAGE,
         )
     try:
-        return KeptStates(folder, lambda message: click.echo(plain(message), err=True))
+        return SavedStates(folder, lambda message: click.echo(escape_controls(message), err=True))
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
     except OSError as error:
@@ -239,7 +239,7 @@ def _open_state_folder(folder: Path, archive: Path) -> KeptStates:
 
 
 @contextmanager
-def _dask_cluster(address: str | None) -> Iterator[Spread | None]:
+def _dask_cluster(address: str | None) -> Iterator[BundleRunner | None]:
     if address is None:
         yield None
         return
@@ -293,7 +293,7 @@ def _write_evidence(
 
 
 def _print(directory: Path, report: Any) -> None:
-    from comity.ledger.audit.report import Check
+    from comity.ledger.audit.report import AuditCheck
     from comity.ledger.time_format import signed_text
 
     origin = report.origin or "no readable checkpoint"
@@ -305,27 +305,27 @@ def _print(directory: Path, report: Any) -> None:
         click.echo(f"  root {report.root.hex()}")
     for name, at_s in report.signed.items():
         click.echo(f"  cosigned by {signed_text(name, at_s)}")
-    enough = all(fault.check is not Check.QUORUM for fault in report.faults)
+    enough = all(fault.check is not AuditCheck.QUORUM for fault in report.faults)
     for name in report.missing:
         click.echo(f"  not cosigned by {name}{': the policy is satisfied without it' if enough else ''}")
     for held in report.log_keys:
         click.echo(f"  log key of {held}")
     if report.further_cosigners is not None:
-        click.echo(f"  agreed extra cosigners: {plain(str(report.further_cosigners))}")
+        click.echo(f"  agreed extra cosigners: {escape_controls(str(report.further_cosigners))}")
     for number in report.membership_undecided:
         steps = ", ".join(report.membership[number - 1])
         click.echo(
             f"  membership change {number} ({steps}): its signatures are valid, but no proposal on the log decided it"
         )
     for remark in report.remarks:
-        click.echo(f"  remark: {plain(remark)}")
-    for check in Check:
+        click.echo(f"  remark: {escape_controls(remark)}")
+    for check in AuditCheck:
         faults = report.fault_count(check)
         verdict = f"{faults} FAULTS" if faults else report.verdict(check).value
         click.echo(f"  {int(check):>2} {verdict:<10} {check.sentence}")
     for fault in report.faults:
-        click.echo(f"fault: {plain(str(fault))}")
-    if any(fault.check is Check.QUORUM for fault in report.faults):
+        click.echo(f"fault: {escape_controls(str(fault))}")
+    if any(fault.check is AuditCheck.QUORUM for fault in report.faults):
         click.echo(f"{stale_policy_hint('the policy file')}; or run the audit with --genesis")
     for check, count in report.uncounted.items():
         click.echo(f"fault: check {int(check)}: {count} more")

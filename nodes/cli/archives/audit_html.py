@@ -15,8 +15,8 @@ from xml.etree.ElementTree import Element, SubElement, tostring
 
 from comity.contracts.queries.audit_figures import AuditStatistics
 from comity.contracts.queries.dwell import EPOCH, INTERVALS
-from comity.ledger.audit.report import AuditReport, Check
-from comity.ledger.safe_text import plain
+from comity.ledger.audit.report import AuditCheck, AuditReport
+from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.proof_check import Verdict
 
@@ -94,7 +94,7 @@ def _text(parent: Element, tag: str, text: str, **attributes: str) -> Element:
     if "kind" in attributes:
         attributes["class"] = attributes.pop("kind")
     element = SubElement(parent, tag, attributes)
-    element.text = text if tag == "style" else plain(text)
+    element.text = text if tag == "style" else escape_controls(text)
     return element
 
 
@@ -161,7 +161,7 @@ def _verdict(body: Element, report: AuditReport, heading: AuditPageHeader) -> No
 def _checks(body: Element, report: AuditReport) -> None:
     _text(body, "h2", "What was checked")
     rows = []
-    for check in Check:
+    for check in AuditCheck:
         faults, found = report.fault_count(check), report.verdict(check)
         verdict = (found.value, "good" if found is Verdict.HOLDS else "soft")
         if faults:
@@ -193,8 +193,8 @@ def _signers(body: Element, report: AuditReport) -> None:
 
 def _membership(body: Element, report: AuditReport) -> None:
     _text(body, "h2", "Membership")
-    if not report.membership and report.verdict(Check.GENESIS) is not Verdict.HOLDS:
-        _text(body, "p", f"Not established: see check {int(Check.GENESIS)}.")
+    if not report.membership and report.verdict(AuditCheck.GENESIS) is not Verdict.HOLDS:
+        _text(body, "p", f"Not established: see check {int(AuditCheck.GENESIS)}.")
         return
     if not report.membership:
         _text(body, "p", "The validators of the genesis record; no change since.")
@@ -264,7 +264,7 @@ def _volumes(body: Element, figures: AuditStatistics) -> None:
     caption = _text(figure, "figcaption", "By contract:")
     for number, name in enumerate(shown):
         key = SubElement(caption, "span", {"class": "key", "style": f"background:{_colour(number)}"})
-        key.tail = plain(f"{name} {_number(totals[name])}")
+        key.tail = escape_controls(f"{name} {_number(totals[name])}")
     if len(days[0]) > 1:
         _text(body, "p", f"Each bar is {len(days[0])} days.", kind="soft")
 

@@ -17,7 +17,7 @@ import click
 
 from comity.contracts.catalogue import contract_of
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
@@ -65,7 +65,7 @@ def find(
     identifier: str,
     gateway: str | None,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     archive: Path | None,
     policy_path: Path | None,
     kind: str | None,
@@ -113,7 +113,7 @@ def find(
 def _open_source(
     gateway: str | None,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     archive: Path | None,
     policy_path: Path | None,
 ) -> Iterator[Client | ArchiveLookup]:

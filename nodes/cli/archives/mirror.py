@@ -19,7 +19,7 @@ import click
 
 from comity.ledger.atomic_files import replace_file
 from comity.ledger.errors import LedgerError, Misuse, Untrue
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli._following import followed, offered_trust
 from comity.nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
@@ -67,7 +67,7 @@ def mirror(
     policy_path: Path,
     genesis_path: Path | None,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     every_s: float,
     once: bool,
     as_json: bool,
@@ -140,7 +140,7 @@ class _Mirror:
         policy_path: Path,
         genesis_path: Path | None,
         participant_id: str,
-        key: KeyPlace | None,
+        key: KeyLocation | None,
         as_json: bool,
     ) -> None:
         self._directory = directory

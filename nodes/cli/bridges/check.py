@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace, private_key
+from comity.ledger.keys.loader import KeyLocation, private_key
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.ledger_file import genesis_sha256_in_file
 from comity.ledger.tlog.proof_check import Verdict
@@ -47,7 +47,7 @@ class BridgeCheckResult:
         return Verdict.FAILS if self.trouble else Verdict.HOLDS
 
 
-def load_bridge_key(place: KeyPlace) -> PrivateKey:
+def load_bridge_key(place: KeyLocation) -> PrivateKey:
     """Load a private key named in a bridge's configuration, or exit with an error."""
     try:
         return private_key(place)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import connect, open_client
 from comity.nodes.cli.gateway_errors import is_retryable
 from comity.nodes.cli.offline import stop
@@ -40,7 +40,7 @@ class Lodged:
 class Gateway:
     url: str
     participant: str | None
-    key: KeyPlace | None
+    key: KeyLocation | None
 
     def network(self) -> Network:
         """Ask about the network. If the gateway is down, files can still be signed, to be sent later."""

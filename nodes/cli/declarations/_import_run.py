@@ -17,7 +17,7 @@ from comity.api.formats.lodging import Lodgement, differences, seal
 from comity.api.wco.importer import LODGE, unused_file_problems
 from comity.api.wco.xml_reader import XmlRefused
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement
 from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.declarations._import_json import json_bytes
@@ -39,7 +39,7 @@ _MAX_NAMED_FIELDS = 12
 class Signing:
     """Who signs, and how fields and files are protected."""
 
-    key: KeyPlace
+    key: KeyLocation
     declarant: str
     envelope_keys: Mapping[str, bytes]
     leave_open: bool

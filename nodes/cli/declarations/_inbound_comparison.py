@@ -18,7 +18,7 @@ from comity.contracts.declaration.commitments import Opening
 from comity.contracts.declaration.goods_list import LISTED
 from comity.contracts.declaration.private_fields import ENVELOPE
 from comity.ledger.errors import LedgerError, Untrue
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.declarations._declaration_content import content_statement
@@ -52,7 +52,12 @@ _KINDS = {
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the comparison as JSON.")
 def compare(
-    ucr: str, gateway: str, participant_id: str | None, key: KeyPlace | None, key_paths: tuple[Path, ...], as_json: bool
+    ucr: str,
+    gateway: str,
+    participant_id: str | None,
+    key: KeyLocation | None,
+    key_paths: tuple[Path, ...],
+    as_json: bool,
 ) -> None:
     """Compare the export UCR with all its import declarations: six-digit codes, quantities and values.
 

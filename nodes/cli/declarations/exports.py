@@ -17,7 +17,7 @@ from comity.api.formats.registry import formats
 from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.keys import read_pem, write_new
@@ -96,7 +96,7 @@ def export(
     out: Path | None,
     genesis_path: Path | None,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     as_json: bool,
     **draft_values: Any,
 ) -> None:
@@ -151,7 +151,7 @@ class _Source:
     gateway: str | None
     policy_path: Path | None
     participant_id: str | None
-    key: KeyPlace | None
+    key: KeyLocation | None
 
 
 def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, out: Path | None, as_json: bool) -> None:
@@ -187,7 +187,7 @@ def _export_archive(
     policy: bytes,
     genesis_path: Path | None,
     participant_id: str,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     as_json: bool,
 ) -> None:
     from comity.ledger.archive.export import export_archive

@@ -21,7 +21,7 @@ from comity.contracts.identify import (
     identify,
 )
 from comity.contracts.kernel.identifiers import IdentifierError
-from comity.ledger.parsing.text import NotUnderstood, filled_lines, text_of
+from comity.ledger.parsing.text import UnparsableInput, decode_text, non_empty_lines
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
 # Errors are explained for at most MAX_EXPLAINED kinds, preferring those that matched the first NEAR_CHARS characters.
@@ -80,8 +80,8 @@ def _read_stdin_lines() -> list[str]:
         click.echo(f"error: standard input: too large: expected at most {MAX_PIPED_BYTES} bytes", err=True)
         raise SystemExit(EXIT_USAGE)
     try:
-        return [line for _, line in filled_lines(text_of(data))]
-    except NotUnderstood as error:
+        return [line for _, line in non_empty_lines(decode_text(data))]
+    except UnparsableInput as error:
         click.echo(f"error: standard input: {error}", err=True)
         raise SystemExit(EXIT_USAGE) from error
 

@@ -19,9 +19,9 @@ import click
 from comity.api.formats.importing import ImportOptions, format_names
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
-from comity.ledger.keys.loader import KeyPlace
-from comity.ledger.parsing.json_text import json_of
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.keys.loader import KeyLocation
+from comity.ledger.parsing.json_text import parse_json_text
+from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
 from comity.ledger.statement import Statement
 from comity.nodes.cli._ledger import ledger_option
@@ -77,7 +77,7 @@ class _Arguments:
     contract_version: int | None
     xsd: Path | None
     out: Path | None
-    key: KeyPlace | None
+    key: KeyLocation | None
     iss: str | None
     policy_path: Path | None
     named_keys: tuple[str, ...]
@@ -284,7 +284,7 @@ def _fields(path: Path | None) -> dict[str, Any]:
     if path is None:
         return {}
     try:
-        fields: Any = payload_from_json(json_of(read_small_file(path)))
+        fields: Any = payload_from_json(parse_json_text(read_small_file(path)))
     except ValueError as error:
         stop(f"{path}: {error}", EXIT_USAGE)
     if not isinstance(fields, dict):
@@ -295,7 +295,7 @@ def _fields(path: Path | None) -> dict[str, Any]:
 def _mapping(path: Path | None) -> dict[str, Any]:
     try:
         return {} if path is None else TomlText(read_small_file(path)).values
-    except NotUnderstood as error:
+    except UnparsableInput as error:
         stop(f"{path}: {error}", EXIT_USAGE)
 
 

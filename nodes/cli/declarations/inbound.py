@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import click
 
 from comity.api.inbound.figures import has_values
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.declarations._inbound_comparison import compare
@@ -67,7 +67,7 @@ def record(
     files: tuple[Path, ...],
     gateway: str,
     signer: str,
-    key: KeyPlace,
+    key: KeyLocation,
     ucr: str | None,
     as_json: bool,
     number: str | None,
@@ -115,7 +115,7 @@ def _by_hand(
     number: str,
     gateway: str,
     signer: str,
-    key: KeyPlace,
+    key: KeyLocation,
     ucr: str | None,
     as_json: bool,
 ) -> None:

@@ -12,11 +12,11 @@ import click
 
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, replace_file
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.parsing.codes import hash_digits
-from comity.ledger.parsing.json_text import json_lines_of
-from comity.ledger.parsing.text import NotUnderstood, text_of
+from comity.ledger.parsing.json_text import parse_json_lines
+from comity.ledger.parsing.text import UnparsableInput, decode_text
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.connection import connect, gateway_option, open_client, signer_options
 from comity.nodes.cli.gateway_errors import is_retryable
@@ -54,7 +54,7 @@ def _require_signer(participant_id: str | None) -> None:
 @signer_options
 @click.option("--json", "as_json", is_flag=True, help="Print the hash as JSON.")
 def attachment_put(
-    file: Path, kind: str, gateway: str, participant_id: str | None, key: KeyPlace | None, as_json: bool
+    file: Path, kind: str, gateway: str, participant_id: str | None, key: KeyLocation | None, as_json: bool
 ) -> None:
     """Upload FILE to a gateway.
 
@@ -89,7 +89,7 @@ def _hash_argument(text: str) -> str:
 @click.option("--statement", "statement_id", metavar="ID", help="A statement that you may see and that names the file.")
 @click.option("--out", required=True, type=FILE, help="File to write.")
 def attachment_get(
-    sha256: str, gateway: str, participant_id: str | None, key: KeyPlace | None, statement_id: str | None, out: Path
+    sha256: str, gateway: str, participant_id: str | None, key: KeyLocation | None, statement_id: str | None, out: Path
 ) -> None:
     """Fetch the attachment with this hash, and verify the hash."""
     _require_signer(participant_id)
@@ -103,7 +103,7 @@ def attachment_get(
 @click.argument("sha256")
 @gateway_option()
 @signer_options
-def attachment_delete(sha256: str, gateway: str, participant_id: str | None, key: KeyPlace | None) -> None:
+def attachment_delete(sha256: str, gateway: str, participant_id: str | None, key: KeyLocation | None) -> None:
     """Permanently delete a file from a gateway. Only an officer or registrar of its authority may do this.
 
     A declaration has an envelope for each of its versions: `comity erase` finds all its files. The ledger and all
@@ -148,7 +148,7 @@ def attachment_mirror(
     source_url: str,
     destination_url: str,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     position: Path | None,
     follow: bool,
     as_json: bool,
@@ -209,8 +209,8 @@ def _read_position(path: Path | None) -> tuple[int, list[int]]:
     if path is None or not path.exists():
         return 0, []
     try:
-        numbers = text_of(read_small_file(path)).split()
-    except NotUnderstood as error:
+        numbers = decode_text(read_small_file(path)).split()
+    except UnparsableInput as error:
         stop(f"{path}: {error}", EXIT_USAGE)
     for text in numbers or [""]:
         if not (text.isascii() and text.isdigit() and len(text) < 20):
@@ -256,7 +256,7 @@ def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> 
 
     rows: list[Fix] = []
     try:
-        for number, value in json_lines_of(read_small_file(fixes, MAX_BATCH_FIXES * MAX_LINE_BYTES)):
+        for number, value in parse_json_lines(read_small_file(fixes, MAX_BATCH_FIXES * MAX_LINE_BYTES)):
             if len(rows) == MAX_BATCH_FIXES:
                 stop(f"{fixes}: expected at most {MAX_BATCH_FIXES} fixes in a batch", EXIT_USAGE)
             if not isinstance(value, dict) or not _REQUIRED_FIX_FIELDS <= set(value) <= set(Fix._fields):
@@ -269,7 +269,7 @@ def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> 
                 got = f"{value['at_ms']}, which looks like {unit}"
                 stop(f"{fixes}: line {number}: at_ms: expected milliseconds since 1970, got {got}", EXIT_USAGE)
             rows.append(Fix(**value))
-    except NotUnderstood as error:
+    except UnparsableInput as error:
         stop(f"{fixes}: {error}", EXIT_USAGE)
     try:
         raw = encode_telemetry(rows)

@@ -14,7 +14,7 @@ import click
 
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
 from comity.nodes.cli.files.envelope import printable
@@ -78,7 +78,7 @@ def document_attach(
     gateway: str,
     policy_path: Path,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     media_type: str | None,
     declarant_key: Path | None,
     as_json: bool,
@@ -140,7 +140,7 @@ def document_seal(
     gateway: str,
     policy_path: Path,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     media_type: str | None,
     declarant_key: Path | None,
     out: Path,
@@ -174,7 +174,12 @@ def document_seal(
 @_envelope_keys
 @_json
 def document_list(
-    ucr: str, gateway: str, participant_id: str | None, key: KeyPlace | None, key_paths: tuple[Path, ...], as_json: bool
+    ucr: str,
+    gateway: str,
+    participant_id: str | None,
+    key: KeyLocation | None,
+    key_paths: tuple[Path, ...],
+    as_json: bool,
 ) -> None:
     """List the documents, the envelope and the goods list of a declaration, and whether this gateway has them."""
     keys = _private_keys(key_paths)
@@ -218,7 +223,7 @@ def document_get(
     wanted: tuple[str, ...],
     gateway: str,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     key_paths: tuple[Path, ...],
     folder: Path,
     wait_s: int,
@@ -278,7 +283,9 @@ def document_open(file: Path, key_paths: tuple[Path, ...], ucr: str | None, fold
 @gateway_option()
 @signer_options
 @_json
-def document_openings(ucr: str, gateway: str, participant_id: str | None, key: KeyPlace | None, as_json: bool) -> None:
+def document_openings(
+    ucr: str, gateway: str, participant_id: str | None, key: KeyLocation | None, as_json: bool
+) -> None:
     """Show what your authority's gateway has opened, for whom and when: of one declaration, or all."""
     with open_client(gateway, participant_id, key) as client:
         if as_json:

@@ -16,7 +16,7 @@ import click
 from comity.ledger import cbor
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse, Untrue
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
@@ -82,7 +82,7 @@ def _private_key(path: Path) -> EnvelopePrivateKey:
 @click.option("--public-key", required=True, type=FILE, help="The .pub file that `comity envelope new-key` wrote.")
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def envelope_publish_key(
-    gateway: str, key: KeyPlace, registrar: str, authority: str, public_key: Path, as_json: bool
+    gateway: str, key: KeyLocation, registrar: str, authority: str, public_key: Path, as_json: bool
 ) -> None:
     """Publish a new envelope key of an authority, and wait until it is final. New envelopes are sealed to it."""
     payload: dict[str | int, cbor.Value] = {"authority": authority, "key": _public_key(public_key)}
@@ -97,7 +97,7 @@ def envelope_publish_key(
 @click.option("--policy", "policy_path", type=FILE, help="Policy file: verify each key with it; needs --as and --key.")
 @click.option("--json", "as_json", is_flag=True, help="Print the keys as JSON.")
 def envelope_keys(
-    gateway: str, participant_id: str | None, key: KeyPlace | None, policy_path: Path | None, as_json: bool
+    gateway: str, participant_id: str | None, key: KeyLocation | None, policy_path: Path | None, as_json: bool
 ) -> None:
     """Show the current envelope keys of the authorities. With --policy, verify them."""
     from comity.api.attachments.sealing import proven_envelope_keys
@@ -169,7 +169,7 @@ def envelope_seal(
     gateway: str | None,
     policy_path: Path | None,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     named_keys: tuple[str, ...],
     out: Path,
     envelope_path: Path,
@@ -242,7 +242,7 @@ def keys_to_seal_to(
     gateway: str | None,
     policy_path: Path | None,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     named_keys: tuple[str, ...],
 ) -> dict[str, bytes]:
     from comity.api.attachments.sealing import proven_envelope_keys
@@ -323,7 +323,7 @@ def envelope_open(
 @signer_options
 @click.option("--envelope-key", "key_paths", multiple=True, type=FILE, help=_OPEN_HERE)
 def envelope_show(
-    ucr: str, gateway: str, participant_id: str | None, key: KeyPlace | None, key_paths: tuple[Path, ...]
+    ucr: str, gateway: str, participant_id: str | None, key: KeyLocation | None, key_paths: tuple[Path, ...]
 ) -> None:
     """Print the current content of a declaration as JSON, with all goods items and its sealed fields opened.
 

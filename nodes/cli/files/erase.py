@@ -20,7 +20,7 @@ from comity.api.attachments.erasure import parse_erasure, sign_done, sign_refusa
 from comity.api.attachments.off_ledger import MAX_REASON_CHARS
 from comity.ledger.algorithms import PrivateKey, PublicKey
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement, is_participant_id, verify_statement
 from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
@@ -61,7 +61,7 @@ def erase(
     subject: str | None,
     gateway: str,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     yes: bool,
     only_list: bool,
     ask: str | None,
@@ -219,7 +219,7 @@ def _record(client: Client, key: PrivateKey, who: str, subject: str, erased: lis
     return [statement.id_hex for statement in statements]
 
 
-def _send_request(url: str, who: str, key: KeyPlace, signer: PrivateKey, subject: str) -> str:
+def _send_request(url: str, who: str, key: KeyLocation, signer: PrivateKey, subject: str) -> str:
     """Send an erasure request to the other authority's gateway, unless one is open. Return that authority's name."""
     with open_client(url, who, key) as client:
         authority = str(client.status()["authority"])
@@ -237,7 +237,7 @@ def _send_request(url: str, who: str, key: KeyPlace, signer: PrivateKey, subject
 
 
 def _refuse(
-    gateway: str, who: str, key: KeyPlace, signer: PrivateKey, subject: str, reason: str, as_json: bool
+    gateway: str, who: str, key: KeyLocation, signer: PrivateKey, subject: str, reason: str, as_json: bool
 ) -> None:
     if not reason.strip() or len(reason) > MAX_REASON_CHARS:
         stop(f"--refuse: expected a reason of 1 to {MAX_REASON_CHARS} characters", EXIT_USAGE)
@@ -261,7 +261,7 @@ def _refuse(
         click.echo(f"{subject}: nothing was deleted; the requester can read the reason at this gateway")
 
 
-def _show_requests(subject: str, gateway: str, who: str, key: KeyPlace, as_json: bool) -> None:
+def _show_requests(subject: str, gateway: str, who: str, key: KeyLocation, as_json: bool) -> None:
     with open_client(gateway, who, key) as client:
         keys: dict[str, dict[str, str]] = {}
         rows = [{**each, "holds": _is_authentic(client, each, keys)} for each in client.erasures(subject)]

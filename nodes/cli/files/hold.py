@@ -15,7 +15,7 @@ import click
 from comity.api.attachments.holds import parse_hold, sign_hold, sign_lift
 from comity.api.attachments.off_ledger import MAX_REASON_CHARS
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity.nodes.cli.files.erase import is_signed
@@ -44,7 +44,7 @@ def hold(
     subject: str | None,
     gateway: str,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     reason: str | None,
     lift: bool,
     yes: bool,

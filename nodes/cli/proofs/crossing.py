@@ -13,7 +13,7 @@ import click
 
 from comity.contracts.kernel.identifiers import parse_mrn
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
@@ -50,7 +50,7 @@ def crossing_make(
     out: Path,
     without_declarations: bool,
     participant_id: str | None,
-    key: KeyPlace | None,
+    key: KeyLocation | None,
     as_json: bool,
 ) -> None:
     """Create the certificate of a movement, offline from ARCHIVE or from a gateway.
@@ -89,7 +89,7 @@ def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) ->
 
 
 def _from_gateway(
-    gateway: str, policy: bytes, mrn: str, declarations: bool, participant_id: str | None, key: KeyPlace | None
+    gateway: str, policy: bytes, mrn: str, declarations: bool, participant_id: str | None, key: KeyLocation | None
 ) -> bytes:
     from comity.api.certificates.builder import require_valid_certificate
     from comity.contracts.documents.certificate import parse_certificate

@@ -12,7 +12,7 @@ from typing import Any
 import click
 
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY
 from comity.nodes.cli.offline import canonical_identifier, policy_option, read_policy, read_scanned, stop
@@ -62,7 +62,9 @@ def crossing_pass() -> None:
 @click.option(
     "--qr", type=click.Path(path_type=Path, dir_okay=False), help="File to write its QR code to: .svg or .png."
 )
-def fetch(mrn: str, gateway: str, key: KeyPlace | None, participant_id: str | None, out: Path, qr: Path | None) -> None:
+def fetch(
+    mrn: str, gateway: str, key: KeyLocation | None, participant_id: str | None, out: Path, qr: Path | None
+) -> None:
     """Fetch a pass, in which both authorities confirm for a few minutes that the movement may continue.
 
     Exit status: 0 success, 1 no pass was issued (the reason is printed), 2 usage error, 3 an authority or the gateway
@@ -95,7 +97,7 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
     `comity pass verify` verifies a pass. Exit status: 0 FILE is a pass, 1 it is not, 2 usage error.
     """
     from comity.contracts.documents.crossing_pass import parse_pass
-    from comity.contracts.documents.pass_code import pass_of
+    from comity.contracts.documents.pass_code import decode_pass_code
     from comity.contracts.documents.proof_verifiers import dangers_text, pass_view, time_text
     from comity.ledger.errors import Malformed
 
@@ -103,7 +105,7 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
         _check_qr_output(qr)
     data = read_scanned(file)
     try:
-        data = pass_of(data)
+        data = decode_pass_code(data)
         crossing = parse_pass(data)
         view = pass_view(crossing)
     except Malformed as error:
@@ -188,10 +190,10 @@ def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
     """Write the pass as one QR code, in text that any scanner passes on. With JSON output, report on standard error."""
     import segno
 
-    from comity.contracts.documents.pass_code import MAX_CODE_CHARS, code_of
+    from comity.contracts.documents.pass_code import MAX_CODE_CHARS, encode_pass_code
     from comity.nodes.cli.keys import write_new
 
-    text = code_of(data)
+    text = encode_pass_code(data)
     if len(text) > MAX_CODE_CHARS:
         expected = f"expected at most {MAX_CODE_CHARS} characters, got {len(text)}"
         stop(f"{path}: too large for one QR code: {expected}", EXIT_USAGE)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
@@ -222,12 +222,12 @@ def _checkpoint_in(data: bytes) -> bytes:
 def join(files: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path) -> None:
     """Merge both sides' bundles about one divergence, to show how their last blocks differ."""
     from comity.ledger.errors import LedgerError
-    from comity.ledger.evidence.builder import joined
+    from comity.ledger.evidence.builder import merge_evidence
     from comity.ledger.evidence.bundle import decode_evidence
 
     policies = [read_policy(path) for path in policy_paths]
     try:
-        made = joined(*(decode_evidence(read_small_file(file)) for file in files))
+        made = merge_evidence(*(decode_evidence(read_small_file(file)) for file in files))
     except LedgerError as error:
         stop(str(error), EXIT_FAILED)
     _write(made, policies, out)
@@ -240,7 +240,7 @@ def join(files: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path) ->
     "--out", required=True, type=click.Path(path_type=Path, file_okay=False), help="Folder to write the bundles to."
 )
 @_json
-def export(gateway: str, participant_id: str | None, key: KeyPlace | None, out: Path, as_json: bool) -> None:
+def export(gateway: str, participant_id: str | None, key: KeyLocation | None, out: Path, as_json: bool) -> None:
     """Fetch the bundles of the validators behind a gateway, each to a file named by its id.
 
     For customs of either authority, and auditors. Existing files are not changed.

@@ -8,7 +8,7 @@ import click
 
 from comity.contracts.kernel.identifiers import parse_mrn, parse_participant_id, parse_ucr
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import canonical_identifier
@@ -27,7 +27,7 @@ PARSERS = {"declaration": parse_ucr, "movement": parse_mrn, "participant": parse
     "--out", required=True, type=click.Path(path_type=Path, dir_okay=False), help="File to write the .status-proof to."
 )
 def status_proof(
-    sort: str, name: str, gateway: str, participant_id: str | None, key: KeyPlace | None, out: Path
+    sort: str, name: str, gateway: str, participant_id: str | None, key: KeyLocation | None, out: Path
 ) -> None:
     """Fetch the proof of a record's current state, or of its absence.
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.ledger.safe_text import plain
+from comity.ledger.safe_text import escape_controls
 from comity.ledger.tlog.policy import Pin, is_trust_file
 from comity.nodes.cli.offline import (
     STATEMENT_SUFFIX,
@@ -28,7 +28,7 @@ from comity.nodes.cli.offline import (
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity.contracts.documents.file_verifier import Kind, Verification
+    from comity.contracts.documents.file_verifier import FileKind, Verification
     from comity.ledger.tlog.checkpoint import Checkpoint
     from comity.ledger.tlog.proof_check import Check
 
@@ -104,12 +104,14 @@ def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
         for file, each in found:
             click.echo(f"{file}: {each.kind}: {'holds' if each.holds else 'DOES NOT HOLD'}")
             for check in each.checks:
-                click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {plain(check.detail)}")
+                click.echo(
+                    f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}"
+                )
             if each.summary:
-                click.echo(f"  {plain(each.summary)}")
+                click.echo(f"  {escape_controls(each.summary)}")
         click.echo("not checked:" if not_checked else "not checked: the file is not in any known format")
         for line in not_checked:
-            click.echo(f"  {plain(line)}")
+            click.echo(f"  {escape_controls(line)}")
         failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
         if failed and not any("comity trust update" in check.detail for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
@@ -123,7 +125,7 @@ def _lacks_signers(check: Check) -> bool:
     return check.name == "quorum" or any(text in check.detail for text in unknown_keys)
 
 
-def _statement(file: Path, kind: Kind | None, named: Path | None) -> bytes | None:
+def _statement(file: Path, kind: FileKind | None, named: Path | None) -> bytes | None:
     """Read the statement that belongs to a proof, or return None if this kind of proof needs no separate one."""
     if kind is None or not kind.needs_statement:
         if named is not None:

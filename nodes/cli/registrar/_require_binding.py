@@ -7,7 +7,7 @@ from typing import Any
 import click
 
 from comity.contracts.kernel.parameters import ALL_ROLES, BINDABLE_ROLES, NO_ROLES
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
@@ -37,7 +37,7 @@ def extended_roles(present: str, added: tuple[str, ...]) -> str:
 @click.option("--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar.")
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def require_binding(
-    proposal_id: str, roles: tuple[str, ...], gateway: str, key: KeyPlace, registrar: str, as_json: bool
+    proposal_id: str, roles: tuple[str, ...], gateway: str, key: KeyLocation, registrar: str, as_json: bool
 ) -> None:
     """Propose that these roles must bind their statements and read tokens to this ledger.
 

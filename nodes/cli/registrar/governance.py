@@ -16,7 +16,7 @@ import click
 
 from comity.ledger.binding import is_bound_elsewhere
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli._ledger import held_ledger, ledger_option
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
@@ -126,7 +126,7 @@ governance.add_command(require_binding)
 def propose(
     proposal_id: str,
     gateway: str,
-    key_path: KeyPlace,
+    key_path: KeyLocation,
     registrar: str,
     title: str,
     height: int | None,
@@ -177,7 +177,7 @@ def propose(
 def approve(
     proposal_id: str,
     gateway: str,
-    key_path: KeyPlace,
+    key_path: KeyLocation,
     registrar: str,
     statement: str | None,
     without_release: bool,
@@ -231,7 +231,7 @@ def _answer(
     proposal_id: str,
     *,
     gateway: str,
-    key_path: KeyPlace,
+    key_path: KeyLocation,
     registrar: str,
     statement: str | None,
     reason: str,
@@ -251,7 +251,7 @@ def _answer(
 @click.option("--signed-by", required=True, type=_FILE, help="The .pub file of the registrar who signed the proposal.")
 @click.option("--out", required=True, type=_FILE, help="File to write the signed approval to.")
 @ledger_option
-def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by: Path, out: Path) -> None:
+def approve_ahead(proposed: Path, key_path: KeyLocation, registrar: str, signed_by: Path, out: Path) -> None:
     """Approve a proposal before it is on the ledger. FILE is the output of `comity governance propose --out`.
 
     Use this, for example, to replace a registrar's stolen key. You submit the proposal and the approval together, with
@@ -311,7 +311,7 @@ def withdraw(proposal_id: str, **options: Any) -> None:
 @_GATEWAY
 @signer_options
 @_JSON
-def show(proposal_id: str, gateway: str, participant_id: str | None, key: KeyPlace | None, as_json: bool) -> None:
+def show(proposal_id: str, gateway: str, participant_id: str | None, key: KeyLocation | None, as_json: bool) -> None:
     """Show PROPOSAL: what it changes, who has approved it, and when it takes effect.
 
     With --as and --key of a registrar or an auditor, the command compares it with the proposing statement, and exits
@@ -422,7 +422,7 @@ def policy(
     genesis_path: Path,
     authority: str,
     known: Path,
-    key_path: KeyPlace,
+    key_path: KeyLocation,
     registrar: str,
     further: bool,
     out: Path,

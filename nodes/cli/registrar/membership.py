@@ -20,9 +20,17 @@ import click
 from comity.api.runtime.proxies import is_loopback
 from comity.ledger.atomic_files import replace_file, write_new_file
 from comity.ledger.errors import LedgerError, Malformed, Untrue
-from comity.ledger.keys.loader import KeyPlace
-from comity.ledger.parsing.text import NotUnderstood, text_of
-from comity.ledger.tlog.membership import Change, Register, Role, Step, Verb, appointed, parse_step
+from comity.ledger.keys.loader import KeyLocation
+from comity.ledger.parsing.text import UnparsableInput, decode_text
+from comity.ledger.tlog.membership import (
+    MembershipChange,
+    MembershipRegister,
+    Role,
+    Step,
+    StepAction,
+    appoint_step,
+    parse_step,
+)
 from comity.ledger.tlog.policy import format_policy, is_trust_file, parse_policy
 from comity.ledger.tlog.signed_changes import (
     check_signatures,
@@ -66,7 +74,7 @@ def _genesis(path: Path) -> Genesis:
         _stop(f"{path}: is not a genesis record: {error}", EXIT_USAGE)
 
 
-def _change(path: Path) -> tuple[Change, Any, bytes]:
+def _change(path: Path) -> tuple[MembershipChange, Any, bytes]:
     data = read_small_file(path)
     try:
         return *split_change(data), data
@@ -77,8 +85,8 @@ def _change(path: Path) -> tuple[Change, Any, bytes]:
 def _member(path: Path) -> str:
     """Read the line of a `member` file. Line endings are dropped: only the resulting change is signed."""
     try:
-        return text_of(read_small_file(path)).strip()
-    except NotUnderstood as error:
+        return decode_text(read_small_file(path)).strip()
+    except UnparsableInput as error:
         _stop(f"{path}: {error}", EXIT_USAGE)
 
 
@@ -87,7 +95,7 @@ def _fetch_membership(gateway: str) -> dict[str, Any]:
         return client.membership()
 
 
-def _register(genesis: Genesis, gateway: str | None, changes: Path | None) -> tuple[Register, list[bytes]]:
+def _register(genesis: Genesis, gateway: str | None, changes: Path | None) -> tuple[MembershipRegister, list[bytes]]:
     """Verify the signed changes from a gateway or a file. Return the current membership register and the changes."""
     if (gateway is None) == (changes is None):
         _stop("expected one of --gateway and --changes", EXIT_USAGE)
@@ -180,9 +188,9 @@ def propose(
         steps = [parse_step(_member(path)) for path in added]
         if lost is not None:
             steps = _recovery(register, lost, steps)
-        for verb, names in ((Verb.PROMOTE, promote), (Verb.DEMOTE, demote), (Verb.REMOVE, remove)):
+        for verb, names in ((StepAction.PROMOTE, promote), (StepAction.DEMOTE, demote), (StepAction.REMOVE, remove)):
             steps += [Step(verb, name) for name in names]
-        for verb, signers in ((Verb.TRUST, trust), (Verb.DISTRUST, distrust)):
+        for verb, signers in ((StepAction.TRUST, trust), (StepAction.DISTRUST, distrust)):
             steps += [Step(verb, name, signer=signer_key(who, read_small_file(path))) for name, who, path in signers]
         if not steps:
             _stop("nothing to change: expected --add, --promote, --demote or --remove", EXIT_USAGE)
@@ -197,14 +205,14 @@ def propose(
     click.echo(f"written to {out}; each registrar now signs it: {command('membership', 'sign', out)}", err=True)
 
 
-def _recovery(register: Register, authority: str, added: list[Step]) -> list[Step]:
+def _recovery(register: MembershipRegister, authority: str, added: list[Step]) -> list[Step]:
     """Return the steps that mark all members of the authority as lost and appoint the new validators."""
     if authority not in register.authorities:
         _stop(f"--lost {authority}: expected one of {', '.join(register.authorities)}", EXIT_USAGE)
     if not added:
         _stop(f"--lost {authority}: expected --add with the `member` file of each new validator", EXIT_USAGE)
     gone = [member.name for member in register.members.values() if member.party == authority]
-    return [*(Step(Verb.LOST, name) for name in gone), *map(appointed, added)]
+    return [*(Step(StepAction.LOST, name) for name in gone), *map(appoint_step, added)]
 
 
 @membership.command("sign")
@@ -213,13 +221,13 @@ def _recovery(register: Register, authority: str, added: list[Step]) -> list[Ste
 @click.option("--key", "key_path", required=True, type=KEY, help="The registrar's private key.")
 @_GATEWAY
 @_CHANGES
-def sign(file: Path, genesis_path: Path, key_path: KeyPlace, gateway: str | None, changes: Path | None) -> None:
+def sign(file: Path, genesis_path: Path, key_path: KeyLocation, gateway: str | None, changes: Path | None) -> None:
     """Add a registrar's signature to FILE. Review FILE first with `comity membership check`.
 
     If earlier changes gave another registrar's key the right to sign, add --gateway or --changes.
     """
     genesis = _genesis(genesis_path)
-    register = Register.of_genesis(genesis)
+    register = MembershipRegister.of_genesis(genesis)
     if gateway is not None or changes is not None:
         register, _ = _register(genesis, gateway, changes)
     change, _, data = _change(file)
@@ -236,7 +244,7 @@ def sign(file: Path, genesis_path: Path, key_path: KeyPlace, gateway: str | None
     _print_signatures(signatures.signed, signatures.missing)
 
 
-def _warn_about_loopback(change: Change) -> None:
+def _warn_about_loopback(change: MembershipChange) -> None:
     """Warn about loopback addresses. A validator's name cannot be reused, so a wrong address wastes it."""
     for step in change.steps:
         if step.member is not None and is_loopback(step.member.address):

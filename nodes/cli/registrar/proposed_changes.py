@@ -13,7 +13,7 @@ from typing import Any
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA
 from comity.ledger.errors import LedgerError
-from comity.ledger.parsing.text import NotUnderstood, pem_of, text_of
+from comity.ledger.parsing.text import UnparsableInput, decode_pem, decode_text
 from comity.nodes.cli.keys import read_public_key
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import json_payload
@@ -144,7 +144,7 @@ def _ca_sha256(path: Path) -> bytes:
     from comity.nodes.transport.certificates import certificates_by_sha256
 
     try:
-        found = list(certificates_by_sha256(pem_of(read_small_file(path))))
+        found = list(certificates_by_sha256(decode_pem(read_small_file(path))))
     except ValueError as error:
         stop(f"{path}: is not a certificate: {error}", EXIT_USAGE)
     if len(found) != 1:
@@ -181,7 +181,7 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
 
     data = read_small_file(path)
     try:
-        text = agreed_lines(pem_of(data))  # an editor may have saved it in UTF-16
+        text = agreed_lines(decode_pem(data))  # an editor may have saved it in UTF-16
     except LedgerError as error:
         stop(f"{path}: {error}", EXIT_USAGE)
     except UnicodeEncodeError:
@@ -203,8 +203,8 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
 def _not_text(data: bytes) -> str:
     """Return an error message for data that is not UTF-8 text."""
     try:
-        text_of(data)
-    except NotUnderstood as error:
+        decode_text(data)
+    except UnparsableInput as error:
         return str(error)
     return "expected text in UTF-8"
 

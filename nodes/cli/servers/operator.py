@@ -235,13 +235,13 @@ def _append(path: Path, line: str) -> None:
 def validator_run(path: Path) -> None:
     """Run one validator until you stop it (SIGTERM, SIGINT, SIGHUP). It logs JSON lines to standard error."""
     from comity.api.runtime.logs import silence_grpc
-    from comity.ledger.algorithms.eddsa import require_fit
+    from comity.ledger.algorithms.eddsa import check_libsodium
 
     silence_grpc()
     from comity.nodes.config import ConfigError, load_validator_config
     from comity.nodes.run import run_validator
 
-    require_fit()
+    check_libsodium()
     try:
         config = load_validator_config(path)
     except ConfigError as error:

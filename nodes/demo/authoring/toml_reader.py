@@ -9,7 +9,7 @@ from datetime import date, datetime
 from pathlib import Path
 from typing import Any, TypeVar
 
-from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
 
 T = TypeVar("T")
@@ -49,7 +49,7 @@ class TomlDocument:
         self.faults: list[FieldError] = []
         try:
             self._text = TomlText(text)
-        except NotUnderstood as error:
+        except UnparsableInput as error:
             raise ScenarioError(path, [FieldError(error.line or 1, "(file)", error.message)]) from error
         self.root = TableReader(self, "", self._text.values)
 

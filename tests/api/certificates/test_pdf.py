@@ -19,7 +19,7 @@ from comity.contracts.declaration.goods_list import fold
 from comity.contracts.declaration.private_fields import conceal
 from comity.contracts.documents.certificate import parse_certificate
 from comity.contracts.documents.certificate_check import check_certificate
-from comity.contracts.documents.crossing_history import told_in_a_certificate
+from comity.contracts.documents.crossing_history import is_certificate_kind
 from comity.contracts.documents.disclosure import disclose
 from comity.contracts.kernel.identifiers import MAX_PARTICIPANT_ID_CHARS
 from comity.ledger.errors import LedgerError, Misuse, Untrue
@@ -279,7 +279,7 @@ def test_the_code_names_the_file_and_the_checkpoint() -> None:
 
 def test_every_statement_that_a_certificate_holds_has_words() -> None:
     kinds = {f"{name}.{event}" for (name, _), contract in CONTRACTS.items() for event in contract.schemas}
-    assert set(EVENTS) == {kind for kind in kinds if told_in_a_certificate(kind)}
+    assert set(EVENTS) == {kind for kind in kinds if is_certificate_kind(kind)}
     for _, statement in parse_certificate(certificate()).statements:
         assert parse_statement(statement.raw).kind in EVENTS
 

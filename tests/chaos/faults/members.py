@@ -7,7 +7,7 @@ import shutil
 import time
 from typing import Final
 
-from comity.ledger.tlog.membership import Step, Verb
+from comity.ledger.tlog.membership import Step, StepAction
 from tests.chaos.cluster import NEUTRAL, ClusterFailed
 from tests.chaos.faults.hands import Hands, Held
 from tests.chaos.operators import ChangeFailed
@@ -35,7 +35,7 @@ def member_joins(hands: Hands, victim: str, rng: random.Random) -> Held:
         operators.change(asked, made.step)
         late = cluster.wait_ready([name], READY_TIMEOUT_S)
         held.notes += [f"violation: {who} does not get ready as an observer: {said}" for who, said in late.items()]
-        operators.change(asked, Step(Verb.PROMOTE, name))
+        operators.change(asked, Step(StepAction.PROMOTE, name))
         cluster.kill(name)
         time.sleep(rng.uniform(0.0, 2.0))
         cluster.start(name)
@@ -54,7 +54,7 @@ def _leave(hands: Hands, held: Held, name: str, asked: list[str]) -> None:
     if name not in operators.register.members:
         return
     try:
-        operators.change(asked, Step(Verb.REMOVE, name))
+        operators.change(asked, Step(StepAction.REMOVE, name))
     except ChangeFailed as error:
         held.notes.append(f"violation: {error}")
         return
@@ -96,7 +96,7 @@ def replace_lost(hands: Hands, lost: str) -> str:
     cluster.start(name)
     operators.change(asked, made.step)
     _ready_or_failed(hands, name, "as an observer")
-    operators.change(asked, Step(Verb.PROMOTE, name), Step(Verb.REMOVE, lost))
+    operators.change(asked, Step(StepAction.PROMOTE, name), Step(StepAction.REMOVE, lost))
     cluster.succeed(lost, name)
     _ready_or_failed(hands, name, "as a voter")
     return name
@@ -128,13 +128,13 @@ def member_replaced(hands: Hands, victim: str, rng: random.Random) -> Held:
                 return held
             if when == "lost":
                 _come_in(hands, held, name, victim, asked)
-                operators.change(asked, Step(Verb.PROMOTE, name))
+                operators.change(asked, Step(StepAction.PROMOTE, name))
                 cluster.kill(name)
                 shutil.rmtree(cluster.data_of(name))
                 held.what = f"{name} is lost with its disk and replaced"
             else:
                 _come_in(hands, held, name, victim, asked)
-                operators.change(asked, Step(Verb.PROMOTE, name), Step(Verb.REMOVE, names[0]))
+                operators.change(asked, Step(StepAction.PROMOTE, name), Step(StepAction.REMOVE, names[0]))
                 _until_ready(hands, held, name, "as a voter")
             names.append(name)
     except (ChangeFailed, ClusterFailed) as error:
@@ -195,7 +195,7 @@ def witness_troubled(hands: Hands, victim: str, rng: random.Random) -> Held:
     held.heal = heal
     try:
         _come_in(hands, held, name, victim, asked, party=NEUTRAL)
-        operators.change(asked, Step(Verb.PROMOTE, name))
+        operators.change(asked, Step(StepAction.PROMOTE, name))
     except (ChangeFailed, ClusterFailed) as error:
         held.notes.append(f"violation: {error}")
         return held

@@ -11,7 +11,7 @@ from comity.api.certificates.pdf import certificate_pdf
 from comity.contracts.documents import certificate as format_
 from comity.contracts.documents import crossing_history as crossing_story
 from comity.contracts.documents import file_verifier as verifying
-from comity.contracts.documents.certificate import belongs, parse_certificate
+from comity.contracts.documents.certificate import belongs_in_certificate, parse_certificate
 from comity.contracts.documents.certificate_check import check_certificate
 from comity.contracts.documents.certificate_facts import certificate_facts
 from comity.ledger.cbor import decode, encode
@@ -45,7 +45,9 @@ def test_a_flooded_movement_has_a_certificate_that_accounts_for_every_statement(
     from_archive = certificate_of_archive(tmp_path / "archive", POLICY, c.MRN)
     assert from_archive == certificate(book, record=False)
     entries = map(parse_entry, book.chain.entries(0, book.size))
-    sent = Counter((e.sub, e.kind) for e in entries if isinstance(e, Statement) and belongs(e, c.MRN, [c.UCR]))
+    sent = Counter(
+        (e.sub, e.kind) for e in entries if isinstance(e, Statement) and belongs_in_certificate(e, c.MRN, [c.UCR])
+    )
     for raw in (from_archive, certificate(book)):
         report = check_certificate(POLICY, raw)
         assert report.holds, report.checks

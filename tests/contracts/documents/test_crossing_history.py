@@ -11,7 +11,7 @@ import pytest
 
 from comity.contracts.documents import certificate_selection
 from comity.contracts.documents.certificate_check import differences
-from comity.contracts.documents.crossing_history import Story, tell, told_in_a_certificate
+from comity.contracts.documents.crossing_history import CrossingHistory, is_certificate_kind, replay_history
 from comity.contracts.escort import record as m
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.errors import Untrue
@@ -34,7 +34,7 @@ class Telling:
     def __init__(self, version: int = 2) -> None:
         self.ledger = c.Ledger.of_corridor().under("escort", version)
         self.accepted: list[Accepted] = []
-        self._story = Story(c.MRN)
+        self._story = CrossingHistory(c.MRN)
 
     def send(self, kind: str, iss: str, sub: str, payload: dict[str, Any]) -> Outcome:
         time_ms = self.ledger.now_ms
@@ -52,24 +52,24 @@ class Telling:
             self.must(f"declaration.{event}", iss, c.UCR, payload)
         return self
 
-    def story(self) -> Story:
+    def story(self) -> CrossingHistory:
         return self._story
 
 
-def tell_next(story: Story, index: int, accepted: Accepted) -> None:
+def tell_next(story: CrossingHistory, index: int, accepted: Accepted) -> None:
     time_ms, statement = accepted
-    if told_in_a_certificate(statement.kind):
+    if is_certificate_kind(statement.kind):
         story.take(index, time_ms, statement, authority_of(statement.iss))
 
 
-def told(accepted: Sequence[Accepted]) -> Story:
-    story = Story(c.MRN)
+def told(accepted: Sequence[Accepted]) -> CrossingHistory:
+    story = CrossingHistory(c.MRN)
     for index, each in enumerate(accepted, 11):
         tell_next(story, index, each)
     return story
 
 
-def same(story: Story, record: m.Movement) -> None:
+def same(story: CrossingHistory, record: m.Movement) -> None:
     """Assert that the history agrees with the record."""
     assert record.state in story.states_now()
     if story.states_now() == (story.state,):
@@ -243,7 +243,7 @@ def test_an_abridged_history_ends_at_the_record_on_any_path(seed, monkeypatch) -
     selection = selector.select()
     abridgement = selection.abridgement
     rows = ((each.index, 0, each.statement, authority_of(each.statement.iss)) for each in selection.statements)
-    story = tell(c.MRN, rows, abridgement.listed)
+    story = replay_history(c.MRN, rows, abridgement.listed)
     assert abridgement.count() > 0
     assert not abridgement.is_partial
     incidents = len(story.incidents) + abridgement.count("escort.incident")
@@ -254,7 +254,7 @@ def happy() -> list[Accepted]:
     telling = Telling().declared()
     for _, event, iss, payload in c.ESCORT_STEPS:
         telling.must(f"escort.{event}", iss, c.MRN, payload)
-    return [each for each in telling.accepted if told_in_a_certificate(each[1].kind)]
+    return [each for each in telling.accepted if is_certificate_kind(each[1].kind)]
 
 
 def test_an_omitted_statement_breaks_the_history() -> None:
@@ -283,7 +283,7 @@ def test_reordered_duplicated_or_foreign_statements_break_the_history() -> None:
                 told([*accepted[: at + 1], *accepted[at:]])
     at = next(at for at, (_, statement) in enumerate(accepted) if statement.kind == "escort.plan")
     with pytest.raises(Untrue):
-        tell_next(Story("19GBCKKCQSXV2FGVA8"), 11, accepted[at])
+        tell_next(CrossingHistory("19GBCKKCQSXV2FGVA8"), 11, accepted[at])
 
 
 def test_a_plan_on_a_declaration_that_was_not_yet_recognised_breaks_the_history() -> None:

@@ -13,7 +13,7 @@ from comity.contracts.documents.crossing_pass import (
     MAX_GATE_BEHIND_S,
     MAX_PASS_BYTES,
     CrossingPass,
-    PassedDeclaration,
+    PassDeclaration,
     PassFacts,
     check_seen,
     objections,
@@ -64,7 +64,7 @@ def test_a_pass_has_the_facts_of_the_state() -> None:
     assert FACTS.seals == movement.seals_in_force()
     assert FACTS.containers == movement.plan.containers
     assert FACTS.truck_keys == (c.KEYS[movement.truck].kid,)
-    assert PassedDeclaration(c.UCR, 1, 1, "released", "recognised", 1) == DECLARATION
+    assert PassDeclaration(c.UCR, 1, 1, "released", "recognised", 1) == DECLARATION
 
 
 def test_dangerous_goods_are_the_first_thing_that_a_gate_reads() -> None:

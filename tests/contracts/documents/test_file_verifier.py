@@ -12,9 +12,9 @@ import pytest
 from comity.contracts.documents import crossing_pass
 from comity.contracts.documents.file_verifier import (
     KINDS,
-    Checks,
+    CheckList,
     Context,
-    Kind,
+    FileKind,
     Verification,
     all_not_checked,
     kind_of,
@@ -64,7 +64,7 @@ def test_a_file_is_known_by_its_content_whatever_it_is_called() -> None:
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
-def test_an_unrecognised_file_is_diagnosed_by_its_name(kind: Kind) -> None:
+def test_an_unrecognised_file_is_diagnosed_by_its_name(kind: FileKind) -> None:
     for data in (b"", b"\x00", b"\xff" * 100, b"{}"):
         found = verify_file(data, f"a{kind.suffix}", context())
         assert not found.holds
@@ -96,7 +96,7 @@ def test_an_unknown_kind_fails_and_lists_the_supported_kinds() -> None:
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
-def test_an_oversized_file_is_not_parsed(kind: Kind) -> None:
+def test_an_oversized_file_is_not_parsed(kind: FileKind) -> None:
     found = verify_file(bytes(kind.max_bytes + 1), f"a{kind.suffix}", context())
     assert [check.name for check in found.checks] == ["size"]
     assert not found.holds
@@ -130,7 +130,7 @@ def test_a_verification_without_checks_does_not_pass() -> None:
 
 
 def test_checks_are_numbered_as_they_are_made() -> None:
-    checks = Checks()
+    checks = CheckList()
     checks.holds("one", "fine")
     checks.not_reached("two", "a third")
     checks.fails("three", ValueError("why"))

@@ -7,9 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from comity.contracts.documents.crossing_pass import PassedDeclaration, parse_pass
+from comity.contracts.documents.crossing_pass import PassDeclaration, parse_pass
 from comity.contracts.documents.file_verifier import Context, kind_of, verify_file
-from comity.contracts.documents.pass_code import CODE_START, MAX_CODE_CHARS, WrongKeyboard, code_of, pass_of
+from comity.contracts.documents.pass_code import (
+    CODE_START,
+    MAX_CODE_CHARS,
+    WrongKeyboardLayout,
+    decode_pass_code,
+    encode_pass_code,
+)
 from comity.ledger.errors import Malformed
 from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from tests.contracts import corridor as c
@@ -17,12 +23,12 @@ from tests.contracts.proving import AT_S, POLICY, signed, started
 
 FACTS = started().facts()
 PASS = signed(FACTS).encode()
-CODE = code_of(PASS).encode()
+CODE = encode_pass_code(PASS).encode()
 
 
 @pytest.mark.parametrize(("data", "text"), [(b"AB", "BB8"), (b"Hello!!", "%69 VD92EX0"), (b"base-45", "UJCLQE7W581")])
 def test_the_text_is_that_of_the_examples_of_rfc_9285(data: bytes, text: str) -> None:
-    assert code_of(data) == text
+    assert encode_pass_code(data) == text
 
 
 def test_a_text_only_reader_delivers_the_complete_pass() -> None:
@@ -40,7 +46,7 @@ def test_a_text_only_reader_delivers_the_complete_pass() -> None:
         *saved,
         CODE[:76] + b"\r\n" + CODE[76:] + b"\n  \n",
     ):
-        assert pass_of(typed) == PASS
+        assert decode_pass_code(typed) == PASS
         assert kind_of(typed) is kind_of(PASS)
         assert verify_file(typed, "", Context(POLICY, AT_S)).holds
 
@@ -49,16 +55,16 @@ def test_every_length_round_trips() -> None:
     draw = random.Random(45)
     for length in range(2, 40):
         data = PASS[:2] + draw.randbytes(length - 2)
-        assert pass_of(code_of(data).encode()) == data
+        assert decode_pass_code(encode_pass_code(data).encode()) == data
 
 
 def test_the_text_of_a_full_pass_fits_one_code() -> None:
     declarations = tuple(
-        PassedDeclaration(f"UCR-{number:031d}", 1, 1, "released", "recognised", 1) for number in range(12)
+        PassDeclaration(f"UCR-{number:031d}", 1, 1, "released", "recognised", 1) for number in range(12)
     )
     containers = tuple(map(c.make_container, range(10)))
     full = replace(FACTS, declarations=declarations, containers=containers, seals=tuple(map(str, range(32))))
-    assert len(code_of(signed(full).encode())) <= MAX_CODE_CHARS
+    assert len(encode_pass_code(signed(full).encode())) <= MAX_CODE_CHARS
 
 
 @pytest.mark.parametrize(
@@ -66,7 +72,7 @@ def test_the_text_of_a_full_pass_fits_one_code() -> None:
 )
 def test_a_damaged_text_is_refused_and_does_not_raise_when_it_is_verified(damaged: bytes) -> None:
     with pytest.raises(Malformed, match="damaged"):
-        pass_of(damaged)
+        decode_pass_code(damaged)
     found = verify_file(damaged, "", Context(POLICY, AT_S))
     assert (found.kind, found.holds) == ("pass", False)
 
@@ -75,11 +81,11 @@ def test_a_russian_keyboard_is_distinguished_from_a_damaged_pass() -> None:
     russian = CODE.decode().translate(str.maketrans({to: key for key, to in RUSSIAN_KEYS.items()}))
     for typed in (russian, russian.lower()):
         assert kind_of(typed.encode()) is kind_of(PASS)
-        with pytest.raises(WrongKeyboard, match="switch the keyboard to English and scan again"):
-            pass_of(typed.encode())
+        with pytest.raises(WrongKeyboardLayout, match="switch the keyboard to English and scan again"):
+            decode_pass_code(typed.encode())
 
 
 def test_other_data_is_returned_unchanged() -> None:
-    assert pass_of(PASS) == PASS
-    assert parse_pass(pass_of(PASS)).facts == FACTS
-    assert pass_of(b"") == b""
+    assert decode_pass_code(PASS) == PASS
+    assert parse_pass(decode_pass_code(PASS)).facts == FACTS
+    assert decode_pass_code(b"") == b""

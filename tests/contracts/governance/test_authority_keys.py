@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from comity.contracts.governance.authority_keys import INVALIDATION_KEY, PendingKey, read_authority_keys
 from comity.contracts.governance.record import last_change_key, proposal_key
 from comity.contracts.kernel.working_set import UnreadableRecord
-from comity.ledger.tlog.key_periods import Tenure, counting
+from comity.ledger.tlog.key_periods import KeyPeriod, valid_periods
 from tests.contracts import corridor as c
 from tests.contracts.governing import Governed
 
@@ -20,7 +20,7 @@ KZ, CN = "kz-kgd", "cn-gacc"
 BOTH = (KZ, CN)
 
 
-def of(kind: str, ledger: Governed, name: str = KZ) -> tuple[Tenure, ...]:
+def of(kind: str, ledger: Governed, name: str = KZ) -> tuple[KeyPeriod, ...]:
     keys = read_authority_keys(ledger.state, BOTH)
     return (keys.log_keys if kind == "log_key" else keys.cas)[name]
 
@@ -43,15 +43,15 @@ def test_at_first_the_keys_are_those_of_the_genesis_record() -> None:
     ledger = Governed.begin()
     genesis = {each.name: each for each in c.genesis().authorities}
     for name in BOTH:
-        assert of("log_key", ledger, name) == (Tenure(name, genesis[name].log_key, 0),)
-        assert of("ca", ledger, name) == (Tenure(name, genesis[name].ca_sha256, 0),)
+        assert of("log_key", ledger, name) == (KeyPeriod(name, genesis[name].log_key, 0),)
+        assert of("ca", ledger, name) == (KeyPeriod(name, genesis[name].ca_sha256, 0),)
 
 
 def test_a_state_without_governance_has_the_same_key_history() -> None:
     state = {key: value for key, value in Governed.begin().state.records.items() if not key.startswith("govern")}
     genesis = c.genesis().authorities[0]
     assert read_authority_keys(state, (genesis.name,)).log_keys[genesis.name] == (
-        Tenure(genesis.name, genesis.log_key, 0),
+        KeyPeriod(genesis.name, genesis.log_key, 0),
     )
 
 
@@ -62,15 +62,15 @@ def test_a_replaced_key_is_valid_for_its_overlap_and_the_new_one_from_its_height
     new = c.raw_ed25519("new") if kind == "log_key" else bytes(range(32))
     height, time_ms = replace_key(ledger, f"{KZ}/1", new, 60, kind)
     assert of(kind, ledger) == (
-        Tenure(KZ, old, 0, height, time_ms + 60_000),
-        Tenure(KZ, new, height, proposal=f"{KZ}/1"),
+        KeyPeriod(KZ, old, 0, height, time_ms + 60_000),
+        KeyPeriod(KZ, new, height, proposal=f"{KZ}/1"),
     )
     both = of(kind, ledger)
-    assert [each.value for each in counting(both, height - 1, time_ms)] == [old]
-    assert [each.value for each in counting(both, height, time_ms + 59_999)] == [new, old]
-    assert [each.value for each in counting(both, height, time_ms + 60_000)] == [new]
+    assert [each.value for each in valid_periods(both, height - 1, time_ms)] == [old]
+    assert [each.value for each in valid_periods(both, height, time_ms + 59_999)] == [new, old]
+    assert [each.value for each in valid_periods(both, height, time_ms + 60_000)] == [new]
     # An earlier signature stays valid whenever it is verified.
-    assert [each.value for each in counting(both, height - 1, time_ms + 10**9)] == [old]
+    assert [each.value for each in valid_periods(both, height - 1, time_ms + 10**9)] == [old]
 
 
 def test_without_an_overlap_the_old_key_expires_when_the_new_one_takes_effect() -> None:

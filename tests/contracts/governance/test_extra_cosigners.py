@@ -6,7 +6,7 @@ import pytest
 
 from comity.contracts.governance.extra_cosigners import read_agreed_cosigners
 from comity.contracts.kernel.outcome import Outcome
-from comity.ledger.tlog.agreed_cosigners import Agreed
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners
 from tests.contracts.governance.extra_cosigners_support import further, in_force
 from tests.contracts.governing import Governed, contract
 from tests.ledger.tlog.agreed_cosigners_support import DEMANDED, LINES, ed25519
@@ -34,7 +34,7 @@ def test_cosigners_apply_from_the_height_that_both_approved(ledger: Governed) ->
     assert ledger.answer("approve", "kz/further") is Outcome.ACCEPTED
     assert read_agreed_cosigners(ledger.state) is None
     height = in_force(ledger, "kz/further")
-    agreed = Agreed(DEMANDED, height, ledger.proposal("kz/further").since_ms, "kz/further")
+    agreed = AgreedCosigners(DEMANDED, height, ledger.proposal("kz/further").since_ms, "kz/further")
     assert read_agreed_cosigners(ledger.state) == agreed
 
 

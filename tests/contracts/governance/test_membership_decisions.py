@@ -13,18 +13,18 @@ from comity.contracts.replay import ContractReplay
 from comity.ledger import cbor
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit.run import AuditReport, audit_archive
-from comity.ledger.tlog.membership import Change, Register, newcomer
+from comity.ledger.tlog.membership import MembershipChange, MembershipRegister, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity.ledger.tlog.signed_changes import sign_change
 from tests.contracts.rotated import CN, KZ, RotatedWorld
 
 
-def change_of(register: Register, name: str) -> Change:
+def change_of(register: MembershipRegister, name: str) -> MembershipChange:
     vkey = format_vkey(VerifierKey(name, COSIGNATURE_V1, NoteSigner.generate().public_key))
-    return register.change([newcomer(name, KZ, f"{name}.example:7000", vkey)])
+    return register.change([add_step(name, KZ, f"{name}.example:7000", vkey)])
 
 
-def decide(world: RotatedWorld, name: str, change: Change) -> None:
+def decide(world: RotatedWorld, name: str, change: MembershipChange) -> None:
     """Approve a change by both sides and advance to its height."""
     text = change.text()
     proposal = world.sign(
@@ -47,7 +47,7 @@ def decide(world: RotatedWorld, name: str, change: Change) -> None:
     world.idle(3)
 
 
-def audit(world: RotatedWorld, directory: Path, changes: list[Change]) -> AuditReport:
+def audit(world: RotatedWorld, directory: Path, changes: list[MembershipChange]) -> AuditReport:
     notes = b""
     for change in changes:
         note = change.text().encode()
@@ -61,7 +61,7 @@ def audit(world: RotatedWorld, directory: Path, changes: list[Change]) -> AuditR
 
 def test_an_audit_reports_changes_that_no_proposal_decided(tmp_path: Path) -> None:
     world = RotatedWorld()
-    changes, register = [], Register.of_genesis(world.genesis)
+    changes, register = [], MembershipRegister.of_genesis(world.genesis)
     for number in (3, 4, 5):
         changes.append(change_of(register, f"kz-kgd-{number}"))
         register = register.after(changes[-1])
@@ -76,7 +76,7 @@ def test_an_audit_reports_changes_that_no_proposal_decided(tmp_path: Path) -> No
 
 def test_a_change_that_only_one_side_has_proposed_is_not_decided(tmp_path: Path) -> None:
     world = RotatedWorld()
-    change = change_of(Register.of_genesis(world.genesis), "kz-kgd-3")
+    change = change_of(MembershipRegister.of_genesis(world.genesis), "kz-kgd-3")
     text = change.text()
     payload: dict[str, cbor.Encodable] = {
         "title": "a validator",
@@ -95,7 +95,7 @@ def test_a_network_without_governance_has_decided_nothing() -> None:
 
 def test_an_inconsistent_history_is_refused() -> None:
     world = RotatedWorld()
-    decide(world, f"{KZ}/1", change_of(Register.of_genesis(world.genesis), "kz-kgd-3"))
+    decide(world, f"{KZ}/1", change_of(MembershipRegister.of_genesis(world.genesis), "kz-kgd-3"))
     state = world.chain.state
 
     class Without:

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from comity.contracts.queries import audit_figures
 from comity.contracts.queries.audit_figures import OTHERS, AuditStatistics, DurationHistogram, bin_ms, bin_of
 from comity.contracts.queries.dwell import DAY_MS, nearest_rank
-from comity.ledger.audit.chunks import SIGNATURE_VALID, Chunk, Parsed
+from comity.ledger.audit.chunks import SIGNATURE_VALID, CheckedBundle, ParsedEntry
 from comity.ledger.tlog.entry import BlockRecord
 from tests.ledger.toy import World
 
@@ -37,7 +37,7 @@ def test_a_percentile_is_that_of_the_sorted_times_to_three_per_cent(values: list
     assert times.percentile_ms(percentile) == bin_ms(bin_of(exact))
 
 
-def statement(kind: str, sub: str, payload: Mapping[str, Any] | None = None) -> Parsed:
+def statement(kind: str, sub: str, payload: Mapping[str, Any] | None = None) -> ParsedEntry:
     return WORLD.sign("kz-kgd/registrar", kind, sub, payload or {}), SIGNATURE_VALID
 
 
@@ -45,10 +45,10 @@ def record(day: int, minute: int = 0) -> BlockRecord:
     return BlockRecord(1, (START_DAY + day) * DAY_MS + minute * 60_000, 1, 0, bytes(32), bytes(32), "kz-kgd-1")
 
 
-def observed(entries: Sequence[Parsed], skip: int = 0, figures: AuditStatistics | None = None) -> AuditStatistics:
+def observed(entries: Sequence[ParsedEntry], skip: int = 0, figures: AuditStatistics | None = None) -> AuditStatistics:
     figures = figures or AuditStatistics()
     for first in range(0, len(entries), 3):
-        figures.observe(Chunk(first // 3, 3, list(entries[first : first + 3])), max(0, skip - first))
+        figures.observe(CheckedBundle(first // 3, 3, list(entries[first : first + 3])), max(0, skip - first))
     return figures
 
 

@@ -9,7 +9,7 @@ import pytest
 from comity.ledger.archive.export import archive_policy, export_archive
 from comity.ledger.audit.replay import StateReader
 from comity.ledger.audit.run import audit_archive
-from comity.ledger.tlog.agreed_cosigners import Agreed, parse_agreed, with_agreed
+from comity.ledger.tlog.agreed_cosigners import AgreedCosigners, parse_agreed, with_agreed
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import MlDsaCosigner
 from comity.ledger.tlog.note import Note, NoteSignature, format_note, format_vkey, parse_note
@@ -17,11 +17,11 @@ from comity.ledger.tlog.policy import format_policy, parse_policy
 from tests.ledger.toy import ORIGIN, Replay, World
 
 COSIGNER = MlDsaCosigner(bytes(range(32)))
-AGREED = Agreed(f"witness pq {format_vkey(COSIGNER.verifier('cn-gacc-1'))}\nquorum pq\n", 2, 5, "kz-kgd/1")
+AGREED = AgreedCosigners(f"witness pq {format_vkey(COSIGNER.verifier('cn-gacc-1'))}\nquorum pq\n", 2, 5, "kz-kgd/1")
 
 
 class Agreeing(Replay):
-    def further_cosigners(self, state: StateReader) -> Agreed:
+    def further_cosigners(self, state: StateReader) -> AgreedCosigners:
         return AGREED
 
 
@@ -70,8 +70,8 @@ def test_a_validators_own_cosignature_does_not_count_as_an_extra_one(world: Worl
     text = own + AGREED.text.replace("quorum pq", "group one any own pq\nquorum one")
 
     class Both(Replay):
-        def further_cosigners(self, state: StateReader) -> Agreed:
-            return Agreed(text, 2, 5, "kz-kgd/1")
+        def further_cosigners(self, state: StateReader) -> AgreedCosigners:
+            return AgreedCosigners(text, 2, 5, "kz-kgd/1")
 
     export_archive(world.chain, tmp_path / "plain", world.policy(), world.note())
     (remark,) = audit_archive(tmp_path / "plain", world.policy(), Both(), 1).remarks

@@ -10,10 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.archive.export import MEMBERSHIP, export_archive
-from comity.ledger.audit.run import AuditReport, Check, audit_archive
+from comity.ledger.audit.run import AuditCheck, AuditReport, audit_archive
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import cosign, cosigner_verifier
-from comity.ledger.tlog.membership import Register, Step, Verb, newcomer
+from comity.ledger.tlog.membership import MembershipRegister, Step, StepAction, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
 from comity.ledger.tlog.policy import Group, Witness, format_policy, parse_policy
 from comity.ledger.tlog.signed_changes import sign_change
@@ -35,7 +35,7 @@ class Archive:
     def audit(self) -> AuditReport:
         return audit_archive(self.directory, self.policy, self.world.replay)
 
-    def told(self, changes: bytes | None) -> set[Check]:
+    def told(self, changes: bytes | None) -> set[AuditCheck]:
         """Return the audit's findings for the archive with these membership changes."""
         path = self.directory / MEMBERSHIP
         if changes is None:
@@ -52,11 +52,11 @@ def make_archive(directory: Path) -> Archive:
     world = World()
     signer = NoteSigner.generate()
     vkey = format_vkey(VerifierKey(JOINED, COSIGNATURE_V1, signer.public_key))
-    register, notes = Register.of_genesis(world.genesis), []
+    register, notes = MembershipRegister.of_genesis(world.genesis), []
     for step in (
-        newcomer(JOINED, "kz-kgd", "10.0.0.3:7000", vkey),
-        Step(Verb.PROMOTE, JOINED),
-        Step(Verb.REMOVE, LEFT),
+        add_step(JOINED, "kz-kgd", "10.0.0.3:7000", vkey),
+        Step(StepAction.PROMOTE, JOINED),
+        Step(StepAction.REMOVE, LEFT),
     ):
         change = register.change([step])
         note = change.text().encode()
@@ -97,17 +97,17 @@ def test_blocks_and_cosignatures_of_new_members_are_valid_by_the_signed_changes(
 
 
 def test_without_the_changes_new_members_are_unknown(archive: Archive) -> None:
-    assert archive.told(None) == {Check.GENESIS, Check.BLOCKS}
+    assert archive.told(None) == {AuditCheck.GENESIS, AuditCheck.BLOCKS}
 
 
 def test_changes_that_end_before_a_member_joined_do_not_admit_it(archive: Archive) -> None:
-    assert archive.told(b"") >= {Check.GENESIS, Check.BLOCKS}
+    assert archive.told(b"") >= {AuditCheck.GENESIS, AuditCheck.BLOCKS}
 
 
 def test_changes_in_another_order_or_twice_or_with_one_left_out_prove_nothing(archive: Archive) -> None:
     first, second, third = archive.notes
     for altered in (second + first + third, first + first + second, first + third, second + third):
-        assert archive.told(altered) >= {Check.GENESIS, Check.BLOCKS}
+        assert archive.told(altered) >= {AuditCheck.GENESIS, AuditCheck.BLOCKS}
 
 
 def test_a_change_that_one_side_alone_has_signed_lets_nobody_in(archive: Archive) -> None:
@@ -115,7 +115,7 @@ def test_a_change_that_one_side_alone_has_signed_lets_nobody_in(archive: Archive
     lines = first.splitlines(keepends=True)
     for missing in (-1, -2):
         alone = b"".join(line for line in lines if line is not lines[missing])
-        assert archive.told(alone + b"".join(more)) >= {Check.GENESIS, Check.BLOCKS}
+        assert archive.told(alone + b"".join(more)) >= {AuditCheck.GENESIS, AuditCheck.BLOCKS}
 
 
 @given(data=st.data())
@@ -123,4 +123,4 @@ def test_changes_with_any_byte_altered_prove_nothing(archive: Archive, data: st.
     whole = bytearray(b"".join(archive.notes))
     position = data.draw(st.integers(0, len(whole) - 1))
     whole[position] ^= data.draw(st.integers(1, 255))
-    assert archive.told(bytes(whole)) >= {Check.GENESIS, Check.BLOCKS}
+    assert archive.told(bytes(whole)) >= {AuditCheck.GENESIS, AuditCheck.BLOCKS}

@@ -8,7 +8,15 @@ import pytest
 
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.chunks import KnownKeys, Task, harvest_keys, pack_chunk, process, subtree_root, unpack_chunk
+from comity.ledger.audit.chunks import (
+    BundleTask,
+    KnownKeys,
+    check_bundle,
+    collect_keys,
+    pack_chunk,
+    subtree_root,
+    unpack_chunk,
+)
 from comity.ledger.merkle import TILE_WIDTH, Frontier, leaf_hash
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
@@ -33,10 +41,10 @@ def test_a_chunk_round_trips_through_packing(world: World, tmp_path: Path, damag
         edit(bundle, flip(1))
     elif damage == "the tile is missing":
         (tmp_path / tile_path(0, 0, tile_width(0, 0, world.chain.size))).unlink()
-    tasks = [Task(str(tmp_path), index, tile_width(0, index, world.chain.size)) for index in (0, 1)]
-    keys = harvest_keys(tasks[0]) if damage != "nobody is enrolled" else {}
+    tasks = [BundleTask(str(tmp_path), index, tile_width(0, index, world.chain.size)) for index in (0, 1)]
+    keys = collect_keys(tasks[0]) if damage != "nobody is enrolled" else {}
     for task in tasks:
-        made = process(task, KnownKeys(keys))
+        made = check_bundle(task, KnownKeys(keys))
         received = unpack_chunk(pack_chunk(made))
         assert received == made
         for one, other in zip(received.entries, made.entries, strict=True):
@@ -49,7 +57,7 @@ def test_a_chunk_round_trips_through_packing(world: World, tmp_path: Path, damag
 
 def test_a_key_is_found_under_its_thumbprint_and_no_other_is(world: World, tmp_path: Path) -> None:
     export_archive(world.chain, tmp_path, world.policy(), world.note())
-    cose_keys = harvest_keys(Task(str(tmp_path), 0, TILE_WIDTH))
+    cose_keys = collect_keys(BundleTask(str(tmp_path), 0, TILE_WIDTH))
     known = KnownKeys(cose_keys)
     for kid, cose_key in cose_keys.items():
         assert known.get(kid) == known.get(kid) == PublicKey.from_cose_key(cose_key)

@@ -17,10 +17,17 @@ import pytest
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit import dask as audit_dask
 from comity.ledger.audit import saved_states as kept_states
-from comity.ledger.audit.chunks import KnownKeys, Task, process, with_contents
-from comity.ledger.audit.dask import Cluster, ClusterUnavailable, check_workers, on_cluster, process_remotely, program
+from comity.ledger.audit.chunks import BundleTask, KnownKeys, check_bundle, with_contents
+from comity.ledger.audit.dask import (
+    ClusterUnavailable,
+    DaskRunner,
+    check_workers,
+    on_cluster,
+    process_remotely,
+    source_digest,
+)
 from comity.ledger.audit.run import AuditReport, audit_archive
-from comity.ledger.audit.saved_states import KeptStates
+from comity.ledger.audit.saved_states import SavedStates
 from comity.ledger.audit.segments import Segment
 from tests.ledger.archives import edit, flip
 from tests.ledger.toy import World
@@ -40,7 +47,7 @@ def archive(world: World, tmp_path: Path) -> Path:
 
 
 class Synchronous:
-    """A synchronous fake of the Dask client that `Cluster` uses. Some submissions never return."""
+    """A synchronous fake of the Dask client that `DaskRunner` uses. Some submissions never return."""
 
     def __init__(self, lost: frozenset[int] = frozenset(), garbled: Callable[[bytes], bytes] | None = None) -> None:
         self._lost = lost
@@ -55,7 +62,7 @@ class Synchronous:
     def nthreads(self) -> dict[str, int]:
         return {"tcp://one": 1}
 
-    def submit(self, function: Any, given: Task | Segment, *rest: Any, pure: bool) -> Future[Any]:
+    def submit(self, function: Any, given: BundleTask | Segment, *rest: Any, pure: bool) -> Future[Any]:
         # A worker has no file of the archive.
         assert all(task.directory == "" for task in (given.tasks if isinstance(given, Segment) else (given,)))
         future: Future[Any] = Future()
@@ -82,11 +89,11 @@ def damaged(archive: Path) -> None:
 
 @pytest.mark.parametrize("lost", [frozenset(), frozenset({0, 2})], ids=["all come back", "workers die"])
 def test_a_cluster_finds_what_one_process_finds(world: World, archive: Path, lost: frozenset[int]) -> None:
-    cluster = Cluster(Synchronous(lost))
+    cluster = DaskRunner(Synchronous(lost))
     assert audit(archive, world, cluster) == audit(archive, world)
     assert cluster.done_here == len(lost)
     damaged(archive)
-    found = audit(archive, world, Cluster(Synchronous(lost)))
+    found = audit(archive, world, DaskRunner(Synchronous(lost)))
     assert found == audit(archive, world)
     assert len(found.faults) >= 4
 
@@ -105,7 +112,7 @@ def test_an_unreadable_worker_result_is_recomputed_locally(
     world: World, archive: Path, garbled: Callable[[bytes], bytes]
 ) -> None:
     client = Synchronous(garbled=garbled)
-    cluster = Cluster(client)
+    cluster = DaskRunner(client)
     assert audit(archive, world, cluster) == audit(archive, world)
     assert cluster.done_here == client.submitted > 0
 
@@ -113,7 +120,7 @@ def test_an_unreadable_worker_result_is_recomputed_locally(
 @pytest.fixture
 def states(world: World, archive: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setattr(kept_states, "MIN_SEGMENT_ENTRIES", 100)
-    audit_archive(archive, world.policy(), world.replay, kept=KeptStates(tmp_path / "states", pytest.fail))
+    audit_archive(archive, world.policy(), world.replay, kept=SavedStates(tmp_path / "states", pytest.fail))
     return tmp_path / "states"
 
 
@@ -123,11 +130,11 @@ def test_a_cluster_executes_segments_and_finds_what_one_process_finds(
 ) -> None:
     told: list[str] = []
     client = Synchronous(lost)
-    cluster = Cluster(client)
+    cluster = DaskRunner(client)
 
     def side_by_side() -> AuditReport:
         return audit_archive(
-            archive, world.policy(), world.replay, spread=cluster, kept=KeptStates(states, told.append)
+            archive, world.policy(), world.replay, spread=cluster, kept=SavedStates(states, told.append)
         )
 
     assert side_by_side() == audit(archive, world)
@@ -148,22 +155,22 @@ class Workers:
         return dict.fromkeys(self._said, 1)
 
     def run(self, function: Any, *, on_error: str) -> dict[str, object]:
-        assert (function, on_error) == (program, "return")
+        assert (function, on_error) == (source_digest, "return")
         return dict(self._said)
 
 
 def test_workers_of_another_release_are_refused_by_name_before_the_audit_begins() -> None:
-    check_workers(Workers(one=program(), two=program()))
+    check_workers(Workers(one=source_digest(), two=source_digest()))
     with pytest.raises(ClusterUnavailable, match="no workers"):
         check_workers(Workers())
     older = AttributeError("module 'comity.ledger.audit.dask' has no attribute 'program'")
     with pytest.raises(ClusterUnavailable, match=r"2 of 3 workers run another release .*\(older, two\)"):
-        check_workers(Workers(one=program(), two="00" * 32, older=older))
+        check_workers(Workers(one=source_digest(), two="00" * 32, older=older))
 
 
 def test_a_worker_of_another_release_that_joins_later_does_nothing(world: World, archive: Path) -> None:
-    task = with_contents(Task(str(archive), 0, 256))
-    assert process_remotely(task, "", {}, program())
+    task = with_contents(BundleTask(str(archive), 0, 256))
+    assert process_remotely(task, "", {}, source_digest())
     with pytest.raises(ClusterUnavailable, match="another release"):
         process_remotely(task, "", {}, "00" * 32)
 
@@ -172,8 +179,8 @@ def test_a_task_is_the_same_whether_its_files_are_read_or_come_with_it(world: Wo
     damaged(archive)
     keys = {key.public.kid: key.public.cose_key for key in world.keys.values()}
     for index in range(5):
-        task = Task(str(archive), index, 256)
-        assert process(with_contents(task), KnownKeys(keys)) == process(task, KnownKeys(keys))
+        task = BundleTask(str(archive), index, 256)
+        assert check_bundle(with_contents(task), KnownKeys(keys)) == check_bundle(task, KnownKeys(keys))
 
 
 def test_an_unreachable_scheduler_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -198,7 +205,7 @@ def test_a_cluster_of_processes_finds_what_one_process_finds(
 ) -> None:
     with on_cluster(scheduler) as cluster:
         assert audit(archive, world, cluster) == audit(archive, world)
-        kept = KeptStates(states, pytest.fail)
+        kept = SavedStates(states, pytest.fail)
         report = audit_archive(archive, world.policy(), world.replay, spread=cluster, kept=kept)
         assert report == audit(archive, world)
         damaged(archive)

@@ -9,7 +9,15 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.ledger.audit.partial_state import HASH, NOTHING, OTHER_RECORD, PAGE, NotInPart, PartialState, RecordingState
+from comity.ledger.audit.partial_state import (
+    HASH,
+    NOTHING,
+    OTHER_RECORD,
+    PAGE,
+    MissingFromPartialState,
+    PartialState,
+    RecordingState,
+)
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.state.stateproof import leaf_hash
 
@@ -64,7 +72,7 @@ def test_a_record_that_is_passed_off_as_a_page_never_leads_to_another_state(
     lie = hide(part, random)
     try:
         found = run(PartialState(lie, root), blocks)
-    except NotInPart:
+    except MissingFromPartialState:
         return
     assert found == seen
 
@@ -124,10 +132,10 @@ def test_an_omitted_record_is_not_mistaken_for_an_absent_one() -> None:
     for number in range(300):
         try:
             assert state.get(f"escort/{number}") == b"at the border"
-        except NotInPart:
+        except MissingFromPartialState:
             missed += 1
     assert missed >= 250
-    with pytest.raises(NotInPart):
+    with pytest.raises(MissingFromPartialState):
         state.apply({f"escort/{number}": b"" for number in range(300)})
 
 

@@ -16,7 +16,7 @@ from comity.ledger.archive.export import archive_policy, export_archive
 from comity.ledger.audit import chunks as audit_chunks
 from comity.ledger.audit import processes as audit_processes
 from comity.ledger.audit.report import MAX_FAULTS_PER_CHECK
-from comity.ledger.audit.run import AuditReport, Check, audit_archive
+from comity.ledger.audit.run import AuditCheck, AuditReport, audit_archive
 from comity.ledger.audit.signers import LATE_S, MAX_AHEAD_MS
 from comity.ledger.errors import Misuse
 from comity.ledger.merkle import leaf_hash
@@ -37,7 +37,7 @@ from comity.ledger.tlog.note import (
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.execution import executor as execution
 from tests.ledger.archives import edit, entries_of, entry_at, flip, naive_root, write_archive
-from tests.ledger.remembered_signatures import remembered
+from tests.ledger.cached_signatures import remembered
 from tests.ledger.toy import ORIGIN, Replay, ToyBlock, World
 
 BLOCKS = 90
@@ -66,11 +66,11 @@ def audit(directory: Path, world: World, jobs: int = 1) -> AuditReport:
     return audit_archive(directory, world.policy(), world.replay, jobs)
 
 
-def checks(report: AuditReport) -> set[Check]:
+def checks(report: AuditReport) -> set[AuditCheck]:
     return {fault.check for fault in report.faults}
 
 
-def entries(report: AuditReport, check: Check) -> list[int | None]:
+def entries(report: AuditReport, check: AuditCheck) -> list[int | None]:
     return [fault.entry for fault in report.faults if fault.check is check]
 
 
@@ -121,7 +121,7 @@ def test_a_log_without_a_genesis_fails_whoever_signed_it(world: World, tmp_path:
     write_archive(tmp_path, [], world)
     empty = Checkpoint(ORIGIN, 0, naive_root([]))
     (tmp_path / "checkpoint").write_bytes(world.note(empty, without=("cn-gacc",)))
-    assert checks(audit(tmp_path, world)) == {Check.GENESIS}
+    assert checks(audit(tmp_path, world)) == {AuditCheck.GENESIS}
 
 
 def test_the_report_can_be_given_as_json(world: World, archive: Path) -> None:
@@ -169,7 +169,7 @@ def test_an_altered_length_in_a_bundle_is_reported_for_that_entry_only(world: Wo
             for position, mask in ((start, 1), (start + 1, 0x10), (start + 1, 0xFF)):
                 path.write_bytes(flip(position, mask)(data))
                 report = audit(archive, world)
-                assert [(fault.check, fault.entry) for fault in report.faults] == [(Check.FILES, number)]
+                assert [(fault.check, fault.entry) for fault in report.faults] == [(AuditCheck.FILES, number)]
         start += 2 + int.from_bytes(data[start : start + 2], "big")
 
 
@@ -180,7 +180,7 @@ def test_one_flip_gives_few_faults_and_later_faults_are_still_reported(world: Wo
     edit(first, flip(position))
     alone = audit(archive, world)
     assert {fault.entry for fault in alone.faults} == {entry}
-    assert Check.TILES in checks(alone)
+    assert AuditCheck.TILES in checks(alone)
     assert alone.not_comparable_from == entry
     later = 256 + entry_at(second.read_bytes(), 9000)
     edit(second, flip(9000))
@@ -191,7 +191,7 @@ def test_one_flip_gives_few_faults_and_later_faults_are_still_reported(world: Wo
 def test_an_altered_tile_is_distinguished_from_an_altered_entry(world: World, archive: Path) -> None:
     edit(archive / "tile/0/000", flip(32 * 10))
     report = audit(archive, world)
-    assert [(fault.check, fault.entry, fault.file) for fault in report.faults] == [(Check.TILES, 10, "tile/0/000")]
+    assert [(fault.check, fault.entry, fault.file) for fault in report.faults] == [(AuditCheck.TILES, 10, "tile/0/000")]
     assert "tile was altered" in report.faults[0].message
     # The entries are all there and true: they were executed to the end.
     assert (report.height_compared, report.not_comparable_from) == (BLOCKS + 1, None)
@@ -207,8 +207,8 @@ def test_an_entry_altered_together_with_its_tile_shows_in_the_hash_above_and_in_
     (archive / "tile/entries/000").write_bytes(bundle)
     (archive / "tile/0/000").write_bytes(b"".join(map(leaf_hash, forged[:256])))
     report = audit(archive, world)
-    assert {Check.TILES, Check.ROOT, Check.SIGNATURES} <= checks(report)
-    assert entries(report, Check.SIGNATURES) == [victim]
+    assert {AuditCheck.TILES, AuditCheck.ROOT, AuditCheck.SIGNATURES} <= checks(report)
+    assert entries(report, AuditCheck.SIGNATURES) == [victim]
 
 
 # --- files -----------------------------------------------------------------------------------------------------------
@@ -240,15 +240,15 @@ def test_a_run_of_missing_bundles_is_one_fault_and_the_rest_is_still_audited(tmp
     (tmp_path / "tile/entries/001").unlink()
     edit(tmp_path / "tile/entries/002", flip(3000))
     report = audit(tmp_path, world)
-    assert entries(report, Check.FILES) == [0]
+    assert entries(report, AuditCheck.FILES) == [0]
     assert any(fault.entry is not None and fault.entry >= 512 for fault in report.faults)
-    assert Check.ROOT not in checks(report)
+    assert AuditCheck.ROOT not in checks(report)
     # With their tiles gone too, the level above bridges the gap.
     (tmp_path / "tile/0/000").unlink()
     (tmp_path / "tile/0/001").unlink()
-    assert Check.ROOT not in checks(audit(tmp_path, world))
+    assert AuditCheck.ROOT not in checks(audit(tmp_path, world))
     shutil.rmtree(tmp_path / "tile/1")
-    assert Check.ROOT in checks(audit(tmp_path, world))
+    assert AuditCheck.ROOT in checks(audit(tmp_path, world))
 
 
 def test_unexpected_files_are_reported_and_never_waited_for(world: World, archive: Path) -> None:
@@ -261,9 +261,9 @@ def test_unexpected_files_are_reported_and_never_waited_for(world: World, archiv
     os.mkfifo(archive / "pipe")
     (archive / "loop").symlink_to(archive)
     report = audit(archive, world)
-    told = {fault.file for fault in report.faults if fault.check is Check.NOTHING_ELSE}
+    told = {fault.file for fault in report.faults if fault.check is AuditCheck.NOTHING_ELSE}
     assert told == {"extra", "tile/0/009", "tile/0/000.p/7", "tile/x/000", "pipe", "loop"}
-    assert checks(report) == {Check.NOTHING_ELSE}
+    assert checks(report) == {AuditCheck.NOTHING_ELSE}
     for name in ("tile/entries/000", "tile/0/000", "checkpoint", "policy", "tile/1/000.p/1"):
         (archive / name).unlink()
         os.mkfifo(archive / name)
@@ -276,13 +276,13 @@ def test_unexpected_files_are_reported_and_never_waited_for(world: World, archiv
 @pytest.mark.parametrize(
     ("without", "expected"),
     [
-        (("cn-gacc-1", "cn-gacc-2"), {Check.QUORUM}),
-        (("kz-kgd",), {Check.LOG_SIGNATURE}),
-        (("kz-kgd", "kz-kgd-1", "kz-kgd-2"), {Check.LOG_SIGNATURE, Check.QUORUM}),
+        (("cn-gacc-1", "cn-gacc-2"), {AuditCheck.QUORUM}),
+        (("kz-kgd",), {AuditCheck.LOG_SIGNATURE}),
+        (("kz-kgd", "kz-kgd-1", "kz-kgd-2"), {AuditCheck.LOG_SIGNATURE, AuditCheck.QUORUM}),
     ],
 )
 def test_a_checkpoint_without_the_required_signers_is_reported(
-    world: World, archive: Path, without: tuple[str, ...], expected: set[Check]
+    world: World, archive: Path, without: tuple[str, ...], expected: set[AuditCheck]
 ) -> None:
     (archive / "checkpoint").write_bytes(world.note(without=without))
     assert checks(audit(archive, world)) == expected
@@ -292,7 +292,7 @@ def test_a_checkpoint_saved_with_a_byte_order_mark_is_reported_as_such(world: Wo
     """Otherwise the report would wrongly say that no log of the policy had signed it."""
     edit(archive / "checkpoint", lambda data: b"\xef\xbb\xbf" + data)
     (fault,) = audit(archive, world).faults
-    assert fault.check is Check.LOG_SIGNATURE
+    assert fault.check is AuditCheck.LOG_SIGNATURE
     assert "an editor or a mail program has changed the file: it begins with a byte order mark" in fault.message
 
 
@@ -320,8 +320,11 @@ def test_cosigners_that_are_not_validators_count_if_the_auditors_policy_names_th
     # Neither looks at block times.
     assert [remark.split()[0] for remark in report.remarks] == ["kz-kgd-1", "witness.example/w1"]
     assert audited(quantum_safe.cosign("kz-kgd-1", checkpoint, 0), lines[1]).remarks == report.remarks[1:]
-    assert checks(audited(lines[0])) == checks(audited(lines[1])) == {Check.QUORUM}
-    assert checks(audited(lines[0], replace(lines[1], signature=bytes(72)))) == {Check.QUORUM, Check.SIGNATURE_LINES}
+    assert checks(audited(lines[0])) == checks(audited(lines[1])) == {AuditCheck.QUORUM}
+    assert checks(audited(lines[0], replace(lines[1], signature=bytes(72)))) == {
+        AuditCheck.QUORUM,
+        AuditCheck.SIGNATURE_LINES,
+    }
 
 
 def test_a_validator_cannot_have_cosigned_before_the_last_block(world: World, archive: Path) -> None:
@@ -329,13 +332,13 @@ def test_a_validator_cannot_have_cosigned_before_the_last_block(world: World, ar
     for time_s, fault in ((earliest_s, False), (earliest_s - 1, True), (1, True)):
         (archive / "checkpoint").write_bytes(world.note(time_s=time_s))
         report = audit(archive, world)
-        assert checks(report) == ({Check.SIGNATURE_LINES} if fault else set())
+        assert checks(report) == ({AuditCheck.SIGNATURE_LINES} if fault else set())
         assert len(report.faults) == (4 if fault else 0)
         assert report.remarks == ()
     assert "dated its cosignature 1970-01-01T00:00:01+00:00, before the last block" in report.faults[0].message
     # Of other blocks than were cosigned nothing of the kind is said.
     (archive / "checkpoint").write_bytes(world.note(Checkpoint(ORIGIN, world.chain.size, bytes(32)), time_s=1))
-    assert Check.SIGNATURE_LINES not in checks(audit(archive, world))
+    assert AuditCheck.SIGNATURE_LINES not in checks(audit(archive, world))
 
 
 def test_a_time_long_after_the_last_block_is_a_remark_and_not_a_fault(world: World, archive: Path) -> None:
@@ -358,7 +361,7 @@ def test_unknown_repeated_or_invalid_signature_lines_are_reported(world: World, 
     bad = replace(note.signatures[3], signature=note.signatures[4].signature)
     for signatures in ((*note.signatures, stranger), (*note.signatures, note.signatures[0]), (*note.signatures, bad)):
         (archive / "checkpoint").write_bytes(format_note(Note(note.text, signatures)))
-        assert Check.SIGNATURE_LINES in checks(audit(archive, world))
+        assert AuditCheck.SIGNATURE_LINES in checks(audit(archive, world))
 
 
 def test_a_checkpoint_of_another_size_or_root_is_reported_and_a_huge_size_terminates(
@@ -385,13 +388,13 @@ def test_a_checkpoint_of_another_size_or_root_is_reported_and_a_huge_size_termin
 def test_a_policy_that_is_not_the_auditors_is_reported(world: World, archive: Path) -> None:
     other = World(seed="other")
     (archive / "policy").write_bytes(archive_policy(parse_policy(other.policy())))
-    assert checks(audit(archive, world)) == {Check.ARCHIVE_POLICY}
+    assert checks(audit(archive, world)) == {AuditCheck.ARCHIVE_POLICY}
     report = audit_archive(archive, other.policy(), world.replay)
-    assert {Check.LOG_SIGNATURE, Check.QUORUM, Check.GENESIS} <= checks(report)
-    assert Check.POLICY in checks(audit_archive(archive, b"quorum nobody\n", world.replay))
+    assert {AuditCheck.LOG_SIGNATURE, AuditCheck.QUORUM, AuditCheck.GENESIS} <= checks(report)
+    assert AuditCheck.POLICY in checks(audit_archive(archive, b"quorum nobody\n", world.replay))
     weaker = world.policy().replace(b"group both all", b"group both any")
     (archive / "policy").write_bytes(weaker)
-    assert Check.ARCHIVE_POLICY in checks(audit(archive, world))
+    assert AuditCheck.ARCHIVE_POLICY in checks(audit(archive, world))
 
 
 # --- invalid logs whose hashes and checkpoint signatures are all correct ---
@@ -416,8 +419,8 @@ def test_a_statement_that_its_author_never_signed_is_reported(world: World, tmp_
     index = world.chain.block(30).first
     raw = world.chain.entry(index)
     report = audit(rewritten(world, tmp_path, {index: raw[:-1] + bytes((raw[-1] ^ 1,))}), world)
-    assert entries(report, Check.SIGNATURES) == [index]
-    assert entries(report, Check.OUTCOMES) == [index]
+    assert entries(report, AuditCheck.SIGNATURES) == [index]
+    assert entries(report, AuditCheck.OUTCOMES) == [index]
 
 
 def test_a_statement_of_a_key_that_nobody_enrolled_is_reported(world: World, tmp_path: Path) -> None:
@@ -425,8 +428,8 @@ def test_a_statement_of_a_key_that_nobody_enrolled_is_reported(world: World, tmp
     outsider.keys["kz/truck/0"] = PrivateKey.generate()
     index = world.chain.block(30).first
     report = audit(rewritten(world, tmp_path, {index: outsider.add("kz/truck/0", "c1").raw}), world)
-    assert entries(report, Check.SIGNATURES) == [index]
-    assert entries(report, Check.OUTCOMES) == [index]
+    assert entries(report, AuditCheck.SIGNATURES) == [index]
+    assert entries(report, AuditCheck.OUTCOMES) == [index]
 
 
 def test_a_statement_of_a_revoked_key_is_reported_only_after_the_revocation(tmp_path: Path) -> None:
@@ -438,16 +441,16 @@ def test_a_statement_of_a_revoked_key_is_reported_only_after_the_revocation(tmp_
     world.chain.append_block(9, world.time_ms, "kz-kgd-1", [late], {"counter/c1": (2).to_bytes(8, "big")})
     write_archive(tmp_path, entries_of(world), world)
     report = audit(tmp_path, world)
-    assert entries(report, Check.OUTCOMES) == [world.chain.size - 2]
-    assert entries(report, Check.STATE_ROOTS) == [world.chain.size - 1]
-    assert Check.SIGNATURES not in checks(report)
+    assert entries(report, AuditCheck.OUTCOMES) == [world.chain.size - 2]
+    assert entries(report, AuditCheck.STATE_ROOTS) == [world.chain.size - 1]
+    assert AuditCheck.SIGNATURES not in checks(report)
 
 
 def test_a_duplicate_statement_is_reported(world: World, tmp_path: Path) -> None:
     first, again = world.chain.block(20).first, world.chain.block(60).first
     report = audit(rewritten(world, tmp_path, {again: world.chain.entry(first)}), world)
-    assert entries(report, Check.UNIQUE) == [again]
-    assert str(first) in next(fault.message for fault in report.faults if fault.check is Check.UNIQUE)
+    assert entries(report, AuditCheck.UNIQUE) == [again]
+    assert str(first) in next(fault.message for fault in report.faults if fault.check is AuditCheck.UNIQUE)
 
 
 def test_a_reused_cti_is_reported(tmp_path: Path) -> None:
@@ -463,7 +466,7 @@ def test_a_reused_cti_is_reported(tmp_path: Path) -> None:
     world.append(other)
     write_archive(tmp_path, entries_of(world), world)
     report = audit(tmp_path, world)
-    assert checks(report) == {Check.UNIQUE}
+    assert checks(report) == {AuditCheck.UNIQUE}
     assert len(report.faults) == 2
 
 
@@ -485,7 +488,7 @@ def test_any_error_in_a_block_record_is_reported_at_that_entry(
     index = record_index(world, 30)
     forged = replace(world.chain.block(30), **{member: value})  # type: ignore[arg-type]
     report = audit(rewritten(world, tmp_path, {index: forged.encode()}), world)
-    expected = Check.STATE_ROOTS if member == "state_root" else Check.BLOCKS
+    expected = AuditCheck.STATE_ROOTS if member == "state_root" else AuditCheck.BLOCKS
     assert index in entries(report, expected)
     assert len(report.faults) <= 5
 
@@ -497,9 +500,9 @@ def test_only_the_first_differing_state_root_is_reported_but_later_forgeries_sti
     raw = world.chain.entry(later)
     forged = replace(world.chain.block(30), state_root=bytes(32)).encode()
     report = audit(rewritten(world, tmp_path, {index: forged, later: raw[:-1] + bytes((raw[-1] ^ 1,))}), world)
-    assert entries(report, Check.STATE_ROOTS) == [index]
+    assert entries(report, AuditCheck.STATE_ROOTS) == [index]
     assert (report.height_compared, report.not_comparable_from) == (29, index)
-    assert entries(report, Check.SIGNATURES) == [later]
+    assert entries(report, AuditCheck.SIGNATURES) == [later]
 
 
 def test_misplaced_entries_are_reported(world: World, tmp_path: Path) -> None:
@@ -527,9 +530,9 @@ def test_a_genesis_with_other_keys_is_reported(world: World, tmp_path: Path) -> 
     assert isinstance(genesis, Genesis)
     forged = replace(genesis, authorities=other.genesis.authorities)
     report = audit(rewritten(world, tmp_path, {0: forged.encode()}), world)
-    assert entries(report, Check.GENESIS) == [0] * 5
+    assert entries(report, AuditCheck.GENESIS) == [0] * 5
     renamed = replace(genesis, origin="log.example/renamed")
-    assert Check.GENESIS in checks(audit(rewritten(world, tmp_path / "b", {0: renamed.encode()}), world))
+    assert AuditCheck.GENESIS in checks(audit(rewritten(world, tmp_path / "b", {0: renamed.encode()}), world))
 
 
 class Careless(Replay):
@@ -552,12 +555,12 @@ class Careless(Replay):
 
 def test_contracts_that_do_not_check_the_signature_are_reported(world: World, archive: Path) -> None:
     report = audit_archive(archive, world.policy(), Careless())
-    assert len(entries(report, Check.SIGNATURES)) == min(report.statements, MAX_FAULTS_PER_CHECK)
+    assert len(entries(report, AuditCheck.SIGNATURES)) == min(report.statements, MAX_FAULTS_PER_CHECK)
 
 
 def test_a_crashing_contract_stops_the_comparison_but_not_the_audit(world: World, archive: Path) -> None:
     report = audit_archive(archive, world.policy(), Careless(RecursionError("deep")))
-    assert entries(report, Check.OUTCOMES) == [1]
+    assert entries(report, AuditCheck.OUTCOMES) == [1]
     assert (report.not_comparable_from, report.entries) == (1, world.chain.size)
 
 
@@ -599,8 +602,8 @@ def test_faults_beyond_the_limit_are_counted(world: World, tmp_path: Path) -> No
     raw = entries_of(world)
     write_archive(tmp_path, [raw[0], *(b"rubbish %d" % number for number in range(1500))], world)
     report = audit(tmp_path, world)
-    assert len(entries(report, Check.ENTRIES)) == MAX_FAULTS_PER_CHECK
-    assert report.uncounted == {Check.ENTRIES: 1500 - MAX_FAULTS_PER_CHECK}
+    assert len(entries(report, AuditCheck.ENTRIES)) == MAX_FAULTS_PER_CHECK
+    assert report.uncounted == {AuditCheck.ENTRIES: 1500 - MAX_FAULTS_PER_CHECK}
 
 
 def test_the_naive_root_is_that_of_the_chain(world: World) -> None:
@@ -611,4 +614,4 @@ def test_the_naive_root_is_that_of_the_chain(world: World) -> None:
 def test_the_document_lists_the_checks_as_the_code_does() -> None:
     document = (Path(__file__).parents[3] / "docs/audit.md").read_text()
     rows = [line for line in document.splitlines() if line.startswith("| ") and line[2].isdigit()]
-    assert rows == [f"| {int(check)} | `{check.name.lower()}` | {check.sentence} |" for check in Check]
+    assert rows == [f"| {int(check)} | `{check.name.lower()}` | {check.sentence} |" for check in AuditCheck]

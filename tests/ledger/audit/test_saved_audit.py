@@ -11,8 +11,8 @@ import pytest
 
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit import run
-from comity.ledger.audit.run import AuditReport, Check, Save, audit_archive
-from comity.ledger.audit.saved_audit import MAGIC, NUMBER_BYTES, NUMBERS, Header, SavedAudit
+from comity.ledger.audit.run import AuditCheck, AuditReport, SaveTarget, audit_archive
+from comity.ledger.audit.saved_audit import MAGIC, NUMBER_BYTES, NUMBERS, SavedAudit, SavedAuditHeader
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import parse_statement
 from comity.ledger.store.interface import StoreUnavailable
@@ -34,7 +34,7 @@ def audit(directory: Path, world: World, since: Path | None = None, save: Path |
         world.policy(),
         world.replay,
         since=None if since is None else SavedAudit(since),
-        save=None if save is None else Save(save, PROGRAM),
+        save=None if save is None else SaveTarget(save, PROGRAM),
     )
 
 
@@ -74,7 +74,7 @@ def test_entries_audited_before_are_not_read_again_and_their_files_still_have_to
     assert not audit(archive, world).holds
     (archive / "tile/entries/001").unlink()
     missing = audit(archive, world, since=tmp_path / "saved")
-    assert [fault.check for fault in missing.faults] == [Check.FILES]
+    assert [fault.check for fault in missing.faults] == [AuditCheck.FILES]
 
 
 def test_a_fault_in_new_entries_is_found_at_its_entry(tmp_path: Path) -> None:
@@ -89,7 +89,7 @@ def test_a_fault_in_new_entries_is_found_at_its_entry(tmp_path: Path) -> None:
     write_archive(tmp_path / "b", forged, world)
     found = audit(tmp_path / "b", world, since=tmp_path / "saved")
     # An already audited statement is repeated in the new entries.
-    assert [(fault.entry, fault.other) for fault in found.faults if fault.check is Check.UNIQUE] == [
+    assert [(fault.entry, fault.other) for fault in found.faults if fault.check is AuditCheck.UNIQUE] == [
         (size + 1, size - 2)
     ]
     assert not (tmp_path / "none").exists()
@@ -106,14 +106,16 @@ def test_a_duplicate_is_found_though_the_original_was_altered_since(tmp_path: Pa
     world.append(parse_statement(world.chain.entry(first)))
     exported(world, archive)
     told = audit(archive, world, since=tmp_path / "saved").faults
-    assert [(fault.check, fault.entry, fault.other) for fault in told] == [(Check.UNIQUE, world.chain.size - 2, first)]
+    assert [(fault.check, fault.entry, fault.other) for fault in told] == [
+        (AuditCheck.UNIQUE, world.chain.size - 2, first)
+    ]
     entries = entries_of(world)[:256]
     for instead in (entries[first + 1], flip(0)(entries[first])):
         entries[first] = instead
         bundle = b"".join(len(entry).to_bytes(2, "big") + entry for entry in entries)
         (archive / "tile/entries/000").write_bytes(bundle)
         told = audit(archive, world, since=tmp_path / "saved").faults
-        assert [(fault.check, fault.entry) for fault in told] == [(Check.UNIQUE, first)]
+        assert [(fault.check, fault.entry) for fault in told] == [(AuditCheck.UNIQUE, first)]
 
 
 def test_an_archive_that_rewrites_audited_entries_is_reported_and_audited_from_the_beginning(tmp_path: Path) -> None:
@@ -126,7 +128,7 @@ def test_an_archive_that_rewrites_audited_entries_is_reported_and_audited_from_t
     found = audit(tmp_path / "b", world, since=tmp_path / "saved")
     assert found.before == 0
     assert any("does not continue the saved audit" in fault.message for fault in found.faults)
-    assert any(fault.entry == 5 and fault.check is Check.SIGNATURES for fault in found.faults)
+    assert any(fault.entry == 5 and fault.check is AuditCheck.SIGNATURES for fault in found.faults)
 
 
 def test_an_honest_archive_of_another_log_is_not_a_continuation(tmp_path: Path) -> None:
@@ -136,7 +138,7 @@ def test_an_honest_archive_of_another_log_is_not_a_continuation(tmp_path: Path) 
     found = audit_archive(
         exported(other, tmp_path / "b"), other.policy(), other.replay, since=SavedAudit(tmp_path / "saved")
     )
-    assert [fault.check for fault in found.faults] == [Check.ROOT]
+    assert [fault.check for fault in found.faults] == [AuditCheck.ROOT]
     assert found.before == 0
     assert found.height_compared == 81
 
@@ -249,11 +251,11 @@ def test_the_header_is_read_back_as_it_was_written_and_nothing_else_is(tmp_path:
     world = world_of(4)
     audit(exported(world, tmp_path / "a"), world, save=tmp_path / "saved")
     header = SavedAudit(tmp_path / "saved").header
-    assert Header.decode(header.encode()) == header
+    assert SavedAuditHeader.decode(header.encode()) == header
     assert (header.size, header.root) == (world.chain.size, world.chain.root)
     for change in ({"root": b"x"}, {"size": 0}, {"upper": (b"1", b"2")}, {"records": 0}):
         with pytest.raises(Malformed):
-            Header.decode(replace(header, **change).encode())
+            SavedAuditHeader.decode(replace(header, **change).encode())
 
 
 def test_a_failed_save_is_reported_and_leaves_no_file(tmp_path: Path) -> None:
@@ -281,7 +283,9 @@ def test_an_archive_that_grows_meanwhile_is_audited_as_it_was(tmp_path: Path) ->
             exported(world, archive)
         grown.append(done)
 
-    found = audit_archive(archive, world.policy(), world.replay, progress=grow, save=Save(tmp_path / "saved", PROGRAM))
+    found = audit_archive(
+        archive, world.policy(), world.replay, progress=grow, save=SaveTarget(tmp_path / "saved", PROGRAM)
+    )
     assert found == whole
     assert len(grown) == 3
     assert (tmp_path / "saved").read_bytes() == (tmp_path / "whole").read_bytes()
@@ -292,7 +296,7 @@ def test_temporary_files_of_a_running_export_are_not_a_fault(tmp_path: Path) -> 
     archive = exported(world, tmp_path / "a")
     left = archive / "tile/entries/000.p/7"
     left.write_bytes(b"")
-    assert [fault.check for fault in audit(archive, world).faults] == [Check.NOTHING_ELSE]
+    assert [fault.check for fault in audit(archive, world).faults] == [AuditCheck.NOTHING_ELSE]
     with pytest.raises(StoreUnavailable, match="audit it again"):
         audit_archive(archive, world.policy(), world.replay, progress=lambda done, of_all: left.unlink())
     assert audit(archive, world).holds

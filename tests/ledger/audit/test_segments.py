@@ -22,19 +22,19 @@ from comity.ledger.audit import chunks as audit_chunks
 from comity.ledger.audit import run as audit_course
 from comity.ledger.audit import saved_states as kept_states
 from comity.ledger.audit import segments as audit_segments
-from comity.ledger.audit.chunks import Chunk
-from comity.ledger.audit.merge import NotTogether, Together
-from comity.ledger.audit.replay import UniqueCheck
+from comity.ledger.audit.chunks import CheckedBundle
+from comity.ledger.audit.merge import SegmentMerger, SegmentMismatch
+from comity.ledger.audit.replay import DuplicateCheck
 from comity.ledger.audit.report import FaultList
 from comity.ledger.audit.run import AuditReport, audit_archive
-from comity.ledger.audit.saved_states import Header, KeptStates
-from comity.ledger.audit.segments import Executed
+from comity.ledger.audit.saved_states import SavedStates, SavedStatesHeader
+from comity.ledger.audit.segments import SegmentResult
 from comity.ledger.audit.tree import TreeCheck
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.store.interface import MemoryStore
 from tests.ledger.archives import edit, entries_of, flip, write_archive
-from tests.ledger.remembered_signatures import remembered
+from tests.ledger.cached_signatures import remembered
 from tests.ledger.toy import START_MS, World
 
 ENTRIES = 100
@@ -63,7 +63,7 @@ def in_one_go(archive: Path, world: World) -> AuditReport:
 
 def with_states(archive: Path, world: World, folder: Path, **how: object) -> tuple[AuditReport, list[str]]:
     told: list[str] = []
-    kept = KeptStates(folder, told.append)
+    kept = SavedStates(folder, told.append)
     report = audit_archive(archive, world.policy(), world.replay, kept=kept, **how)  # type: ignore[arg-type]
     assert kept.unwritten is None
     return report, told
@@ -108,14 +108,14 @@ def folder(made: tuple[World, Path], tmp_path: Path) -> Path:
 def executed(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Where the segments begin that are really executed on their own."""
     begun: list[int] = []
-    execute = audit_course.Processes.execute
+    execute = audit_course.ProcessRunner.execute
 
     def seen(self, segments, keys, replay):  # type: ignore[no-untyped-def]
         for outcome in execute(self, segments, keys, replay):
             begun.append(outcome.begin)
             yield outcome
 
-    monkeypatch.setattr(audit_course.Processes, "execute", seen)
+    monkeypatch.setattr(audit_course.ProcessRunner, "execute", seen)
     return begun
 
 
@@ -153,7 +153,7 @@ def test_parallel_segments_give_the_report_of_a_sequential_audit(
 def test_the_last_state_is_read_while_segments_are_executed_and_not_after_them(
     world: World, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    begun, records, read_at = executed(monkeypatch), KeptStates.records, []
+    begun, records, read_at = executed(monkeypatch), SavedStates.records, []
 
     def watched(kept):
         for batch in records(kept):
@@ -161,7 +161,7 @@ def test_the_last_state_is_read_while_segments_are_executed_and_not_after_them(
             yield batch
 
     monkeypatch.setattr(kept_states, "RECORDS_AT_ONCE", 1)
-    monkeypatch.setattr(KeptStates, "records", watched)
+    monkeypatch.setattr(SavedStates, "records", watched)
     report, told = with_states(archive, world, folder)
     assert (report.holds, told) == (True, [])
     assert read_at[0] == 1
@@ -268,9 +268,9 @@ def test_segments_that_do_not_begin_where_a_block_ends_are_found(
 
 def test_mismatched_segments_are_not_merged(world: World, archive: Path, folder: Path) -> None:
     """As when a file of the archive changes between two of them."""
-    outcomes: list[Executed] = []
+    outcomes: list[SegmentResult] = []
 
-    class Kept(audit_course.Processes):
+    class Kept(audit_course.ProcessRunner):
         def execute(self, *given):  # type: ignore[no-untyped-def]
             for outcome in super().execute(*given):
                 outcomes.append(outcome)
@@ -279,10 +279,10 @@ def test_mismatched_segments_are_not_merged(world: World, archive: Path, folder:
     with_states(archive, world, folder, spread=Kept(1))
     first, second, third = outcomes[:3]
 
-    def put_together(*given: Executed) -> int:
+    def put_together(*given: SegmentResult) -> int:
         size, faults = world.chain.size, FaultList()
-        together = Together(world.genesis.encode())
-        tree, unique = TreeCheck(str(archive), size, faults), UniqueCheck(str(archive), size, faults)
+        together = SegmentMerger(world.genesis.encode())
+        tree, unique = TreeCheck(str(archive), size, faults), DuplicateCheck(str(archive), size, faults)
         together.take(given, tree, unique, lambda done: None, None)
         assert faults.faults == []
         return together.end
@@ -296,7 +296,7 @@ def test_mismatched_segments_are_not_merged(world: World, archive: Path, folder:
         (first, replace(second, before=third.record), third),
         (first, replace(second, roots=other_roots)),
     ):
-        with pytest.raises(NotTogether, match="was read twice, and differs"):
+        with pytest.raises(SegmentMismatch, match="was read twice, and differs"):
             put_together(*wrong)
 
 
@@ -393,7 +393,7 @@ def test_entries_are_observed_once_and_in_order(world: World, archive: Path, fol
     def shown(**how: object) -> list[object]:
         seen: list[object] = []
 
-        def observe(chunk: Chunk, skip: int) -> None:
+        def observe(chunk: CheckedBundle, skip: int) -> None:
             seen.extend(chunk.entries[skip:])
 
         audit_archive(archive, world.policy(), world.replay, observe=observe, **how)  # type: ignore[arg-type]
@@ -401,9 +401,9 @@ def test_entries_are_observed_once_and_in_order(world: World, archive: Path, fol
 
     expected = shown()
     assert len(expected) == world.chain.size
-    assert shown(kept=KeptStates(folder, print)) == expected
+    assert shown(kept=SavedStates(folder, print)) == expected
     edit(folder / sorted(states(folder))[4], flip(99))
-    assert shown(kept=KeptStates(folder, print)) == expected
+    assert shown(kept=SavedStates(folder, print)) == expected
 
 
 def test_an_audit_with_faults_leaves_no_states(tmp_path: Path, world: World, archive: Path) -> None:
@@ -447,15 +447,15 @@ def test_a_pipe_among_the_states_is_not_waited_for(world: World, archive: Path, 
 
 def test_a_folder_with_other_things_in_it_is_refused(tmp_path: Path, archive: Path) -> None:
     with pytest.raises(Misuse, match="contains other files, such as checkpoint"):
-        KeptStates(archive, print)
+        SavedStates(archive, print)
     (tmp_path / "file").write_text("")
     with pytest.raises(Misuse, match="is not a folder"):
-        KeptStates(tmp_path / "file", print)
+        SavedStates(tmp_path / "file", print)
 
 
 def test_the_header_refuses_booleans_in_place_of_numbers() -> None:
-    header = Header(bytes(32), (0, 1), 2, 1)
-    assert Header.decode(header.encode()) == header
+    header = SavedStatesHeader(bytes(32), (0, 1), 2, 1)
+    assert SavedStatesHeader.decode(header.encode()) == header
     for wrong in ([bytes(32), [False, 1], 2, 1], [bytes(32), [0, True], 2, 1], [bytes(32), [0, 1], 2, True]):
         with pytest.raises(Malformed, match="bad_states"):
-            Header.decode(cbor.encode(wrong))
+            SavedStatesHeader.decode(cbor.encode(wrong))

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.ledger.audit.state import AuditState, Numbers, Scratch
+from comity.ledger.audit.state import AuditState, ScratchStore, SpillingIntList
 from comity.ledger.errors import Misuse
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, StateMap
 from comity.ledger.store.interface import MemoryStore, StoreUnavailable
@@ -61,7 +61,7 @@ def test_an_invalid_key_is_refused_as_a_validator_refuses_it() -> None:
         AuditState().apply({"k" * (MAX_STATE_KEY_BYTES + 1): b""})
 
 
-class _Full(Scratch):
+class _Full(ScratchStore):
     """A disk with no room."""
 
     def _open(self) -> sqlite3.Connection:
@@ -80,7 +80,7 @@ def test_a_full_disk_is_reported_as_such() -> None:
 @given(st.lists(st.integers(0, 2**64 - 1), max_size=40), st.integers(1, 9))
 @settings(deadline=None)
 def test_numbers_keep_their_order_however_few_stay_in_memory(numbers: list[int], held: int) -> None:
-    kept = Numbers(held)
+    kept = SpillingIntList(held)
     for number in numbers:
         kept.append(number)
     assert len(kept) == len(numbers)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from comity.ledger.evidence.builder import conflicting_heads, with_last_record
-from comity.ledger.evidence.bundle import Claim, Evidence, ShownEntry, SignedHead
+from comity.ledger.evidence.bundle import Claim, Evidence, ProvenEntry, SignedHead
 from comity.ledger.merkle import consistency_proof, inclusion_proof, leaf_hash
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.checkpoint import Checkpoint
@@ -22,7 +22,7 @@ def grown(blocks: int = 6, seed: str = "toy") -> World:
 
 
 class Forged:
-    """The tree of any list of entries, as `ledger.evidence.builder.Tree`."""
+    """The tree of any list of entries, as `ledger.evidence.builder.ProofSource`."""
 
     def __init__(self, entries: Sequence[bytes]) -> None:
         self.entries = list(entries)
@@ -49,8 +49,8 @@ class Forged:
         size = size or len(self.entries)
         return Checkpoint(ORIGIN, size, self.root_at(size))
 
-    def shown(self, index: int) -> ShownEntry:
-        return ShownEntry(index, self.entries[index], tuple(self.inclusion_proof(index, len(self.entries))))
+    def shown(self, index: int) -> ProvenEntry:
+        return ProvenEntry(index, self.entries[index], tuple(self.inclusion_proof(index, len(self.entries))))
 
 
 def bad_entry(

@@ -15,7 +15,7 @@ from comity.ledger.evidence.bundle import (
     MAX_EVIDENCE_BYTES,
     Claim,
     Evidence,
-    ShownEntry,
+    ProvenEntry,
     SignedHead,
     decode_evidence,
     is_evidence,
@@ -133,7 +133,7 @@ def test_entries_are_ordered_and_within_their_tree() -> None:
 def test_a_conflict_shows_last_entries_only() -> None:
     one, other = BUNDLES[Claim.TWO_ROOTS].heads
     with pytest.raises(Misuse, match="last entry"):
-        Evidence(Claim.TWO_ROOTS, (SignedHead(one.note, (ShownEntry(0, b"x", ()),)), other)).encode()
+        Evidence(Claim.TWO_ROOTS, (SignedHead(one.note, (ProvenEntry(0, b"x", ()),)), other)).encode()
 
 
 def test_heads_that_do_not_contradict_each_other_make_no_evidence() -> None:

@@ -9,8 +9,8 @@ import pytest
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Misuse
-from comity.ledger.evidence.builder import conflicting_heads, joined, with_last_record
-from comity.ledger.evidence.bundle import Claim, Evidence, ShownEntry, SignedHead
+from comity.ledger.evidence.builder import conflicting_heads, merge_evidence, with_last_record
+from comity.ledger.evidence.bundle import Claim, Evidence, ProvenEntry, SignedHead
 from comity.ledger.evidence.check import CHECKS, NOT_CHECKED, EvidenceReport, check_evidence
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.cosignature import cosign
@@ -105,9 +105,9 @@ def test_the_bundles_of_both_sides_of_a_divergence_can_be_merged() -> None:
         Evidence(Claim.TWO_ROOTS, (SignedHead(one.note), other)),
     ]
     assert all("block" not in judged(each).checks[-1].detail for each in without)
-    assert joined(*without) == whole
+    assert merge_evidence(*without) == whole
     with pytest.raises(Misuse):
-        joined(whole, BUNDLES[Claim.INCONSISTENT_TREES])
+        merge_evidence(whole, BUNDLES[Claim.INCONSISTENT_TREES])
 
 
 def test_merged_bundles_keep_one_line_per_signer() -> None:
@@ -120,7 +120,7 @@ def test_merged_bundles_keep_one_line_per_signer() -> None:
         )
         for part in (slice(0, 2), slice(1, None))
     ]
-    made = joined(*parts)
+    made = merge_evidence(*parts)
     assert [parse_note(head.note).signatures for head in made.heads] == [note.signatures for note in notes]
 
 
@@ -168,7 +168,7 @@ def test_a_path_that_leads_elsewhere_proves_nothing() -> None:
     entry = tree.shown(index)
     signed = SignedHead(WORLD.note(tree.checkpoint()), (replace(entry, index=index - 1),))
     assert failed(judged(Evidence(Claim.STATEMENT_SIGNATURE, (signed,), key=key))) == "shown"
-    signed = SignedHead(WORLD.note(tree.checkpoint()), (ShownEntry(index, entry.raw, entry.path[:-1]),))
+    signed = SignedHead(WORLD.note(tree.checkpoint()), (ProvenEntry(index, entry.raw, entry.path[:-1]),))
     assert failed(judged(Evidence(Claim.STATEMENT_SIGNATURE, (signed,), key=key))) == "shown"
 
 

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.errors import Malformed
-from comity.ledger.keys.loader import key_place
+from comity.ledger.keys.loader import parse_key_location
 from comity.ledger.keys.token_uri import MODULE_VARIABLE, PIN_VARIABLE, TokenUri, parse_token_uri
 
 
@@ -97,6 +97,6 @@ def test_a_missing_module_error_says_where_to_name_one(monkeypatch: pytest.Monke
 
 
 def test_anything_else_is_a_file_path(tmp_path: Path) -> None:
-    assert key_place("log.key", tmp_path) == tmp_path / "log.key"
-    assert key_place("/x/log.key", tmp_path) == Path("/x/log.key")
-    assert isinstance(key_place("pkcs11:object=a", tmp_path), TokenUri)
+    assert parse_key_location("log.key", tmp_path) == tmp_path / "log.key"
+    assert parse_key_location("/x/log.key", tmp_path) == Path("/x/log.key")
+    assert isinstance(parse_key_location("pkcs11:object=a", tmp_path), TokenUri)

@@ -12,11 +12,11 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 from comity.ledger.tlog.membership import (
-    Change,
-    Register,
+    MembershipChange,
+    MembershipRegister,
     Step,
-    Verb,
-    newcomer,
+    StepAction,
+    add_step,
 )
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity.ledger.tlog.signed_changes import (
@@ -60,12 +60,12 @@ class Two:
             parameters={},
             contracts={"registry": 1},
         )
-        self.register = Register.of_genesis(self.genesis)
+        self.register = MembershipRegister.of_genesis(self.genesis)
 
     def add(self, name: str, party: str = "kz-kgd", address: str = "10.0.0.3:7000") -> Step:
-        return newcomer(name, party, address, vkey(name, NoteSigner.generate()))
+        return add_step(name, party, address, vkey(name, NoteSigner.generate()))
 
-    def sign(self, change: Change, *names: str) -> bytes:
+    def sign(self, change: MembershipChange, *names: str) -> bytes:
         data = change.text().encode()
         for name in names or self.registrars:
             data = sign_change(data, self.registrars[name], self.genesis)
@@ -73,7 +73,7 @@ class Two:
 
 
 def remove(name: str) -> Step:
-    return Step(Verb.REMOVE, name)
+    return Step(StepAction.REMOVE, name)
 
 
 def refused(call: Callable[[], object]) -> str:

@@ -23,7 +23,7 @@ from comity.ledger.tlog.entry import (
     GenesisWitness,
     parse_entry,
 )
-from comity.ledger.tlog.membership import Register
+from comity.ledger.tlog.membership import MembershipRegister
 from comity.ledger.tlog.tiles import MAX_ENTRY_BYTES
 from tests.ledger.corridor import AUTHORITIES, COSIGNERS, LOG_KEYS, ORIGIN, STATEMENT, seed
 from tests.ledger.loose_keys import spelled_loosely
@@ -197,7 +197,7 @@ def test_genesis_records_of_earlier_releases_still_load_but_are_refused_as_new_o
     assert stored == genesis
     assert isinstance(stored, Genesis)
     assert pickle.loads(pickle.dumps(stored)).encode() == stored.encode() == raw
-    assert Register.of_genesis(stored).network == sha256(raw).digest()
+    assert MembershipRegister.of_genesis(stored).network == sha256(raw).digest()
     # A modified copy counts as a new record.
     with pytest.raises(Misuse, match=re.escape(said)):
         replace(stored, time_ms=1).encode()

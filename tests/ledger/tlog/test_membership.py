@@ -16,13 +16,13 @@ from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.tlog.membership import (
     HEADER,
     MAX_STEPS,
-    Change,
-    Register,
+    MembershipChange,
+    MembershipRegister,
     Role,
     Step,
-    Verb,
+    StepAction,
+    add_step,
     ca_credential,
-    newcomer,
     parse_change,
 )
 from comity.ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, VerifierKey, format_vkey
@@ -46,11 +46,11 @@ def two() -> Two:
 
 
 def promote(name: str) -> Step:
-    return Step(Verb.PROMOTE, name)
+    return Step(StepAction.PROMOTE, name)
 
 
 def demote(name: str) -> Step:
-    return Step(Verb.DEMOTE, name)
+    return Step(StepAction.DEMOTE, name)
 
 
 def test_a_key_that_signs_changes_must_be_canonical(two: Two) -> None:
@@ -63,7 +63,7 @@ def test_a_key_that_signs_changes_must_be_canonical(two: Two) -> None:
 
 
 def test_a_change_is_human_readable_text(two: Two) -> None:
-    change = two.register.change([two.add("kz-kgd-3"), Step(Verb.REMOVE, "cn-gacc-2")])
+    change = two.register.change([two.add("kz-kgd-3"), Step(StepAction.REMOVE, "cn-gacc-2")])
     lines = change.text().split("\n")
     assert lines[0] == HEADER
     assert lines[1] == "origin comity.example/test"
@@ -92,7 +92,7 @@ def test_a_new_member_observes_then_votes_and_leaves_permanently(two: Two) -> No
 
 
 def test_a_member_of_a_neutral_party_is_promoted_to_a_witness(two: Two) -> None:
-    add = newcomer("harbour-1", "harbour-trust", "10.0.0.9:7000", ca_credential(b"a certificate"))
+    add = add_step("harbour-1", "harbour-trust", "10.0.0.9:7000", ca_credential(b"a certificate"))
     first = two.register.after(two.register.change([add]))
     second = first.after(first.change([promote("harbour-1")]))
     assert second.members["harbour-1"].role is Role.WITNESS
@@ -177,7 +177,7 @@ def test_a_change_is_used_once(two: Two) -> None:
 
 def test_a_change_of_another_network_is_refused_though_the_registrars_are_the_same(two: Two) -> None:
     genesis = replace(two.genesis, time_ms=2)
-    change = Register.of_genesis(genesis).change([two.add("kz-kgd-3")])
+    change = MembershipRegister.of_genesis(genesis).change([two.add("kz-kgd-3")])
     assert refused(lambda: two.register.after(change)) == "other_network"
     assert refused(lambda: two.register.after(replace(change, origin="elsewhere"))) == "other_network"
 
@@ -185,7 +185,7 @@ def test_a_change_of_another_network_is_refused_though_the_registrars_are_the_sa
 @given(data=st.data())
 @settings(max_examples=150, deadline=None)
 def test_a_change_with_any_byte_altered_is_refused(two: Two, data: st.DataObject) -> None:
-    change = two.register.change([Step(Verb.DEMOTE, "kz-kgd-2")])
+    change = two.register.change([Step(StepAction.DEMOTE, "kz-kgd-2")])
     note = two.sign(change)
     position = data.draw(st.integers(0, len(note) - 1))
     altered = bytearray(note)
@@ -234,21 +234,21 @@ def test_forbidden_changes_are_refused(two: Two, steps: list[str], code: str) ->
                 return line[:start] + vkey(name, signer) + line[line.index("}", start) + 1 :]
         return line
 
-    head = two.register.change([Step(Verb.DEMOTE, "kz-kgd-1")]).text().rsplit("\n", 2)[0] + "\n"
+    head = two.register.change([Step(StepAction.DEMOTE, "kz-kgd-1")]).text().rsplit("\n", 2)[0] + "\n"
     text = head + "".join(fill(line) + "\n" for line in steps)
     assert refused(lambda: two.register.after(parse_change(text))) == code
 
 
 def test_a_key_that_left_does_not_come_back_under_another_name(two: Two) -> None:
     key = two.signers["kz-kgd-2"]
-    after = two.register.after(two.register.change([Step(Verb.REMOVE, "kz-kgd-2")]))
-    assert refused(lambda: after.change([newcomer("kz-kgd-9", "kz-kgd", "h:1", vkey("kz-kgd-9", key))])) == "key_used"
+    after = two.register.after(two.register.change([Step(StepAction.REMOVE, "kz-kgd-2")]))
+    assert refused(lambda: after.change([add_step("kz-kgd-9", "kz-kgd", "h:1", vkey("kz-kgd-9", key))])) == "key_used"
 
 
 def _as_stored(two: Two, *steps: Step) -> bytes:
     """A change that an earlier release made of these steps, with both signatures."""
     register = two.register
-    return two.sign(Change(register.origin, register.network, 1, register.digest, steps))
+    return two.sign(MembershipChange(register.origin, register.network, 1, register.digest, steps))
 
 
 CERTIFICATE = b"kz-kgd"  # what the genesis record has the hash of
@@ -266,7 +266,7 @@ CERTIFICATE = b"kz-kgd"  # what the genesis record has the hash of
 )
 def test_changes_of_earlier_releases_still_load_but_are_refused_as_new_changes(two: Two, kind: str, said: str) -> None:
     def comes(key: bytes) -> Step:
-        return newcomer("kz-kgd-9", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-9", COSIGNATURE_V1, key)))
+        return add_step("kz-kgd-9", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-9", COSIGNATURE_V1, key)))
 
     cosigner = two.signers["kz-kgd-1"].public_key
     steps = {
@@ -275,9 +275,9 @@ def test_changes_of_earlier_releases_still_load_but_are_refused_as_new_changes(t
         "registrar": [comes(two.registrars["kz-kgd"].public.material)],
         "trusted": [
             two.add("kz-kgd-3"),
-            Step(Verb.TRUST, "kz-kgd", signer=VerifierKey("kz-kgd/deputy", ED25519, cosigner)),
+            Step(StepAction.TRUST, "kz-kgd", signer=VerifierKey("kz-kgd/deputy", ED25519, cosigner)),
         ],
-        "ca": [newcomer("harbour-1", "harbour-trust", "h:1", ca_credential(CERTIFICATE))],
+        "ca": [add_step("harbour-1", "harbour-trust", "h:1", ca_credential(CERTIFICATE))],
     }[kind]
     note = _as_stored(two, *steps)
     assert verify_chain(two.genesis, [note])[-1].number == 1
@@ -311,7 +311,7 @@ def test_a_validator_is_replaced_in_one_change_by_one_with_a_new_key(two: Two) -
     ],
 )
 def test_a_change_has_one_canonical_form(two: Two, spoil: Callable[[str], str]) -> None:
-    text = two.register.change([Step(Verb.DEMOTE, "kz-kgd-2")]).text()
+    text = two.register.change([Step(StepAction.DEMOTE, "kz-kgd-2")]).text()
     assert parse_change(text).text() == text
     with pytest.raises(Malformed):
         parse_change(spoil(text))

@@ -5,7 +5,14 @@ from __future__ import annotations
 import pytest
 
 from comity.ledger.algorithms import ES256, PrivateKey
-from comity.ledger.tlog.membership import MAX_SIGNERS, Change, Register, Step, Verb, parse_change
+from comity.ledger.tlog.membership import (
+    MAX_SIGNERS,
+    MembershipChange,
+    MembershipRegister,
+    Step,
+    StepAction,
+    parse_change,
+)
 from comity.ledger.tlog.signed_changes import sign_change, signed_change, signer_key, verify_chain, verify_change
 from tests.ledger.tlog.membership_support import Two, refused, remove
 
@@ -18,21 +25,21 @@ def two() -> Two:
 
 
 def trust(name: str = "kz-kgd", key: PrivateKey = DEPUTY, who: str = "kz-kgd/deputy") -> Step:
-    return Step(Verb.TRUST, name, signer=signer_key(who, key.public.cose_key))
+    return Step(StepAction.TRUST, name, signer=signer_key(who, key.public.cose_key))
 
 
 def distrust(name: str, key: PrivateKey, who: str) -> Step:
-    return Step(Verb.DISTRUST, name, signer=signer_key(who, key.public.cose_key))
+    return Step(StepAction.DISTRUST, name, signer=signer_key(who, key.public.cose_key))
 
 
-def signed(register: Register, change: Change, *keys: PrivateKey) -> bytes:
+def signed(register: MembershipRegister, change: MembershipChange, *keys: PrivateKey) -> bytes:
     data = change.text().encode()
     for key in keys:
         data = sign_change(data, key, register)
     return data
 
 
-def after(two: Two, *steps: Step, on: Register | None = None) -> Register:
+def after(two: Two, *steps: Step, on: MembershipRegister | None = None) -> MembershipRegister:
     register = on or two.register
     return register.after(register.change(steps))
 

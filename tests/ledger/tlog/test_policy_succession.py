@@ -8,10 +8,10 @@ import pytest
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Malformed, Untrue
-from comity.ledger.tlog.membership import Register, Role
+from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import Group, Witness, format_policy, parse_policy, verify_checkpoint
-from comity.ledger.tlog.policy_succession import policy_that_takes, succeeding_policies
+from comity.ledger.tlog.policy_succession import policy_for_checkpoint, succeeding_policies
 from comity.ledger.tlog.signed_changes import sign_change, split_change
 from comity.nodes.membership.member_policy import policy_of_members
 from tests.ledger.exchanged import NEW, OLD, Exchanged
@@ -28,7 +28,7 @@ def test_a_checkpoint_cosigned_only_by_new_members_is_final_under_the_successor_
     world, note = exchanged.world, exchanged.note()
     with pytest.raises(Untrue, match="quorum_not_met"):
         verify_checkpoint(note, parse_policy(world.policy()))
-    found = policy_that_takes(note, world.policy(), world.genesis, exchanged.changes)
+    found = policy_for_checkpoint(note, world.policy(), world.genesis, exchanged.changes)
     assert verify_checkpoint(note, parse_policy(found)).size == world.chain.size
     of_members = policy_of_members(world.genesis, "kz-kgd", exchanged.register.of(Role.VOTER))
     assert parse_policy(found) == parse_policy(of_members.encode())
@@ -46,9 +46,11 @@ def test_each_successor_policy_names_the_voters_of_its_time_and_can_be_updated_f
 def test_old_and_new_validators_together_make_nothing_final(exchanged: Exchanged) -> None:
     """KZ's old and CN's new validators were voters together; CN's old and KZ's new ones never were."""
     world = exchanged.world
-    policy_that_takes(exchanged.note(("kz-kgd-1", "cn-gacc-3")), world.policy(), world.genesis, exchanged.changes)
+    policy_for_checkpoint(exchanged.note(("kz-kgd-1", "cn-gacc-3")), world.policy(), world.genesis, exchanged.changes)
     with pytest.raises(Untrue, match="quorum_not_met"):
-        policy_that_takes(exchanged.note(("kz-kgd-3", "cn-gacc-1")), world.policy(), world.genesis, exchanged.changes)
+        policy_for_checkpoint(
+            exchanged.note(("kz-kgd-3", "cn-gacc-1")), world.policy(), world.genesis, exchanged.changes
+        )
 
 
 def test_thresholds_and_third_party_witnesses_carry_over_to_the_successor_policy(
@@ -82,7 +84,7 @@ def test_a_genesis_record_with_other_registrars_is_refused(exchanged: Exchanged)
             replace(each, registrar_key=registrars[each.name].public.cose_key) for each in world.genesis.authorities
         ),
     )
-    register, changes = Register.of_genesis(forged), []
+    register, changes = MembershipRegister.of_genesis(forged), []
     for note in exchanged.changes:
         change = register.change(split_change(note)[0].steps)
         signed = change.text().encode()
@@ -92,7 +94,7 @@ def test_a_genesis_record_with_other_registrars_is_refused(exchanged: Exchanged)
         register = register.after(change)
     assert len(succeeding_policies(world.policy(), forged, changes)) == 3, "by its own record it would hold"
     with pytest.raises(Untrue, match="unknown_signer"):
-        policy_that_takes(exchanged.note(), world.policy(), world.genesis, changes)
+        policy_for_checkpoint(exchanged.note(), world.policy(), world.genesis, changes)
 
 
 def test_half_signed_altered_reordered_or_truncated_changes_are_refused(
@@ -110,7 +112,7 @@ def test_half_signed_altered_reordered_or_truncated_changes_are_refused(
         [],
     ):
         with pytest.raises((Untrue, Malformed)):
-            policy_that_takes(note, world.policy(), world.genesis, changes)
+            policy_for_checkpoint(note, world.policy(), world.genesis, changes)
 
 
 def test_a_custom_policy_is_not_updated(exchanged: Exchanged) -> None:
@@ -126,7 +128,7 @@ def test_a_custom_policy_is_not_updated(exchanged: Exchanged) -> None:
         with pytest.raises(Untrue, match="policy_of_its_own"):
             succeeding_policies(own, world.genesis, exchanged.changes)
         with pytest.raises(Untrue, match="quorum_not_met"):
-            policy_that_takes(exchanged.note(), own, world.genesis, exchanged.changes)
+            policy_for_checkpoint(exchanged.note(), own, world.genesis, exchanged.changes)
 
 
 def test_a_log_key_that_the_policy_does_not_name_is_not_adopted(exchanged: Exchanged) -> None:
@@ -139,4 +141,4 @@ def test_a_log_key_that_the_policy_does_not_name_is_not_adopted(exchanged: Excha
         )
     )
     with pytest.raises(Untrue, match="log_signature_missing"):
-        policy_that_takes(exchanged.note(), policy, world.genesis, exchanged.changes)
+        policy_for_checkpoint(exchanged.note(), policy, world.genesis, exchanged.changes)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity.ledger.errors import Untrue
-from comity.ledger.tlog.membership import Register, Role, Step, Verb, appointed, parse_change
+from comity.ledger.tlog.membership import MembershipRegister, Role, Step, StepAction, appoint_step, parse_change
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.policy_succession import succeeding_policies
 from comity.ledger.tlog.signed_changes import sign_change, split_change, verify_chain, verify_change
@@ -19,13 +19,13 @@ def two() -> Two:
 
 
 def lost(*names: str) -> list[Step]:
-    return [Step(Verb.LOST, name) for name in names]
+    return [Step(StepAction.LOST, name) for name in names]
 
 
-def recovery(two: Two, on: Register | None = None, name: str = "kz-kgd-3") -> list[Step]:
+def recovery(two: Two, on: MembershipRegister | None = None, name: str = "kz-kgd-3") -> list[Step]:
     register = on or two.register
     gone = (each.name for each in register.members.values() if each.party == "kz-kgd")
-    return [*lost(*gone), appointed(two.add(name))]
+    return [*lost(*gone), appoint_step(two.add(name))]
 
 
 def test_a_recovery_is_readable_text_like_any_other_change(two: Two) -> None:
@@ -67,29 +67,29 @@ def test_a_recovery_applies_once_unaltered_and_to_one_ledger(two: Two) -> None:
 
 
 def test_the_surviving_authority_keeps_its_voters_and_gets_no_others(two: Two) -> None:
-    new = appointed(two.add("kz-kgd-3"))
+    new = appoint_step(two.add("kz-kgd-3"))
     for steps, code in (
         ([*lost("kz-kgd-1"), new], "nothing_lost"),
         ([new], "nothing_lost"),
         ([*lost("kz-kgd-1", "kz-kgd-2", "cn-gacc-1"), new], "has_others"),
         ([*lost("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2"), new], "nothing_left"),
-        ([*lost("kz-kgd-1", "kz-kgd-2"), appointed(two.add("cn-gacc-3", "cn-gacc"))], "has_others"),
-        ([*lost("kz-kgd-1", "kz-kgd-2"), appointed(two.add("ru-fts-1", "ru-fts"))], "has_others"),
+        ([*lost("kz-kgd-1", "kz-kgd-2"), appoint_step(two.add("cn-gacc-3", "cn-gacc"))], "has_others"),
+        ([*lost("kz-kgd-1", "kz-kgd-2"), appoint_step(two.add("ru-fts-1", "ru-fts"))], "has_others"),
         ([*lost("kz-kgd-1", "kz-kgd-2")], "authority_without_voter"),
-        ([*lost("kz-kgd-1", "kz-kgd-2"), new, Step(Verb.DEMOTE, "cn-gacc-2")], "not_of_a_recovery"),
+        ([*lost("kz-kgd-1", "kz-kgd-2"), new, Step(StepAction.DEMOTE, "cn-gacc-2")], "not_of_a_recovery"),
         ([*lost("kz-kgd-1", "kz-kgd-2"), two.add("kz-kgd-3")], "not_of_a_recovery"),
         ([*lost("kz-kgd-1", "kz-kgd-2", "kz-kgd-7"), new], "unknown_member"),
-        ([*lost("kz-kgd-1", "kz-kgd-2"), appointed(two.add("kz-kgd-2"))], "bad_membership_change"),
+        ([*lost("kz-kgd-1", "kz-kgd-2"), appoint_step(two.add("kz-kgd-2"))], "bad_membership_change"),
     ):
         assert refused(lambda steps=steps: two.register.change(steps)) == code, code
 
 
 def test_a_key_that_was_lost_does_not_come_back_under_another_name(two: Two) -> None:
-    from comity.ledger.tlog.membership import newcomer
+    from comity.ledger.tlog.membership import add_step
     from tests.ledger.tlog.membership_support import vkey
 
-    again = newcomer("kz-kgd-3", "kz-kgd", "10.0.0.3:7000", vkey("kz-kgd-3", two.signers["kz-kgd-1"]))
-    assert refused(lambda: two.register.change([*lost("kz-kgd-1", "kz-kgd-2"), appointed(again)])) == "key_used"
+    again = add_step("kz-kgd-3", "kz-kgd", "10.0.0.3:7000", vkey("kz-kgd-3", two.signers["kz-kgd-1"]))
+    assert refused(lambda: two.register.change([*lost("kz-kgd-1", "kz-kgd-2"), appoint_step(again)])) == "key_used"
 
 
 def test_an_old_policy_follows_a_recovery(two: Two) -> None:
@@ -111,7 +111,7 @@ def test_a_deputy_trusted_by_an_earlier_change_can_sign_a_recovery(two: Two) -> 
     from comity.ledger.tlog.signed_changes import signer_key
 
     deputy = PrivateKey.generate()
-    trust = Step(Verb.TRUST, "kz-kgd", signer=signer_key("kz-kgd/deputy", deputy.public.cose_key))
+    trust = Step(StepAction.TRUST, "kz-kgd", signer=signer_key("kz-kgd/deputy", deputy.public.cose_key))
     first = two.sign(two.register.change([two.add("kz-kgd-9", address="10.0.0.9:7000"), trust]))
     register = verify_chain(two.genesis, [first])[-1]
     data = register.change(recovery(two, register)).text().encode()

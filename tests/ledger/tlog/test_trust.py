@@ -14,10 +14,10 @@ from comity.ledger.archive.trust import is_prefix, update_trust
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.tlog._policy import MAX_STATEMENT_AHEAD_S
 from comity.ledger.tlog.cosignature import MlDsaCosigner
-from comity.ledger.tlog.membership import Role, Step, Verb, appointed
+from comity.ledger.tlog.membership import Role, Step, StepAction, appoint_step
 from comity.ledger.tlog.note import NoteSigner, format_note, format_vkey, parse_note
 from comity.ledger.tlog.policy import parse_policy, policy_digest, verify_checkpoint
-from comity.ledger.tlog.policy_succession import continuing
+from comity.ledger.tlog.policy_succession import upgrade_to_trust_file
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.signed_changes import signer_key
 from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file
@@ -141,7 +141,7 @@ def test_an_answer_about_the_present_may_be_of_retired_keys_only_at_their_last_c
 def test_validators_that_stay_keep_vouching_after_a_colleague_has_left():
     ledger = Periods()
     gone = ledger.keys()
-    ledger.change(Step(Verb.REMOVE, "kz-kgd-2"))
+    ledger.change(Step(StepAction.REMOVE, "kz-kgd-2"))
     ledger.grow()
     policy = TrustPolicy(ledger.trust())
     assert policy.check(parse_note(ledger.note())).pin is None
@@ -152,10 +152,12 @@ def test_validators_that_stay_keep_vouching_after_a_colleague_has_left():
 def test_recoveries_and_new_registrar_keys_are_followed():
     ledger = Periods()
     deputy, old = PrivateKey.generate(), ledger.register.signers[KZ][0]
-    trusted = Step(Verb.TRUST, KZ, signer=signer_key("kz-kgd/deputy", deputy.public.cose_key))
-    ledger.change(ledger.newcomer(CN), trusted, Step(Verb.DISTRUST, KZ, signer=old))
+    trusted = Step(StepAction.TRUST, KZ, signer=signer_key("kz-kgd/deputy", deputy.public.cose_key))
+    ledger.change(ledger.newcomer(CN), trusted, Step(StepAction.DISTRUST, KZ, signer=old))
     ledger.registrars[KZ] = deputy
-    ledger.change(Step(Verb.LOST, "kz-kgd-1"), Step(Verb.LOST, "kz-kgd-2"), appointed(ledger.newcomer(KZ)))
+    ledger.change(
+        Step(StepAction.LOST, "kz-kgd-1"), Step(StepAction.LOST, "kz-kgd-2"), appoint_step(ledger.newcomer(KZ))
+    )
     ledger.grow()
     trust = update_trust(ledger.first_day, ledger).trust
     assert all(verified(document, trust).holds for document in ledger.documents())
@@ -186,10 +188,10 @@ def test_the_newest_period_is_the_plain_policy_that_the_validators_use(majority)
 def test_a_plain_policy_is_continued_with_its_own_authority_and_thresholds():
     ledger, _ = three_periods()
     strict = corridor.policy_text("cn").replace(b" any ", b" 2 ")
-    assert continuing(strict, ledger.trust()) == replace(ledger.trust(), authority=CN, majority=True)
+    assert upgrade_to_trust_file(strict, ledger.trust()) == replace(ledger.trust(), authority=CN, majority=True)
     foreign = f"log {format_vkey(NoteSigner.generate().verifier(corridor.ORIGIN, 1))}\nquorum none\n"
     with pytest.raises(Untrue, match="other_network"):
-        continuing(foreign.encode(), ledger.trust())
+        upgrade_to_trust_file(foreign.encode(), ledger.trust())
 
 
 def test_the_bound_on_statement_dates_is_the_highest_that_the_ledger_allows():

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.ledger.tlog.membership import Register, Role
+from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.finality.cosignature_broadcast import CosignatureBroadcaster
 from comity.nodes.finality.cosigning import FinalityTracker, SignedCheckpoint
@@ -23,7 +23,7 @@ ROOT = bytes(range(32))
 CHECKPOINT = Checkpoint(ORIGIN, 5, ROOT)
 COLLEAGUE, OTHERS = "kz-kgd-2", ["cn-gacc-1", "cn-gacc-2"]
 OURS = "kz-kgd-1"
-VOTERS = {each.name: each for each in Register.of_genesis(WORLD.genesis).of(Role.VOTER)}
+VOTERS = {each.name: each for each in MembershipRegister.of_genesis(WORLD.genesis).of(Role.VOTER)}
 
 
 class Sent:

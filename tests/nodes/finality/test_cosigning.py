@@ -9,7 +9,7 @@ import pytest
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.tlog.checkpoint import Checkpoint, log_signature
 from comity.ledger.tlog.cosignature import cosign
-from comity.ledger.tlog.membership import Member, Register, Role
+from comity.ledger.tlog.membership import Member, MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.finality.cosigning import (
@@ -259,7 +259,7 @@ def test_a_peer_with_other_voters_than_our_final_note_gets_our_own_signature() -
     ahead.receive("cn-gacc-1", 5, ROOT, WORLD.lines("cn-gacc-1", checkpoint(5)), no_root)
     assert ahead.conclude() is not None
     ahead.signed(checkpoint(5), WORLD.lines("cn-gacc-2", checkpoint(5)))
-    voters = Register.of_genesis(WORLD.genesis).of(Role.VOTER)
+    voters = MembershipRegister.of_genesis(WORLD.genesis).of(Role.VOTER)
     behind.set_voters([each for each in voters if each.name != "cn-gacc-1"], WORLD.policy())
     for size, root, lines in ahead.answer(0, 5, b""):
         behind.receive("cn-gacc-2", size, root, lines, no_root)
@@ -276,7 +276,7 @@ def test_a_demoted_validator_that_repeats_its_signature_after_a_crash_still_trac
     had written down. Every cosignature that came after that failed in it.
     """
     key = NoteSigner.generate()
-    genesis = Register.of_genesis(WORLD.genesis)
+    genesis = MembershipRegister.of_genesis(WORLD.genesis)
     former = Member("kz-kgd-3", "kz-kgd", Role.OBSERVER, "", key.public_key)
     finality = FinalityTracker(WORLD.genesis, WORLD.policy(), None, [former])
     finality.set_voters(genesis.of(Role.VOTER), WORLD.policy())

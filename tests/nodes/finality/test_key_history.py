@@ -12,7 +12,7 @@ from comity.consensus import ConfigurationChange, Entry, EntryType, encode_chang
 from comity.contracts.governance.extra_cosigners import fingerprint
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.cosignature import MlDsaCosigner
-from comity.ledger.tlog.membership import Step, Verb
+from comity.ledger.tlog.membership import Step, StepAction
 from comity.ledger.tlog.note import NoteSigner, format_vkey
 from comity.ledger.tlog.signed_changes import split_change
 from comity.ledger.tlog.trust import TrustFile, parse_trust_file
@@ -112,7 +112,7 @@ def test_without_a_change_nothing_is_signed_or_stored(validators, tmp_path):
 
 
 def test_voters_end_at_the_raft_entry_that_completed_the_change(validators):
-    size = validators.change(Step(Verb.REMOVE, "kz-kgd-2"))
+    size = validators.change(Step(StepAction.REMOVE, "kz-kgd-2"))
     del validators.keepers["kz-kgd-2"]
     (pin,) = validators.settle().history.pins
     assert (pin.subject, pin.size, pin.root) == ("voters/1", size, validators.chain.root_at(size))
@@ -136,7 +136,7 @@ def test_a_log_key_ends_with_its_overlap_and_other_decisions_are_listed(validato
 
 
 def test_newcomers_from_snapshots_keep_the_pins_of_their_predecessors(validators):
-    validators.change(Step(Verb.DEMOTE, "kz-kgd-2"))
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
     (first,) = validators.settle().history.pins
     added = [validators.ledger.newcomer(side) for side in (KZ, CN)]
     validators.change(*added)
@@ -145,13 +145,15 @@ def test_newcomers_from_snapshots_keep_the_pins_of_their_predecessors(validators
         validators.start(step.name)
     validators.settle()
     old = [name for name in validators.keepers if name not in {step.name for step in added}]
-    validators.change(*(Step(Verb.PROMOTE, step.name) for step in added), *(Step(Verb.REMOVE, name) for name in old))
+    validators.change(
+        *(Step(StepAction.PROMOTE, step.name) for step in added), *(Step(StepAction.REMOVE, name) for name in old)
+    )
     validators.away.update(old)
     assert validators.settle().history.pins[0] == first
 
 
 def test_changes_of_an_earlier_release_get_an_upper_bound(validators):
-    size = validators.change(Step(Verb.DEMOTE, "kz-kgd-2"))
+    size = validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
     validators.rosters.clear()
     for name in list(validators.keepers):
         validators.start(name)
@@ -171,7 +173,7 @@ def test_one_authority_alone_signs_nothing_and_absent_voters_sign_later(validato
 
 
 def test_a_validator_refuses_to_sign_what_its_own_data_does_not_confirm(validators):
-    size = validators.change(Step(Verb.DEMOTE, "kz-kgd-2"))
+    size = validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
     honest, chain = validators.keepers["cn-gacc-1"], validators.chain
     true = validators.ledger.history()
     pin = replace(true.pins[0], size=size, root=chain.root_at(size), time_s=validators.clock.now_ms() // 1000)
@@ -196,7 +198,7 @@ def test_a_validator_refuses_to_sign_what_its_own_data_does_not_confirm(validato
 
 
 def test_the_history_survives_a_restart_and_a_damaged_one_is_fetched_again(validators, tmp_path):
-    validators.change(Step(Verb.DEMOTE, "kz-kgd-2"))
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
     trust = validators.settle()
     assert validators.start("kz-kgd-1").history == trust.history
     stored = tmp_path / "kz-kgd-1" / FILE_NAME

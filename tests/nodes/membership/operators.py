@@ -9,7 +9,7 @@ from typing import Any
 from comity.api.proto import validator_pb2
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Register, Step, Verb
+from comity.ledger.tlog.membership import MembershipRegister, Step, StepAction
 from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
@@ -33,7 +33,7 @@ class Operators:
             authority.name: PrivateKey.from_pem(authority.key("registrar").read_bytes())
             for authority in network.authorities
         }
-        self.register = Register.of_genesis(self.genesis)
+        self.register = MembershipRegister.of_genesis(self.genesis)
         self.notes: list[bytes] = []
 
     def make(self, name: str, like: str, *, party: str | None = None, observer: bool = False) -> NewValidator:
@@ -93,12 +93,12 @@ class Operators:
 
 
 def promote(name: str) -> Step:
-    return Step(Verb.PROMOTE, name)
+    return Step(StepAction.PROMOTE, name)
 
 
 def demote(name: str) -> Step:
-    return Step(Verb.DEMOTE, name)
+    return Step(StepAction.DEMOTE, name)
 
 
 def remove(name: str) -> Step:
-    return Step(Verb.REMOVE, name)
+    return Step(StepAction.REMOVE, name)

@@ -11,7 +11,7 @@ from comity.consensus import (
     encode_change,
 )
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.tlog.membership import Change, Register, Step, newcomer
+from comity.ledger.tlog.membership import MembershipChange, MembershipRegister, Step, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.membership.roster import Roster, change_of
@@ -24,9 +24,9 @@ class Log:
     def __init__(self) -> None:
         self.world = World()
         self.genesis = self.world.genesis
-        self.register = Register.of_genesis(self.genesis)
+        self.register = MembershipRegister.of_genesis(self.genesis)
 
-    def note(self, change: Change, *names: str) -> bytes:
+    def note(self, change: MembershipChange, *names: str) -> bytes:
         data = change.text().encode()
         for name in names or self.world.registrars:
             data = sign_change(data, self.world.registrars[name], self.genesis)
@@ -34,9 +34,11 @@ class Log:
 
     def add(self, name: str = "kz-kgd-3", port: int = 1) -> Step:
         key = format_vkey(VerifierKey(name, COSIGNATURE_V1, NoteSigner.generate().public_key))
-        return newcomer(name, "kz-kgd", f"h:{port}", key)
+        return add_step(name, "kz-kgd", f"h:{port}", key)
 
-    def change(self, *steps: Step, on: Register | None = None, signers: Sequence[str] = ()) -> ConfigurationChange:
+    def change(
+        self, *steps: Step, on: MembershipRegister | None = None, signers: Sequence[str] = ()
+    ) -> ConfigurationChange:
         register = on or self.register
         change = register.change(steps)
         return change_of(register, change, self.note(change, *signers))
@@ -45,7 +47,7 @@ class Log:
         return Entry(1, index, EntryType.CONFIGURATION, encode_change(change))
 
 
-def after(log: Log, change: ConfigurationChange) -> Register:
+def after(log: Log, change: ConfigurationChange) -> MembershipRegister:
     roster = Roster(log.genesis, MemoryStore())
     roster.appended([log.entry(1, change)])
     return roster.register

@@ -13,7 +13,7 @@ import pytest
 from comity.contracts.governance.authority_keys import AuthorityKeys, PendingKey
 from comity.ledger.tlog.checkpoint import Checkpoint, log_signature
 from comity.ledger.tlog.cosignature import cosign
-from comity.ledger.tlog.key_periods import Tenure
+from comity.ledger.tlog.key_periods import KeyPeriod
 from comity.ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity.ledger.tlog.policy import Log, Policy
 from comity.nodes.config import AuthorityEntry, ValidatorConfig
@@ -167,13 +167,13 @@ CHINESE = certificates.create_authority(CN, "CN", NOW)
 HASH = {each: certificate_sha256(each.certificate_pem) for each in (FIRST, SECOND, THIRD, CHINESE)}
 HEIGHT, CHANGED_MS, OVERLAP_MS = 40, 1_800_000_000_000, 60_000
 TENURES = (
-    Tenure(KZ, HASH[FIRST], 0, HEIGHT, CHANGED_MS + OVERLAP_MS),
-    Tenure(KZ, HASH[SECOND], HEIGHT),
+    KeyPeriod(KZ, HASH[FIRST], 0, HEIGHT, CHANGED_MS + OVERLAP_MS),
+    KeyPeriod(KZ, HASH[SECOND], HEIGHT),
 )
-CN_TENURES = (Tenure(CN, HASH[CHINESE], 0),)
+CN_TENURES = (KeyPeriod(CN, HASH[CHINESE], 0),)
 LOG_TENURES = {
-    KZ: (Tenure(KZ, OLD.public_key, 0, HEIGHT, CHANGED_MS + OVERLAP_MS), Tenure(KZ, NEW.public_key, HEIGHT)),
-    CN: (Tenure(CN, CN_KEY.public_key, 0),),
+    KZ: (KeyPeriod(KZ, OLD.public_key, 0, HEIGHT, CHANGED_MS + OVERLAP_MS), KeyPeriod(KZ, NEW.public_key, HEIGHT)),
+    CN: (KeyPeriod(CN, CN_KEY.public_key, 0),),
 }
 
 
@@ -219,13 +219,13 @@ class _Identity:
 
 
 def keys(
-    *kz: Tenure, waiting: tuple[PendingKey, ...] = (), log: dict[str, tuple[Tenure, ...]] | None = None
+    *kz: KeyPeriod, waiting: tuple[PendingKey, ...] = (), log: dict[str, tuple[KeyPeriod, ...]] | None = None
 ) -> AuthorityKeys:
     return AuthorityKeys(log or {KZ: LOG_TENURES[KZ][:1], CN: LOG_TENURES[CN]}, {KZ: kz, CN: CN_TENURES}, (), waiting)
 
 
-ALONE = keys(Tenure(KZ, HASH[FIRST], 0))
-APPROVED = keys(Tenure(KZ, HASH[FIRST], 0), waiting=(PendingKey(KZ, HASH[SECOND], HEIGHT, "kz-kgd/1"),))
+ALONE = keys(KeyPeriod(KZ, HASH[FIRST], 0))
+APPROVED = keys(KeyPeriod(KZ, HASH[FIRST], 0), waiting=(PendingKey(KZ, HASH[SECOND], HEIGHT, "kz-kgd/1"),))
 CHANGED = keys(*TENURES)
 
 

@@ -9,8 +9,8 @@ from typing import Any
 
 from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.tlog.key_periods import Tenure
-from comity.ledger.tlog.membership import Change, Step, Verb, ca_credential, newcomer
+from comity.ledger.tlog.key_periods import KeyPeriod
+from comity.ledger.tlog.membership import MembershipChange, Step, StepAction, add_step, ca_credential
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity.nodes.clock import SystemClock
 from comity.nodes.membership.changes import MAX_WAITING, ChangeState, MembershipCoordinator
@@ -36,7 +36,7 @@ class Ordering:
 async def test_changes_beyond_the_limit_are_refused_and_earlier_ones_are_answered(monkeypatch: Any) -> None:
     monkeypatch.setattr("comity.nodes.membership.changes.COMMIT_TIMEOUT_S", 0.05)
     log = Log()
-    note = log.change(Step(Verb.DEMOTE, "kz-kgd-2")).authorisation
+    note = log.change(Step(StepAction.DEMOTE, "kz-kgd-2")).authorisation
     ordering = Ordering()
     dependencies: Any = SimpleNamespace(
         apply_membership=lambda: None,
@@ -59,9 +59,11 @@ async def test_changes_beyond_the_limit_are_refused_and_earlier_ones_are_answere
 async def test_reusing_the_key_of_a_removed_validator_is_refused_but_a_stored_change_still_loads() -> None:
     log, sent = Log(), []
     key = log.world.cosigners["kz-kgd-2"].public_key
-    back = newcomer("kz-kgd-3", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-3", COSIGNATURE_V1, key)))
+    back = add_step("kz-kgd-3", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-3", COSIGNATURE_V1, key)))
     present = log.register
-    change = Change(present.origin, present.network, 1, present.digest, (Step(Verb.REMOVE, "kz-kgd-2"), back))
+    change = MembershipChange(
+        present.origin, present.network, 1, present.digest, (Step(StepAction.REMOVE, "kz-kgd-2"), back)
+    )
     note = log.note(change)
     ordering = Ordering()
     transport = SimpleNamespace(send=lambda _, envelope: sent.append(envelope.membership_answer))
@@ -83,7 +85,7 @@ async def test_reusing_the_key_of_a_removed_validator_is_refused_but_a_stored_ch
 
 async def test_a_neutral_party_does_not_get_the_ca_that_an_authority_has_by_a_later_decision() -> None:
     log = Log()
-    tenure = Tenure("cn-gacc", sha256(b"new CA").digest(), 7)
+    tenure = KeyPeriod("cn-gacc", sha256(b"new CA").digest(), 7)
     keys: Any = SimpleNamespace(keys=AuthorityKeys({}, {"cn-gacc": (tenure,)}))
     config: Any = SimpleNamespace(peers=())
     identity: Any = SimpleNamespace(further_policy=None)
@@ -92,7 +94,7 @@ async def test_a_neutral_party_does_not_get_the_ca_that_an_authority_has_by_a_la
     changes = MembershipCoordinator(
         dependencies, roster, MembershipView(config, identity, roster, keys), on_removed=lambda _: None
     )
-    change = log.register.change([newcomer("harbour-1", "harbour-trust", "h:1", ca_credential(b"new CA"))])
+    change = log.register.change([add_step("harbour-1", "harbour-trust", "h:1", ca_credential(b"new CA"))])
     outcome = await changes.submit(log.note(change))
     assert (outcome.state, outcome.code) == (ChangeState.REFUSED, "key_used")
     assert "add harbour-1: its CA is the CA of cn-gacc: generate a new one" in outcome.detail
@@ -102,7 +104,7 @@ async def test_a_change_that_follows_an_unknown_one_is_not_refused_locally() -> 
     """We were cut off when it was made."""
     log = Log()
     first = log.change(log.add())
-    second = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), on=after(log, first))
+    second = log.change(Step(StepAction.PROMOTE, "kz-kgd-3"), on=after(log, first))
     dependencies: Any = SimpleNamespace(
         apply_membership=lambda: None, ordering=SimpleNamespace(leading=False, leader=None)
     )
@@ -118,7 +120,7 @@ async def test_a_change_that_follows_one_reported_by_peers_is_forwarded() -> Non
     """We were cut off when that was made, and have not got it in our log yet."""
     log = Log()
     first = log.change(log.add())
-    second = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), on=after(log, first))
+    second = log.change(Step(StepAction.PROMOTE, "kz-kgd-3"), on=after(log, first))
     roster = Roster(log.genesis, MemoryStore())
     assert roster.learn([first.authorisation], "cn-gacc-1")
     dependencies: Any = SimpleNamespace(
@@ -132,7 +134,7 @@ async def test_a_change_that_follows_one_reported_by_peers_is_forwarded() -> Non
 
 def test_a_change_without_all_signatures_is_an_offence_of_the_peer_that_sends_it() -> None:
     log = Log()
-    note = log.change(Step(Verb.DEMOTE, "kz-kgd-2")).authorisation
+    note = log.change(Step(StepAction.DEMOTE, "kz-kgd-2")).authorisation
     offences = MisbehaviourTracker(SystemClock())
     dependencies: Any = SimpleNamespace(apply_membership=lambda: None, offences=offences)
     participation: Any = None

@@ -8,7 +8,7 @@ import pytest
 
 from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.tlog.key_periods import Tenure
+from comity.ledger.tlog.key_periods import KeyPeriod
 from comity.ledger.tlog.membership import Role, parse_step
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.trust import TrustFile
@@ -56,7 +56,7 @@ def test_a_log_key_that_the_own_ledger_names_needs_no_new_policy(operators, conf
     identity, roster = load_identity(config), Roster(operators.genesis, MemoryStore())
 
     def owned_by(authority):
-        return AuthorityKeys({authority: (Tenure(authority, key.public_key, 5),)}, {})
+        return AuthorityKeys({authority: (KeyPeriod(authority, key.public_key, 5),)}, {})
 
     check_against_own_data(config, identity, roster, owned_by("kz-kgd"))
     for keys in (NO_KEYS, owned_by("cn-gacc")):

@@ -8,7 +8,7 @@ from comity.consensus import Membership, begin_change
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.cosignature import cosign
-from comity.ledger.tlog.membership import Register, Role, Step, Verb, newcomer
+from comity.ledger.tlog.membership import MembershipRegister, Role, Step, StepAction, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
 from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.signed_changes import verify_change
@@ -47,16 +47,16 @@ class Renewed:
     def _add(self, authority: str, number: int) -> Step:
         name = f"{authority}-{number}"
         key = format_vkey(VerifierKey(name, COSIGNATURE_V1, self.cosigners[name].public_key))
-        return newcomer(name, authority, f"{authority}:{number}", key)
+        return add_step(name, authority, f"{authority}:{number}", key)
 
-    def _replace(self, register: Register | None, number: int, leaving: int = 0) -> list[Step]:
+    def _replace(self, register: MembershipRegister | None, number: int, leaving: int = 0) -> list[Step]:
         leave = (
             [member.name for member in register.of(Role.VOTER)]
             if register is not None
             else [f"{authority}-{leaving}" for authority in AUTHORITIES]
         )
-        come = [Step(Verb.PROMOTE, f"{authority}-{number}") for authority in AUTHORITIES]
-        return [*come, *(Step(Verb.REMOVE, name) for name in leave)]
+        come = [Step(StepAction.PROMOTE, f"{authority}-{number}") for authority in AUTHORITIES]
+        return [*come, *(Step(StepAction.REMOVE, name) for name in leave)]
 
     def participation(self, each: str) -> MembershipView:
         genesis = self.log.genesis

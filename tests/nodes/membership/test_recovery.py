@@ -11,7 +11,7 @@ from comity.consensus import Configuration, ConfigurationChange, Membership, beg
 from comity.ledger import cbor
 from comity.ledger.errors import Untrue
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.tlog.membership import Step, Verb, appointed
+from comity.ledger.tlog.membership import Step, StepAction, appoint_step
 from comity.nodes.membership.changes import ChangeState, MembershipCoordinator
 from comity.nodes.membership.roster import Roster, configuration_of
 from comity.nodes.ordering.raft_store import decode_membership, encode_membership, membership_to_bytes
@@ -25,7 +25,7 @@ def log() -> Log:
 
 def lost(log: Log, *signers: str) -> ConfigurationChange:
     gone = (name for name, each in log.register.members.items() if each.party == "kz-kgd")
-    return log.change(*(Step(Verb.LOST, name) for name in gone), appointed(log.add()), signers=signers)
+    return log.change(*(Step(StepAction.LOST, name) for name in gone), appoint_step(log.add()), signers=signers)
 
 
 def test_a_recovery_survives_a_restart_until_it_is_committed(log: Log) -> None:
@@ -70,8 +70,8 @@ def test_a_validator_that_lacks_the_preceding_change_takes_part_without_leading(
     first = log.change(log.add("kz-kgd-7", 7))
     after = Roster(log.genesis, MemoryStore())
     after.appended([log.entry(2, first)])
-    gone = [Step(Verb.LOST, name) for name, each in after.register.members.items() if each.party == "kz-kgd"]
-    change = log.change(*gone, appointed(log.add()), on=after.register)
+    gone = [Step(StepAction.LOST, name) for name, each in after.register.members.items() if each.party == "kz-kgd"]
+    change = log.change(*gone, appoint_step(log.add()), on=after.register)
     late = Roster(log.genesis, MemoryStore())
     late.learn([first.authorisation], "cn-gacc-2")
     assert late.learn_recovery(change.authorisation)

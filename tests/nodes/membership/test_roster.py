@@ -23,7 +23,7 @@ from comity.consensus import ChangeStep as RaftStep
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.store.interface import MemoryStore, StoreUnavailable
-from comity.ledger.tlog.membership import Role, Step, Verb, ca_credential, newcomer
+from comity.ledger.tlog.membership import Role, Step, StepAction, add_step, ca_credential
 from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, format_note, format_vkey, parse_note
 from comity.ledger.tlog.signed_changes import sign_change, signer_key
 from comity.nodes.membership.roster import Roster, change_of, configuration_of
@@ -108,7 +108,7 @@ def test_a_follower_accepts_only_the_steps_that_were_signed(log: Log) -> None:
 
 def test_an_old_change_cannot_be_replayed_even_if_the_members_are_the_same_again(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
-    demote, promote = Step(Verb.DEMOTE, "kz-kgd-2"), Step(Verb.PROMOTE, "kz-kgd-2")
+    demote, promote = Step(StepAction.DEMOTE, "kz-kgd-2"), Step(StepAction.PROMOTE, "kz-kgd-2")
     first = log.change(demote)
     second = log.change(promote, on=after(log, first))
     roster.appended([log.entry(1, first), log.entry(2, second)])
@@ -122,7 +122,7 @@ def test_an_old_change_cannot_be_replayed_even_if_the_members_are_the_same_again
 def test_several_changes_in_one_append_are_each_checked_at_their_position(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     first = log.change(log.add())
-    second = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), on=after(log, first))
+    second = log.change(Step(StepAction.PROMOTE, "kz-kgd-3"), on=after(log, first))
     roster.offered(0, [log.entry(1, first), Entry(1, 2, data=b"x"), log.entry(3, second)])
     members = Membership(configuration_of(log.register))
     roster.authorise(first, members)
@@ -133,7 +133,7 @@ def test_several_changes_in_one_append_are_each_checked_at_their_position(log: L
 def test_a_validator_being_removed_stays_known_until_the_commit_also_after_a_restart(log: Log) -> None:
     """By a fresh seed: the one validator of a side did not listen to the leader whose removal it alone had."""
     store = MemoryStore()
-    removal = log.entry(1, log.change(Step(Verb.REMOVE, "cn-gacc-2")))
+    removal = log.entry(1, log.change(Step(StepAction.REMOVE, "cn-gacc-2")))
     before = Membership(configuration_of(log.register))
     roster = Roster(log.genesis, store)
     roster.replay(1, before, [removal])
@@ -147,7 +147,7 @@ def test_notes_from_a_peer_reveal_current_and_removed_members(log: Log) -> None:
     store = MemoryStore()
     roster = Roster(log.genesis, store)
     first = log.change(log.add())
-    second = log.change(Step(Verb.REMOVE, "kz-kgd-2"), on=after(log, first))
+    second = log.change(Step(StepAction.REMOVE, "kz-kgd-2"), on=after(log, first))
     assert roster.learn([first.authorisation, second.authorisation])
     assert not roster.learn([first.authorisation])
     assert "kz-kgd-3" in roster.known()
@@ -181,7 +181,7 @@ def test_notes_that_could_not_be_written_are_accepted_when_resent(log: Log) -> N
 def test_notes_that_are_already_committed_here_are_no_fault_of_the_peer(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     first = log.change(log.add())
-    second = log.change(Step(Verb.REMOVE, "kz-kgd-2"), on=after(log, first))
+    second = log.change(Step(StepAction.REMOVE, "kz-kgd-2"), on=after(log, first))
     roster.appended([log.entry(5, first)])
     roster.record(5)
     assert not roster.learn([first.authorisation], "cn-gacc-1")
@@ -193,7 +193,7 @@ def test_notes_that_are_already_committed_here_are_no_fault_of_the_peer(log: Log
 
 def test_a_signed_change_that_was_never_ordered_removes_nobody_on_the_report_of_one_side(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
-    removal = log.change(Step(Verb.REMOVE, "kz-kgd-2")).authorisation
+    removal = log.change(Step(StepAction.REMOVE, "kz-kgd-2")).authorisation
     assert roster.learn([removal], "cn-gacc-1")
     assert not roster.learn([removal], "cn-gacc-2")
     assert roster.removed("kz-kgd-2") is None, "one authority may lie, with all its machines"
@@ -206,7 +206,7 @@ def test_unknown_peers_named_by_their_own_changes_outvote_a_liar_that_sent_a_los
     roster = Roster(log.genesis, MemoryStore())
     lost, won = log.change(log.add("kz-kgd-8")), log.change(log.add("kz-kgd-9"))
     both = after(log, won)
-    cn = newcomer(
+    cn = add_step(
         "cn-gacc-9", "cn-gacc", "h:9", format_vkey(NoteSigner.generate().verifier("cn-gacc-9", COSIGNATURE_V1))
     )
     notes = [won.authorisation, log.change(cn, on=both).authorisation]
@@ -225,10 +225,10 @@ def test_the_joining_index_of_an_observer_is_known_unless_it_ever_had_another_ro
     add = log.change(log.add())
     roster.appended([log.entry(5, add)])
     assert roster.observer_since("kz-kgd-3") == 5
-    promote = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), on=roster.register)
+    promote = log.change(Step(StepAction.PROMOTE, "kz-kgd-3"), on=roster.register)
     roster.appended([log.entry(7, promote)])
     assert roster.observer_since("kz-kgd-3") is None
-    roster.appended([log.entry(9, log.change(Step(Verb.DEMOTE, "kz-kgd-3"), on=roster.register))])
+    roster.appended([log.entry(9, log.change(Step(StepAction.DEMOTE, "kz-kgd-3"), on=roster.register))])
     assert roster.observer_since("kz-kgd-3") is None, "it had a vote, so it was heard"
     assert roster.observer_since("kz-kgd-1") is None
     assert roster.observer_since("stranger") is None
@@ -236,7 +236,7 @@ def test_the_joining_index_of_an_observer_is_known_unless_it_ever_had_another_ro
 
 def test_notes_from_an_unknown_peer_or_our_own_folder_prove_no_commit(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
-    removal = log.change(Step(Verb.REMOVE, "kz-kgd-2")).authorisation
+    removal = log.change(Step(StepAction.REMOVE, "kz-kgd-2")).authorisation
     roster.learn([removal], "cn-gacc-1")
     roster.learn([removal])
     roster.learn([removal], "kz-kgd-77")
@@ -264,7 +264,7 @@ def test_of_two_changes_with_one_number_the_ordered_one_wins_although_a_liar_was
 def test_a_longer_fork_from_a_liar_does_not_hide_the_shorter_one_that_was_ordered(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     lost, won = log.change(log.add("kz-kgd-8")), log.change(log.add("kz-kgd-9"))
-    more = log.change(Step(Verb.REMOVE, "kz-kgd-2"), on=after(log, lost))
+    more = log.change(Step(StepAction.REMOVE, "kz-kgd-2"), on=after(log, lost))
     roster.learn([lost.authorisation, more.authorisation], "kz-kgd-1")
     for peer in ("cn-gacc-1", "kz-kgd-2"):
         roster.learn([won.authorisation], peer)
@@ -288,7 +288,7 @@ def test_a_snapshot_gives_the_register_its_raft_index(log: Log) -> None:
 
 def test_a_neutral_party_with_an_invalid_ca_certificate_is_not_admitted(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
-    change = log.change(newcomer("harbour-1", "harbour-trust", "h:9", ca_credential(b"no certificate")))
+    change = log.change(add_step("harbour-1", "harbour-trust", "h:9", ca_credential(b"no certificate")))
     assert "bad_certificate" in refused(lambda: roster.offered(0, [log.entry(1, change)]))
 
 
@@ -303,7 +303,7 @@ def test_a_new_voter_makes_nothing_final_before_its_change_is_committed(log: Log
     roster = Roster(log.genesis, MemoryStore())
     first = log.change(log.add())
     register = after(log, first)
-    second = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), Step(Verb.DEMOTE, "kz-kgd-1"), on=register)
+    second = log.change(Step(StepAction.PROMOTE, "kz-kgd-3"), Step(StepAction.DEMOTE, "kz-kgd-1"), on=register)
     before = Membership(configuration_of(register))
     roster.appended([log.entry(1, first)])
     roster.record(1)
@@ -325,7 +325,7 @@ def test_a_peer_that_lacks_hundreds_of_changes_is_sent_all_of_them(log: Log) -> 
     told, shown = Roster(log.genesis, MemoryStore()), Roster(log.genesis, MemoryStore())
     register = log.register
     for number in range(1, 301):
-        step = Step(Verb.DEMOTE if number % 2 else Verb.PROMOTE, "kz-kgd-2")
+        step = Step(StepAction.DEMOTE if number % 2 else StepAction.PROMOTE, "kz-kgd-2")
         told.appended([log.entry(number, log.change(step, on=register))])
         register = told.register
     told.record(300)
@@ -355,10 +355,10 @@ def test_a_registrar_key_added_by_a_change_can_sign_the_next_one_in_the_log_afte
 ) -> None:
     deputy = PrivateKey.generate()
     signer = signer_key("kz-kgd/deputy", deputy.public.cose_key)
-    first = log.change(log.add(), Step(Verb.TRUST, "kz-kgd", signer=signer))
+    first = log.change(log.add(), Step(StepAction.TRUST, "kz-kgd", signer=signer))
     assert [step.member for step in first.steps] == ["kz-kgd-3"]  # who signs is nothing to the order
     register = after(log, first)
-    change = register.change([Step(Verb.REMOVE, "kz-kgd-3")])
+    change = register.change([Step(StepAction.REMOVE, "kz-kgd-3")])
     note = change.text().encode()
     for key in (deputy, log.world.registrars["cn-gacc"]):
         note = sign_change(note, key, register)
@@ -371,7 +371,7 @@ def test_a_registrar_key_added_by_a_change_can_sign_the_next_one_in_the_log_afte
     newcomer_roster.learn([first.authorisation, note])
     assert newcomer_roster.newest_number == 2
     # The same signatures under the register of genesis are nothing.
-    alone = log.register.change([Step(Verb.REMOVE, "kz-kgd-2")])
+    alone = log.register.change([Step(StepAction.REMOVE, "kz-kgd-2")])
     by_deputy = sign_change(alone.text().encode(), log.world.registrars["cn-gacc"], log.register)
     forged = b"".join([by_deputy, note.splitlines(keepends=True)[-2]])
     with pytest.raises(LedgerError):

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Register, Role
+from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.config import ConfigError, load_gateway_config, load_validator_config
@@ -236,7 +236,7 @@ def test_only_a_log_key_that_the_policy_file_names_is_accepted(fresh: Network) -
     with pytest.raises(ConfigError, match="use an updated trust file"):
         load_identity(load_validator_config(config))
     genesis = Genesis.decode(fresh.genesis.read_bytes())
-    voters = Register.of_genesis(genesis).of(Role.VOTER)
+    voters = MembershipRegister.of_genesis(genesis).of(Role.VOTER)
     (config.parent / "network.policy").write_text(policy_of_members(genesis, "kz-kgd", voters, key.public_key))
     assert [each.public_key for each in load_identity(load_validator_config(config)).log_keys] == [key.public_key]
 

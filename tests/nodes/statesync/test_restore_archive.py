@@ -20,8 +20,8 @@ from comity.ledger.store.interface import Batch, Store
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature, log_verifier, parse_checkpoint
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.entry import BlockRecord, Genesis
-from comity.ledger.tlog.membership import Register, Role, Step, Verb
-from comity.ledger.tlog.membership import newcomer as member
+from comity.ledger.tlog.membership import MembershipRegister, Role, Step, StepAction
+from comity.ledger.tlog.membership import add_step as member
 from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, format_note, format_vkey, parse_note
 from comity.ledger.tlog.policy import Log, format_policy, parse_policy
 from comity.ledger.tlog.signed_changes import sign_change
@@ -307,11 +307,11 @@ def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_
     registrars = [PrivateKey.from_pem(each.key("registrar").read_bytes()) for each in network.authorities]
     signers = {f"{each.name}-9": NoteSigner.generate() for each in network.authorities}
     keys = {name: format_vkey(key.verifier(name, COSIGNATURE_V1)) for name, key in signers.items()}
-    old = [Step(Verb.REMOVE, each.name) for each in network.validators]
-    register, notes = Register.of_genesis(genesis), []
+    old = [Step(StepAction.REMOVE, each.name) for each in network.validators]
+    register, notes = MembershipRegister.of_genesis(genesis), []
     for steps in (
         [member(name, name.removesuffix("-9"), f"h:{port}", keys[name]) for port, name in enumerate(keys, 1)],
-        [*(Step(Verb.PROMOTE, name) for name in keys), *old],
+        [*(Step(StepAction.PROMOTE, name) for name in keys), *old],
     ):
         change = register.change(steps)
         notes.append(change.text().encode())

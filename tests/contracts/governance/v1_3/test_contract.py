@@ -17,7 +17,7 @@ from comity.contracts.kernel.parameters import PARAMETERS, encode_parameter, par
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.releases import ReleaseNeeded, upcoming_unsupported_versions
 from comity.ledger.cbor import encode
-from comity.ledger.tlog.membership import MAX_NUMBER, Register, newcomer
+from comity.ledger.tlog.membership import MAX_NUMBER, MembershipRegister, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
@@ -433,7 +433,7 @@ def test_since_version_3_a_wrong_number_does_not_block_later_membership_changes(
     """Both sides had signed a change with the highest number that there is."""
     ledger.under("governance", version)
     key = format_vkey(VerifierKey("kz-kgd-3", COSIGNATURE_V1, NoteSigner.generate().public_key))
-    first = Register.of_genesis(genesis()).change([newcomer("kz-kgd-3", "kz-kgd", "kz.example:7000", key)])
+    first = MembershipRegister.of_genesis(genesis()).change([add_step("kz-kgd-3", "kz-kgd", "kz.example:7000", key)])
     working = WorkingSet(ledger.state)
     working.put("governed/membership", (MAX_NUMBER, "kz-kgd/typo"))
     ctx: Any = SimpleNamespace(working=working, record=None)

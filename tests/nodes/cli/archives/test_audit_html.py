@@ -9,7 +9,7 @@ import pytest
 
 from comity.contracts.queries.audit_figures import AuditStatistics, DurationHistogram
 from comity.contracts.queries.dwell import INTERVALS
-from comity.ledger.audit.report import AuditReport, Check, Fault
+from comity.ledger.audit.report import AuditCheck, AuditReport, Fault
 from comity.nodes.cli.archives.audit_html import MAX_BARS, AuditPageHeader, audit_page
 
 HEADING = AuditPageHeader("archive", "kz.policy", "00" * 32, "comity 0.1.0 test")
@@ -71,13 +71,13 @@ def test_the_page_shows_the_checks_the_signers_and_the_verdict() -> None:
     assert "The archive is valid." in shape.text
     assert "1\u202f234\u202f567 entries" in shape.text
     assert all(name in shape.text for name in ("kz-kgd-1", "did not cosign", "no change since", "comity.example/a"))
-    assert shape.text.count("holds") >= len(Check)
+    assert shape.text.count("holds") >= len(AuditCheck)
     assert shape.tags.count("svg") == 1 + len(INTERVALS)
 
 
 def test_faults_are_listed_with_their_entries_up_to_a_limit_and_then_counted() -> None:
-    faults = tuple(Fault(Check.TILES, f"fault {n}", entry=n, file="tile/0/000") for n in range(1005))
-    shape = Shape(audit_page(report(faults=faults, uncounted={Check.TILES: 7}), filled(), HEADING))
+    faults = tuple(Fault(AuditCheck.TILES, f"fault {n}", entry=n, file="tile/0/000") for n in range(1005))
+    shape = Shape(audit_page(report(faults=faults, uncounted={AuditCheck.TILES: 7}), filled(), HEADING))
     assert "The archive is invalid." in shape.text
     assert "Faults found: 1\u202f012" in shape.text
     assert "fault 999" in shape.text
@@ -92,7 +92,7 @@ def test_text_from_an_archive_is_escaped() -> None:
             origin=HOSTILE,
             signed={HOSTILE: 5},
             missing=(HOSTILE,),
-            faults=(Fault(Check.ENTRIES, HOSTILE, entry=1, file=HOSTILE),),
+            faults=(Fault(AuditCheck.ENTRIES, HOSTILE, entry=1, file=HOSTILE),),
             not_comparable_from=3,
             not_comparable_because=HOSTILE,
             membership=((HOSTILE,),),

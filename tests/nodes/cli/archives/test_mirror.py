@@ -16,7 +16,7 @@ import pytest
 from comity.api.problems import type_of
 from comity.contracts.replay import ContractReplay
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.run import Check, audit_archive
+from comity.ledger.audit.run import AuditCheck, audit_archive
 from comity.ledger.evidence.bundle import decode_evidence
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.checkpoint import Checkpoint
@@ -198,7 +198,7 @@ def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_
     assert files(mine) == files(replaced.after)
     assert audit_archive(mine, replaced.policies["new"], ContractReplay()).faults == ()
     found = audit_archive(mine, replaced.policies["old"], ContractReplay()).faults
-    assert [fault.check for fault in found] == [Check.LOG_SIGNATURE]
+    assert [fault.check for fault in found] == [AuditCheck.LOG_SIGNATURE]
 
 
 def test_a_mirror_runs_until_stopped_and_survives_an_outage(

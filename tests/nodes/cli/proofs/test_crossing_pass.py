@@ -11,7 +11,7 @@ import pytest
 import segno
 from click.testing import CliRunner, Result
 
-from comity.contracts.documents.pass_code import code_of
+from comity.contracts.documents.pass_code import encode_pass_code
 from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from comity.nodes.cli import comity
 from comity.nodes.cli.proofs.crossing_pass import QR_SCALE
@@ -113,7 +113,9 @@ def test_a_container_number_is_accepted_as_it_is_painted(gate: Path) -> None:
 @pytest.mark.parametrize("command", [("pass", "verify"), ("pass", "show"), ("verify",)])
 def test_a_scanner_with_a_russian_keyboard_layout_gives_no_verdict(gate: Path, command: tuple[str, ...]) -> None:
     keys = str.maketrans({latin: russian for russian, latin in RUSSIAN_KEYS.items()})
-    (gate / "scanned.txt").write_text(code_of((gate / "a.pass").read_bytes()).translate(keys), encoding="utf-8")
+    (gate / "scanned.txt").write_text(
+        encode_pass_code((gate / "a.pass").read_bytes()).translate(keys), encoding="utf-8"
+    )
     policy = () if command[-1] == "show" else ("--policy", "kz.policy")
     result = run(*command, "scanned.txt", *policy)
     assert "switch the keyboard to English and scan again" in result.output
@@ -135,7 +137,7 @@ def test_the_qr_code_contains_the_pass_and_nothing_is_overwritten(gate: Path, su
     result = run("pass", "show", "a.pass", "--qr", f"a.{suffix}")
     assert result.exit_code == EXIT_OK, result.output
     assert "QR code of version" in result.output
-    code = segno.make_qr(code_of((gate / "a.pass").read_bytes()), mode="alphanumeric", error="l")
+    code = segno.make_qr(encode_pass_code((gate / "a.pass").read_bytes()), mode="alphanumeric", error="l")
     drawn = BytesIO()
     code.save(drawn, kind=suffix, scale=QR_SCALE)
     assert (gate / f"a.{suffix}").read_bytes() == drawn.getvalue()
@@ -146,7 +148,7 @@ def test_the_qr_code_contains_the_pass_and_nothing_is_overwritten(gate: Path, su
 
 
 def test_what_a_scanner_types_is_shown_and_verified_as_the_pass_is(gate: Path) -> None:
-    (gate / "scanned.txt").write_text(code_of((gate / "a.pass").read_bytes()) + "\n")
+    (gate / "scanned.txt").write_text(encode_pass_code((gate / "a.pass").read_bytes()) + "\n")
     assert run("pass", "verify", "scanned.txt", "--policy", "kz.policy", "--at", AT, *SEEN).exit_code == EXIT_OK
     assert FACTS.vehicle in run("pass", "show", "scanned.txt").output
 

@@ -12,7 +12,7 @@ from click.testing import CliRunner, Result
 
 from comity.ledger.algorithms import ES256, PrivateKey
 from comity.ledger.statement import parse_statement, sign_statement
-from comity.ledger.tlog.membership import Register, Role
+from comity.ledger.tlog.membership import MembershipRegister, Role
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity.nodes.cli import comity
 from comity.nodes.cli.registrar import governance as commands
@@ -163,7 +163,7 @@ def test_a_validator_is_not_proposed_as_an_extra_cosigner(
     signer: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """Its one signature would count twice, so the policy would silently omit it."""
-    register = Register.of_genesis(genesis())
+    register = MembershipRegister.of_genesis(genesis())
     member = register.of(Role.VOTER)[0]
     shown = Shown(proposing(LACKING), LACKING)
     monkeypatch.setattr(shown, "membership", lambda: {"text": register.text()}, raising=False)

@@ -17,7 +17,7 @@ from comity.api.problems import type_of
 from comity.consensus import DropReason
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Change, Register, Role, Step, Verb, newcomer
+from comity.ledger.tlog.membership import MembershipChange, MembershipRegister, Role, Step, StepAction, add_step
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.signed_changes import sign_change
@@ -45,7 +45,7 @@ class Office:
             authority.name: PrivateKey.from_pem(authority.key("registrar").read_bytes())
             for authority in self.network.authorities
         }
-        self.register = Register.of_genesis(self.genesis)
+        self.register = MembershipRegister.of_genesis(self.genesis)
         made = make_new_validator(
             directory / "kz-kgd-3",
             name="kz-kgd-3",
@@ -55,7 +55,7 @@ class Office:
         )
         self.add = made.step
 
-    def note(self, change: Change, *names: str) -> bytes:
+    def note(self, change: MembershipChange, *names: str) -> bytes:
         data = change.text().encode()
         for name in names:
             data = sign_change(data, self.keys[name], self.genesis)
@@ -114,11 +114,11 @@ def test_a_change_that_somebody_has_not_signed_names_who_is_missing(office: Offi
 
 def test_a_change_that_reuses_a_removed_key_is_neither_signed_nor_valid(office: Office) -> None:
     present, leaving = office.register, office.register.members["kz-kgd-2"]
-    back = newcomer(
+    back = add_step(
         "kz-kgd-9", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-9", COSIGNATURE_V1, leaving.cosigner_key))
     )
-    steps = (Step(Verb.REMOVE, leaving.name), back)
-    change = Change(present.origin, present.network, 1, present.digest, steps)
+    steps = (Step(StepAction.REMOVE, leaving.name), back)
+    change = MembershipChange(present.origin, present.network, 1, present.digest, steps)
     file = office.file("back.change", change.text().encode())
     key = office.network.authorities[0].key("registrar")
     signed = run("sign", file, "--genesis", office.genesis_path, "--key", key)
@@ -177,7 +177,7 @@ def test_without_changes_the_policy_equals_the_initial_one(office: Office) -> No
 
 
 def test_the_policy_names_only_current_voters(office: Office) -> None:
-    promoted, removed = Step(Verb.PROMOTE, "kz-kgd-3"), Step(Verb.REMOVE, "kz-kgd-2")
+    promoted, removed = Step(StepAction.PROMOTE, "kz-kgd-3"), Step(StepAction.REMOVE, "kz-kgd-2")
 
     def names(*steps: Step) -> set[str]:
         result = policy(office, office.chain(*steps))

@@ -10,9 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.parsing.codes import code_digits, hash_digits
-from comity.ledger.parsing.json_text import JsonText, json_lines_of, json_of
-from comity.ledger.parsing.table import table_of
-from comity.ledger.parsing.text import NotUnderstood, filled_lines, text_of
+from comity.ledger.parsing.json_text import JsonText, parse_json_lines, parse_json_text
+from comity.ledger.parsing.table import parse_csv_table
+from comity.ledger.parsing.text import UnparsableInput, decode_text, non_empty_lines
 from comity.ledger.parsing.toml_text import TomlText
 
 LETTER = "Астык Агро\n\n塔城面粉厂\n"
@@ -22,8 +22,8 @@ LETTER = "Астык Агро\n\n塔城面粉厂\n"
 @pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])
 def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_end: str) -> None:
     data = ("a" + LETTER).replace("\n", line_end).encode(codec)
-    assert text_of(data) == "a" + LETTER
-    assert list(filled_lines(text_of(data))) == [(1, "aАстык Агро"), (3, "塔城面粉厂")]
+    assert decode_text(data) == "a" + LETTER
+    assert list(non_empty_lines(decode_text(data))) == [(1, "aАстык Агро"), (3, "塔城面粉厂")]
 
 
 @pytest.mark.parametrize(
@@ -38,21 +38,26 @@ def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_e
     ],
 )
 def test_binary_formats_are_named_in_the_error(data: bytes, says: str) -> None:
-    with pytest.raises(NotUnderstood, match=says):
-        text_of(data)
+    with pytest.raises(UnparsableInput, match=says):
+        decode_text(data)
 
 
 def test_a_wrong_byte_after_a_very_long_line_is_found_at_once() -> None:
-    with pytest.raises(NotUnderstood, match="line 2: is not UTF-8"):
-        text_of(b"\n" + b"a" * 4_000_000 + b"\xff ")
+    with pytest.raises(UnparsableInput, match="line 2: is not UTF-8"):
+        decode_text(b"\n" + b"a" * 4_000_000 + b"\xff ")
 
 
 @given(st.binary(max_size=60))
 def test_any_bytes_raise_at_most_one_class_of_error(data: bytes) -> None:
-    for read in (text_of, json_of, lambda raw: TomlText(raw).values, lambda raw: list(json_lines_of(raw))):
+    for read in (
+        decode_text,
+        parse_json_text,
+        lambda raw: TomlText(raw).values,
+        lambda raw: list(parse_json_lines(raw)),
+    ):
         try:
             read(data)
-        except NotUnderstood:
+        except UnparsableInput:
             continue
 
 
@@ -77,13 +82,13 @@ def test_any_bytes_raise_at_most_one_class_of_error(data: bytes) -> None:
     ],
 )
 def test_json_errors_name_the_line_and_field(text: str, says: str) -> None:
-    with pytest.raises(NotUnderstood) as caught:
-        json_of(text)
+    with pytest.raises(UnparsableInput) as caught:
+        parse_json_text(text)
     assert says in str(caught.value)
 
 
 def test_a_fraction_of_zeros_is_an_integer() -> None:
-    assert json_of('{"mass_g": 24500000.0, "n": -3.00}') == {"mass_g": 24_500_000, "n": -3}
+    assert parse_json_text('{"mass_g": 24500000.0, "n": -3.00}') == {"mass_g": 24_500_000, "n": -3}
 
 
 @given(
@@ -94,7 +99,7 @@ def test_a_fraction_of_zeros_is_an_integer() -> None:
     )
 )
 def test_good_json_is_what_the_standard_parser_makes_of_it(value: Any) -> None:
-    assert json_of(json.dumps(value, indent=1).encode()) == value
+    assert parse_json_text(json.dumps(value, indent=1).encode()) == value
 
 
 def test_a_field_is_found_again_in_the_text() -> None:
@@ -107,10 +112,10 @@ def test_the_line_of_a_field_is_found_at_once_behind_a_list_with_wide_gaps() -> 
 
 
 def test_empty_lines_in_json_lines_are_skipped() -> None:
-    assert list(json_lines_of(b'\xef\xbb\xbf{"a": 1}\r\n\r\n{"a": 2}\r\n \r\n')) == [(1, {"a": 1}), (3, {"a": 2})]
-    assert list(json_lines_of(b'[{"a": 1},\n {"a": 2}]')) == [(1, {"a": 1}), (2, {"a": 2})]
-    with pytest.raises(NotUnderstood, match="line 3, column 7: is not JSON"):
-        list(json_lines_of(b'{"a": 1}\n\n{"a": }\n'))
+    assert list(parse_json_lines(b'\xef\xbb\xbf{"a": 1}\r\n\r\n{"a": 2}\r\n \r\n')) == [(1, {"a": 1}), (3, {"a": 2})]
+    assert list(parse_json_lines(b'[{"a": 1},\n {"a": 2}]')) == [(1, {"a": 1}), (2, {"a": 2})]
+    with pytest.raises(UnparsableInput, match="line 3, column 7: is not JSON"):
+        list(parse_json_lines(b'{"a": 1}\n\n{"a": }\n'))
 
 
 def test_toml_is_the_same_with_a_mark_and_windows_line_ends_and_faults_have_lines() -> None:
@@ -119,11 +124,11 @@ def test_toml_is_the_same_with_a_mark_and_windows_line_ends_and_faults_have_line
         document = TomlText(data)
         assert document.values == {"name": "бахты", "peers": [{"name": "a"}, {"name": "b"}]}
         assert document.line_of("peers[1].name") == 6
-    with pytest.raises(NotUnderstood, match="line 2, column 5: is not TOML"):
+    with pytest.raises(UnparsableInput, match="line 2, column 5: is not TOML"):
         TomlText("a = 1\nb = \n")
-    with pytest.raises(NotUnderstood, match="line 1, column 5: is not TOML: expected a straight quotation mark"):
+    with pytest.raises(UnparsableInput, match="line 1, column 5: is not TOML: expected a straight quotation mark"):
         TomlText("a = “bakhty”")
-    with pytest.raises(NotUnderstood, match="is not TOML"):
+    with pytest.raises(UnparsableInput, match="is not TOML"):
         TomlText(f"a = {'9' * 5000}")
 
 
@@ -141,7 +146,7 @@ COLUMNS = {"code": ("code",), "name": ("name", "description")}
     ],
 )
 def test_a_table_is_the_same_however_it_is_separated_and_headed(text: str) -> None:
-    rows = [row for _, row in table_of(text.encode(), COLUMNS, ("code", "name"))]
+    rows = [row for _, row in parse_csv_table(text.encode(), COLUMNS, ("code", "name"))]
     assert rows == [{"code": "01", "name": "Horses"}, {"code": "02", "name": "Meat, fresh"}]
 
 
@@ -157,8 +162,8 @@ def test_a_table_is_the_same_however_it_is_separated_and_headed(text: str) -> No
     ],
 )
 def test_table_errors_name_the_line(text: str, says: str) -> None:
-    with pytest.raises(NotUnderstood) as caught:
-        list(table_of(text.encode(), COLUMNS, ("code", "name")))
+    with pytest.raises(UnparsableInput) as caught:
+        list(parse_csv_table(text.encode(), COLUMNS, ("code", "name")))
     assert says.replace(".code.", "(code)").replace(".name or description.", "(name or description)") in str(
         caught.value
     )
@@ -200,12 +205,12 @@ def test_a_hash_is_taken_as_programs_print_it() -> None:
     ],
 )
 def test_a_code_that_a_spreadsheet_has_damaged_is_refused_with_advice(written: str, says: str) -> None:
-    with pytest.raises(NotUnderstood) as caught:
+    with pytest.raises(UnparsableInput) as caught:
         code_digits(written, (6, 10))
     assert says in str(caught.value)
 
 
 def test_a_long_row_of_digits_is_refused_at_once() -> None:
     """Searching it from each of its digits would take minutes."""
-    with pytest.raises(NotUnderstood, match="expected a code of 6 or 10 digits"):
+    with pytest.raises(UnparsableInput, match="expected a code of 6 or 10 digits"):
         code_digits("1" * 200_000, (6, 10))
