@@ -96,7 +96,8 @@ def test_every_command_of_the_page_is_one_that_the_program_takes() -> None:
     for words in documented_commands(PAGE):
         command: click.Command = comity
         context = click.Context(comity, info_name="comity")
-        rest = list(words[1:])
+        # `--ledger` reads its file while parsing, and also takes the file's SHA-256.
+        rest = ["ab" * 32 if word == "border/genesis.cbor" else word for word in words[1:]]
         while isinstance(command, click.Group):
             found = command.get_command(context, rest.pop(0))
             assert found is not None, words
