@@ -4,8 +4,7 @@ A declaration of 300 t may travel on ten trucks over three days, so its record k
 The contract `escort` calls these functions:
 
 - `record_loading`: the goods are loaded, or their mass has changed. Call it at the start too, for plans that were
-  loaded before
-  mass was tracked.
+  loaded before mass was tracked.
 - `cancel_loading`: the plan is abandoned, or the goods returned before they counted as an exit.
 - `record_exit`: the movement has ended on the partner's side.
 - `revert_exit`: an exit is reverted, and the goods may leave again.

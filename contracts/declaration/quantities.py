@@ -3,7 +3,7 @@
 A decimal number is text in one canonical form (`24.5`, never `24.50` or `2.45e1`), so that equal numbers have equal
 hashes. Arithmetic uses integers of millionths: no float, and no `decimal` context that a caller could change.
 
-Does not: know which unit codes exist. UN/ECE Recommendation 20 lists them.
+Whether a unit code exists is not checked here. UN/ECE Recommendation 20 lists the codes.
 """
 
 from __future__ import annotations

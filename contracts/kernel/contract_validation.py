@@ -40,7 +40,7 @@ class InvalidContract(Exception):
 
 
 def check_contract(contract: Contract) -> None:
-    """Raise NotWellFormed unless the contract's definition is complete and consistent."""
+    """Raise InvalidContract unless the contract's definition is complete and consistent."""
     for problem in find_problems(contract):
         raise InvalidContract(f"contract {contract.name} version {contract.version}: {problem}")
 

@@ -78,7 +78,7 @@ class AuditStatistics:
     _pending: list[Statement] = field(default_factory=list)
     _passages: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
     _contracts: set[str] = field(default_factory=set)
-    _finished: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
+    _over: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
 
     def observe(self, chunk: CheckedBundle, skip: int) -> None:
         """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""
@@ -114,12 +114,12 @@ class AuditStatistics:
         return name
 
     def _follow(self, statement: Statement, time_ms: int) -> None:
-        before = self._passages.pop(statement.sub, None) or self._finished.pop(statement.sub, None)
+        before = self._passages.pop(statement.sub, None) or self._over.pop(statement.sub, None)
         after, measured, undone = advance_state(before, statement, time_ms)
         if after is not None and after.passage is None:
-            self._finished[statement.sub] = after
-            if len(self._finished) > MAX_FINISHED_PASSAGES:
-                self._finished.popitem(last=False)
+            self._over[statement.sub] = after
+            if len(self._over) > MAX_FINISHED_PASSAGES:
+                self._over.popitem(last=False)
         elif after is not None:
             self._passages[statement.sub] = after
             if len(self._passages) > MAX_PASSAGES:
