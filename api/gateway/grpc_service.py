@@ -54,6 +54,7 @@ STATUS_CODES = {
     # Not RESOURCE_EXHAUSTED, which clients treat as retryable.
     413: grpc.StatusCode.INVALID_ARGUMENT,
     415: grpc.StatusCode.INVALID_ARGUMENT,
+    416: grpc.StatusCode.OUT_OF_RANGE,
     422: grpc.StatusCode.INVALID_ARGUMENT,
     429: grpc.StatusCode.RESOURCE_EXHAUSTED,
     500: grpc.StatusCode.INTERNAL,

@@ -356,7 +356,7 @@ def _client(key: PrivateKey, answers: Iterator[httpx.Response], seen: list[httpx
         seen.append(request)
         return next(answers)
 
-    signer = TokenSigner(key, participant=TRUCK, origin=ORIGIN)
+    signer = TokenSigner(key, participant=TRUCK, origin=ORIGIN, genesis_sha256=bytes(32))
     transport = httpx.MockTransport(handle)
     return Client("http://gateway", signer=signer, transport=transport, sleep=lambda seconds: None)
 
