@@ -52,7 +52,7 @@ def test_a_device_keeps_its_outbox_across_restarts_and_locks_it(tmp_path):
     program = """
 import time
 from pathlib import Path
-from comity.api.client.outbox import OutboxTaken
+from comity.api.client.outbox import OutboxLocked
 from comity.client import OnboardDevice, private_key
 def device():
     return OnboardDevice("kz/truck/t-001", private_key("truck.key"), Path("outbox"), clock_s=time.time)
@@ -61,7 +61,7 @@ fix = {"at_ms": time.time_ns() // 1_000_000, "latitude_udeg": 46_660_000, "longi
 truck.sign("escort.position", "26KZ000000000001J9", {"fix": fix})
 try:
     device()
-except OutboxTaken:
+except OutboxLocked:
     print("locked", truck.waiting)
 """
     assert [run_like_windows(program, folder=tmp_path) for _ in range(2)] == ["locked 1\n", "locked 2\n"]

@@ -52,7 +52,7 @@ class BridgedFleet:
             killed = f"; it was killed {self.bridge.killed} times" if self.bridge.killed > 1 else "; it was killed once"
             step.detail = (
                 f"{format_count(places_in_all, 'place')} of {format_count(len(self.trucks), 'truck')} in "
-                f"{format_count(kinds.total(), 'statement')}, and none by the trucks{killed if self.bridge.killed else ''}"
+                f"{format_count(kinds.total(), 'statement')}, none by trucks{killed if self.bridge.killed else ''}"
             )
 
 

@@ -40,7 +40,7 @@ INCIDENT_CYCLE_TRIPS: Final = (
 )
 WAITING_MAX: Final = 3
 BROKEN, DIFFERS, WAITS = 1, 3, 5
-DISPUTED_MASS_SHARE: Final = 0.97  # of the mass; more than any tolerance allows
+DISPUTED_MASS_SHARE: Final = 0.97  # the shortfall exceeds every tolerance
 UNDER_WAY: Final = (
     "planned",
     "loaded",

@@ -246,7 +246,7 @@ async def _cross(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> 
             waiting = sum(device.waiting for device in stage.devices.values())
             require(waiting == 0, f"{waiting} statements are still waiting")
             step.detail = (
-                f"{format_count(len(run.script.crossings), 'crossing')}; {run.records.signed} statements signed in all, "
+                f"{format_count(len(run.script.crossings), 'crossing')}; {run.records.signed} statements signed, "
                 f"{run.records.final} final, {run.records.resent} times sent again"
             )
             step.summary = f"Crossings: {len(run.script.crossings)} completed, {run.records.final} statements final"

@@ -57,7 +57,7 @@ def test_a_step_that_does_not_hold_is_named_and_makes_the_run_fail(
     out = tmp_path / "out"
     assert run_demo(DemoOptions(out=out, json=True)) == 1
     shown = capsys.readouterr()
-    assert "step network did not hold: no space left on device" in shown.err
+    assert "step network failed: no space left on device" in shown.err
     report = json.loads(shown.out)
     assert report == json.loads((out / "report.json").read_text())
     assert (report["ok"], report["steps"][-1]["name"], report["steps"][-1]["ok"]) == (False, "network", False)
