@@ -3,9 +3,9 @@
 Only the gateway uses them. Contracts check only the form of a code, because two validators with different tables would
 get different states.
 
-Promises: a table that cannot be read is refused, with the file, and the line if there is one.
+Guarantees: a table that cannot be read is refused, with the file, and the line if there is one.
 
-Does not: check codes about which a table says nothing: places of a country without any row, local posts, which have no
+Codes that a table does not cover are not checked: places of a country without any row, local posts, which have no
 UN/LOCODE, and chapters 98 and 99 without rows, because each country fills these itself. Without tables, nothing is
 checked. Whether a code that is not listed is refused or only reported, `api.gateway.reference_check` decides; it also
 reads changed files again.

@@ -2,13 +2,13 @@
 
 The copier reads the log at its own validators, queues each file that the gateway lacks, and fetches it in parts.
 
-Promises: a file is stored only if it has the hash in the statement. After a restart or a lost connection, copying
+Guarantees: a file is stored only if it has the hash in the statement. After a restart or a lost connection, copying
 resumes where it stopped, also within a file. A file that was erased or has expired here is never copied back. The
 copier only reads: it sends its token only while its participant has no role but `auditor`, and the token is valid only
 at the gateways of the source's authority.
 
-Does not: trust a source, or copy files that no final statement names. It stops asking for a file that no source has had
-for `_GIVE_UP_MS`, until a reader asks for it.
+It trusts no source, and copies no files that no final statement names. It stops asking for a file that no source has
+had for `_GIVE_UP_MS`, until a reader asks for it.
 """
 
 from __future__ import annotations

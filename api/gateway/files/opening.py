@@ -3,11 +3,11 @@
 The gateway opens for the officers and the customs system of its own authority, and for the declarant. The other
 authority's officers use their own gateway. Auditors, registrars and carriers are refused.
 
-Promises: every opening is in the log on the disk before the caller gets anything; if the log cannot be written, nothing
-is returned. A file is opened only for the declaration that it is about, and only if a statement about that declaration
-names it. Callers who may not see the declaration get `not_found`, whatever is stored here.
+Guarantees: every opening is in the log on the disk before the caller gets anything; if the log cannot be written,
+nothing is returned. A file is opened only for the declaration that it is about, and only if a statement about that
+declaration names it. Callers who may not see the declaration get `not_found`, whatever is stored here.
 
-Does not: write anything readable to the disk.
+No decrypted data is written to the disk.
 """
 
 from __future__ import annotations
