@@ -4,7 +4,7 @@ Guarantees: the first byte separates leaf hashes from node hashes. A proof verif
 its sizes and leads from its start to the root. Proofs and roots are computed from stored tiles alone (C2SP tlog-tiles:
 256 hashes, eight levels of the tree each). A `Frontier` appends entries with at most 64 hashes in memory.
 
-Does not: store anything. The caller supplies the function that reads a tile.
+Nothing is stored here. The caller supplies the function that reads a tile.
 """
 
 from __future__ import annotations

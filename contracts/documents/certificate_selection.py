@@ -2,14 +2,15 @@
 
 While all statements fit, all are selected. Otherwise the certificate is abridged, and has:
 
-- the statements that the story replays: those that changed the movement or a declaration, without round trips (offered,
+- the statements that the history replays: those that changed the movement or a declaration, without round trips
+  (offered,
   refused, offered again) and without changes that the next statement overwrote;
 - the first and the last of the other statements of each signer and kind, so that a flood crowds out only its own kind;
 - the number of omitted statements, by subject and kind.
 
-Guarantees: after every replayed statement, the abridged story is exactly where the full story was. If even those
-statements do not fit, the largest declarations are no longer replayed; then the story stops early, and the certificate
-says so. The selection depends on the statements alone. Memory does not grow with the number of statements.
+Guarantees: after every replayed statement, the abridged history is exactly where the full history was. If even those
+statements do not fit, the largest declarations are no longer replayed; then the history stops early, and the
+certificate says so. The selection depends on the statements alone. Memory does not grow with the number of statements.
 """
 
 from __future__ import annotations
@@ -171,7 +172,7 @@ class StatementSelector:
         story = self._story
         incidents = self._counts[self._mrn, "escort.incident"]
         if story is None or not story.plan or (record is not None and differences(story, record, incidents)):
-            # The contract accepted something that the story does not follow. Only the plan is certain.
+            # The contract accepted something that the history does not follow. Only the plan is certain.
             return self._abridged([self._plan] if self._plan is not None else [], is_partial=True)
         if self._all is not None:
             return Selection(tuple(self._all), None)
@@ -206,7 +207,7 @@ class StatementSelector:
         return True
 
     def _replay(self, subjects: Collection[str]) -> tuple[list[Selected], str | None]:
-        """Replay the paths of these subjects while they fit and agree with the full story.
+        """Replay the paths of these subjects while they fit and agree with the full history.
 
         Return the replayed statements, and the subject that is to blame if the replay stopped early.
         """

@@ -55,7 +55,7 @@ def scanned_text(data: bytes) -> str | None:
 
 
 def check_keyboard(data: bytes) -> None:
-    """Raise WrongKeyboard if the bytes are a pass that was scanned with a Russian keyboard layout."""
+    """Raise WrongKeyboardLayout if the bytes are a pass that was scanned with a Russian keyboard layout."""
     text = scanned_text(data)
     if text is not None and text.startswith(_START_IN_RUSSIAN):
         raise WrongKeyboardLayout(

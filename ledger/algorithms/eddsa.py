@@ -63,7 +63,7 @@ class IncompatibleLibsodium(RuntimeError):
 
 @cache
 def check_libsodium() -> None:
-    """Raise UnfitLibrary unless libsodium passes the self-test. Runs once per process and costs about three
+    """Raise IncompatibleLibsodium unless libsodium passes the self-test. Runs once per process and costs about three
     signatures.
     """
     answers = {

@@ -105,7 +105,7 @@ class Signer:
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Signer:
-        """Read PKCS #8, with or without the public key in it. Raises Malformed if it is no SM2 key."""
+        """Read PKCS #8, with or without the public key in it. Raises Malformed unless it is an SM2 key."""
         from comity.ledger.algorithms import _key_info
 
         info = _key_info.parse(pkcs8.der_of(pem))

@@ -185,7 +185,7 @@ def check_workers(client: Any) -> None:
     if not client.nthreads():
         raise ClusterUnavailable("its scheduler has no workers: start some, with this program installed")
     found: dict[str, object] = client.run(source_digest, on_error="return")
-    others = sorted(name for name, said in found.items() if said != source_digest())
+    others = sorted(name for name, digest in found.items() if digest != source_digest())
     if others:
         named = ", ".join(others[:MAX_NAMED]) + (
             f" and {len(others) - MAX_NAMED} more" if len(others) > MAX_NAMED else ""

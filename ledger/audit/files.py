@@ -97,12 +97,12 @@ class FileCheck:
                         message = f"does not belong to a tree of {size} entries"
                         self._faults.add(AuditCheck.NOTHING_ELSE, message, file=tile_path(level, index, width))
         for level, count in archive_levels(size):
-            there = sorted(
+            present = sorted(
                 index
                 for index, widths in self._present.get(level, {}).items()
                 if tile_width(level, index, size) in widths
             )
-            for first, last in _gaps(there, -(-count // TILE_WIDTH)):
+            for first, last in _gaps(present, -(-count // TILE_WIDTH)):
                 self._report_missing(level, first, last, size)
 
     def _list(self) -> None:

@@ -31,7 +31,7 @@ WORKER_YOUNG_OBJECTS = 20_000
 
 _worker_keys: list[KnownKeys] = []
 
-WorkItem = TypeVar("Given")
+WorkItem = TypeVar("WorkItem")
 Result = TypeVar("Result")
 
 

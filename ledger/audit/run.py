@@ -127,9 +127,9 @@ def audit_archive(
     Raises:
         Misuse: The directory does not exist, `jobs` is out of range, both `since` and `kept` are given, or the saved
             audit is damaged or covers more entries than the archive has.
-        NotSaved: `save` could not be written. The exception has the complete `report`.
+        AuditNotSaved: `save` could not be written. The exception has the complete `report`.
         StoreUnavailable: The archive is not readable, keeps changing, or there is no room for temporary files.
-        UnfitLibrary: The installed libsodium fails its self-test.
+        IncompatibleLibsodium: The installed libsodium fails its self-test.
     """
     eddsa.check_libsodium()
     if not 1 <= jobs <= MAX_JOBS:

@@ -108,9 +108,9 @@ class SavedStates:
             raise Misuse(f"{folder} is not a folder")
         # Hidden files come from a file manager or an interrupted audit.
         names = [each.name for each in folder.iterdir() if not each.name.startswith(".")]
-        strangers = [name for name in names if name != STATES and not _is_part(name)]
-        if strangers:
-            raise Misuse(f"{folder} contains other files, such as {min(strangers)}: name a folder for states alone")
+        unexpected = [name for name in names if name != STATES and not _is_part(name)]
+        if unexpected:
+            raise Misuse(f"{folder} contains other files, such as {min(unexpected)}: name a folder for states alone")
 
     def open(self, genesis: Genesis, size: int) -> None:
         """Read the header of the saved states, and warn if they are unusable for an archive of this log and size."""
@@ -233,7 +233,7 @@ class SavedStates:
 class FinalStateLoader:
     """Loads the full state after the last segment into `state`, a share at a time as segments finish.
 
-    Loading it all at the end would leave every other process idle. Raises NotTogether.
+    Loading it all at the end would leave every other process idle. Raises SegmentMismatch.
     """
 
     def __init__(self, kept: SavedStates, header: SavedStatesHeader, state: AuditState) -> None:

@@ -80,14 +80,14 @@ class TreeCheck:
                 entry=self._broken_at,
             )
             return None
-        whole = Frontier(self._upper.size * TILE_WIDTH, self._upper.hashes)
+        full_tiles = Frontier(self._upper.size * TILE_WIDTH, self._upper.hashes)
         last = self._last
         if last is None:
-            found = whole.root()
+            found = full_tiles.root()
         else:
-            found = _root_with(whole, last.leaves)
+            found = _root_with(full_tiles, last.leaves)
             if last.differing:
-                found = self._decide_last(whole, last, found, root)
+                found = self._decide_last(full_tiles, last, found, root)
         if root is not None and found != root and tell:
             self._faults.add(
                 AuditCheck.ROOT, f"entries hash to root {found.hex()}, expected {root.hex()} as the checkpoint says"

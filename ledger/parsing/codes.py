@@ -50,7 +50,7 @@ def hash_digits(text: str) -> str:
 def code_digits(text: str, widths: Collection[int]) -> str:
     """Return the digits of a code, without spaces, points or hyphens. Their number must be one of `widths`.
 
-    Raises NotUnderstood if the code is invalid, or if a spreadsheet has converted it to a number and may have lost
+    Raises UnparsableInput if the code is invalid, or if a spreadsheet has converted it to a number and may have lost
     digits.
     """
     written = normalise_code(text).removeprefix("'")

@@ -23,7 +23,7 @@ MAX_NUMBER_CHARS = 40
 
 
 class JsonText:
-    """A parsed JSON document: its `value`, and the line number of each field. Raises NotUnderstood."""
+    """A parsed JSON document: its `value`, and the line number of each field. Raises UnparsableInput."""
 
     def __init__(self, data: bytes | str) -> None:
         self._text = decode_text(data) if isinstance(data, bytes) else data
@@ -73,14 +73,14 @@ class JsonText:
 
 
 def parse_json_text(data: bytes | str) -> Any:
-    """Parse a JSON document and return its value. Raises NotUnderstood."""
+    """Parse a JSON document and return its value. Raises UnparsableInput."""
     return JsonText(data).value
 
 
 def parse_json_lines(data: bytes) -> Iterator[tuple[int, Any]]:
     """Yield the line number and value of each item of a JSON Lines file or a JSON array. Empty lines are skipped.
 
-    Raises NotUnderstood.
+    Raises UnparsableInput.
     """
     text = decode_text(data)
     if text.lstrip()[:1] == "[":

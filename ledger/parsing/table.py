@@ -33,7 +33,7 @@ def parse_csv_table(
     """Yield each non-empty data row: the line on which it ends, and its cells by column name.
 
     `columns` lists the accepted headings of each column, in lower case without spaces or punctuation. If no header row
-    has all `needed` columns, the columns are read in `order`, if that is given. Raises NotUnderstood.
+    has all `needed` columns, the columns are read in `order`, if that is given. Raises UnparsableInput.
     """
     text = decode_text(data)
     declared = _SEPARATOR_LINE.match(text)

@@ -41,7 +41,7 @@ class UnparsableInput(ValueError):
 
 
 def decode_text(data: bytes) -> str:
-    """Decode a text file, without its byte order mark and with `\\n` line endings. Raises NotUnderstood."""
+    """Decode a text file, without its byte order mark and with `\\n` line endings. Raises UnparsableInput."""
     for start, what in _BINARY_FORMATS:
         if data.startswith(start):
             raise UnparsableInput(f"expected text, got {what}")

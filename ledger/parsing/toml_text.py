@@ -19,7 +19,7 @@ _PLACE = re.compile(r" \(at line (\d+), column (\d+)\)$| \(at end of document\)$
 
 
 class TomlText:
-    """A parsed TOML document: its `values`, and the line number of each field. Raises NotUnderstood."""
+    """A parsed TOML document: its `values`, and the line number of each field. Raises UnparsableInput."""
 
     def __init__(self, data: bytes | str) -> None:
         self._text = decode_text(data) if isinstance(data, bytes) else data

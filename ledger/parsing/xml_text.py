@@ -32,7 +32,7 @@ _NON_ASCII = re.compile(rb"[\x80-\xff]+")
 
 
 def xml_to_utf8(data: bytes) -> bytes:
-    """Convert an XML document to UTF-8. Its declaration is left unchanged. Raises NotUnderstood."""
+    """Convert an XML document to UTF-8. Its declaration is left unchanged. Raises UnparsableInput."""
     declared = _DECLARED.match(data)
     name = declared[1].decode("ascii").lower() if declared else "utf-8"
     if name in _UNICODE or detect_utf(data) != "utf-8":

@@ -41,12 +41,12 @@ class KeyPeriod:
         return self.from_height <= height and (self.until_height is None or height < self.until_height)
 
     def __str__(self) -> str:
-        held = f"from height {self.from_height} on"
-        held += f" by {self.proposal}" if self.proposal is not None else ""
+        text = f"from height {self.from_height} on"
+        text += f" by {self.proposal}" if self.proposal is not None else ""
         if self.until_height is not None:
-            held += f", until it was replaced at height {self.until_height}"
-            held += f"; it was valid until block time {self.until_ms} ms"
-        return f"{self.authority} {self.value.hex()} {held}"
+            text += f", until it was replaced at height {self.until_height}"
+            text += f"; it was valid until block time {self.until_ms} ms"
+        return f"{self.authority} {self.value.hex()} {text}"
 
 
 KeyPeriods = Mapping[str, tuple[KeyPeriod, ...]]

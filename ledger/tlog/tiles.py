@@ -60,7 +60,7 @@ def tile_width(level: int, index: int, size: int) -> int:
 def encode_entry_bundle(entries: Sequence[bytes]) -> bytes:
     """Return the bundle of up to 256 entries: each after its length in two bytes, big-endian."""
     if not 1 <= len(entries) <= TILE_WIDTH:
-        raise Misuse(f"a bundle holds 1 to {TILE_WIDTH} entries: got {len(entries)}")
+        raise Misuse(f"a bundle must have 1 to {TILE_WIDTH} entries: got {len(entries)}")
     parts: list[bytes] = []
     for entry in entries:
         if len(entry) > MAX_ENTRY_BYTES:
@@ -72,7 +72,7 @@ def encode_entry_bundle(entries: Sequence[bytes]) -> bytes:
 def decode_entry_bundle(data: bytes, count: int) -> list[bytes]:
     """Return the entries of a bundle. Raises Malformed unless there are exactly `count` and nothing else."""
     if not 1 <= count <= TILE_WIDTH:
-        raise Misuse(f"a bundle holds 1 to {TILE_WIDTH} entries: got {count}")
+        raise Misuse(f"a bundle must have 1 to {TILE_WIDTH} entries: got {count}")
     entries = []
     start, total = 0, len(data)
     for number in range(count):

@@ -1,4 +1,4 @@
-"""Reads numbers and tariff codes as people and spreadsheets spell them. Raises NotUnderstood instead of guessing."""
+"""Reads numbers and tariff codes as people and spreadsheets spell them. Raises UnparsableInput instead of guessing."""
 
 from __future__ import annotations
 
