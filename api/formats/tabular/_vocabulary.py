@@ -18,6 +18,9 @@ KILOGRAMS = {
     "q": Decimal(100),
     "g": Decimal("0.001"),
     "lb": Decimal("0.45359237"),
+    "mg": Decimal("0.000001"),
+    "short_ton": Decimal("907.18474"),
+    "long_ton": Decimal("1016.0469088"),
 }
 
 _MASS_UNITS = {
@@ -26,16 +29,31 @@ _MASS_UNITS = {
     "q": r"quintals?|ц|центнер\w*",
     "g": r"g|grams?|г|гр|грамм\w*|克",
     "lb": r"lbs?|磅",
+    "mg": r"mg|milligrams?|мг|миллиграмм\w*|毫克",
+    "short_ton": r"(short|us) tons?|коротк\w+ тонн\w*|[短美]吨",
+    "long_ton": r"(long|imperial|uk) tons?|длинн\w+ тонн\w*|[长英]吨",
+}
+# Other countries' dollars: the words that can stand before `dollar` or `$`, and the Chinese names.
+_OTHER_DOLLARS = {
+    "AUD": (r"a(?=\$)|au|australian|австралийск\w+", "澳(大利亚)?[元币]"),
+    "CAD": (r"c(?=\$)|ca|canadian|канадск\w+", "加(拿大)?[元币]"),
+    "HKD": (r"hk|hong ?kong|гонконгск\w+", "港[元币]"),
+    "NZD": (r"nz|new zealand|новозеландск\w+", "新西兰元|纽[元币]"),
+    "SGD": (r"(?<!u\.)s(?=\$)|sg|singapore|сингапурск\w+", "新加坡元"),
+    "TWD": (r"nt|(new )?taiwan|тайваньск\w+", "新?台币"),
 }
 # On this corridor, the dollar sign means US dollars and the yuan sign does not mean yen.
 _CURRENCIES = {
-    "USD": r"usd|(us ?)?\$|(us )?dollars?|долл\w*( сша)?|美元|美金",
-    "CNY": r"cny|rmb|¥|yuan|юан\w+|人民币元?|(?<![加澳新坡台])元",
+    **{
+        code: rf"({code.lower()}|{before}) ?(\$|dollars?|долл\w*)|(\$ ?)?{code.lower()}|{chinese}"
+        for code, (before, chinese) in _OTHER_DOLLARS.items()
+    },
+    "USD": r"usd|(u\.?s ?)?\$|(us )?dollars?|долл\w*( сша)?|美元|美金",
+    "CNY": r"cny|rmb|¥|yuan|юан\w+|人民币元?|(?<![^\W\d额价值计位万])元",  # after a country, 元 is its currency
     "KZT": r"kzt|₸|tenge|тенге|теңге|тг|坚戈",
     "RUB": r"rub|₽|руб\w*|卢布",
     "EUR": r"eur|euros?|€|евро|欧元",
     "BYN": r"byn|бел\w*\.? ?руб\w*",
-    "HKD": r"hkd|hk ?\$|港[元币]",
     "JPY": r"jpy|日元",
     "KRW": r"krw|韩元",
     **{code: code.lower() for code in ("AED", "CHF", "GBP", "TRY", "UZS")},
@@ -49,6 +67,8 @@ def _any_word(patterns: dict[str, str]) -> re.Pattern[str]:
 
 
 _MASS_UNIT, _CURRENCY = _any_word(_MASS_UNITS), _any_word(_CURRENCIES)
+_CONTAINERS = "bag|sack|pallet|package|мешок|кор|коробк[ау]|упак|паллет|袋|包|托"
+_MASS_WORDS, _CURRENCY_WORDS = "|".join(_MASS_UNITS.values()), "|".join(_CURRENCIES.values())
 _ABBREVIATIONS = (
     (re.compile(r"\bn ?[./] ?wt?\b|\bnw\b|\bnett\b"), "net"),
     (re.compile(r"\bg ?[./] ?wt?\b|\bgw\b"), "gross"),
@@ -56,6 +76,9 @@ _ABBREVIATIONS = (
     (re.compile(r"\bкол[- .]?во\b|\bк-во\b|\bкол\b"), "количество"),
     (re.compile(r"\bh\.? ?s\b"), "hs"),
     (re.compile(r"/ ?(?=(ctn|carton|box|pcs?|piece|unit|шт|ед|место)\b|[箱件个]\b)"), " per "),
+    # `USD/t` and `kg/bag` are rates. In `Weight/kg` and `kg/кг`, the slash only separates.
+    (re.compile(rf"(?<![a-zа-я])({_CURRENCY_WORDS})\.? ?/ ?(?=({_MASS_WORDS}|{_CONTAINERS})\b)"), r"\1 per "),
+    (re.compile(rf"(?<![a-zа-я])({_MASS_WORDS})\.? ?/ ?(?=({_CONTAINERS})\b)"), r"\1 per "),
 )
 _PHRASE = re.compile(r"[a-z][a-z0-9 ]*|[а-яәғқңөұүһі][а-яәғқңөұүһі0-9 ]*|[\u3400-\u9fff]+")
 _PER_UNIT = r"\b(per|each|unit|single|за|ед|единиц\w*|одно\w+|1)\b|单[件个位箱台重]|每|\bв (месте|коробке|упаковке)"
@@ -121,7 +144,7 @@ _TOTAL_LABEL = re.compile(
     r"(grand |sub ?|page )?totals?\b|(общий |под|промежуточный )?итого?\b|(всего|sum|барлығы|жиыны)\b"
     r"|[合总小共] ?计|总[金数]?[额量]"
 )
-_MULTIPLIER = re.compile(r"\b(thousands?|millions?|mln|mio|k|000s?|1000|тыс\w*|млн)\b|[万亿]|千(?!克)")
+_MULTIPLIER = re.compile(r"\b(thousands?|millions?|mln|mio|k|000s?|100(?! ?%)|1000|тыс\w*|млн)\b|[百万亿]|千(?!克)")
 _GROUP = re.compile(r"weight|mass|вес|масса|重量")
 
 
@@ -179,7 +202,7 @@ def as_currency(text: str) -> str:
 
 
 def multiplier_in(text: str) -> str:
-    """Return the word by which a heading says that its figures are in thousands or millions, if it has one."""
+    """Return the word by which a heading says that its figures are in hundreds or more, if it has one."""
     found = _MULTIPLIER.search(_folded(text))
     return found[0] if found else ""
 

@@ -179,3 +179,59 @@ def test_the_saved_result_of_a_formula_is_read():
 def test_a_value_that_is_not_quantity_times_price_is_pointed_out():
     rows = [["Goods", "Qty, pcs", "Unit price, USD", "Amount"], ["Tea", 3, 3.33, 10], ["Rice", 3, 5, 150]]
     assert read(as_csv(rows))[1].warnings[0] == "D3: the value is not the quantity times the unit price"
+
+
+@pytest.mark.parametrize(
+    ("words", "currency"),
+    [
+        ("AUD $", "AUD"),
+        ("$ CAD", "CAD"),
+        ("Canadian dollars", "CAD"),
+        ("Hong Kong dollars", "HKD"),
+        ("S$", "SGD"),
+        ("сингапурских долларов", "SGD"),
+        ("加拿大元", "CAD"),
+        ("澳大利亚元", "AUD"),
+        ("in dollars", "USD"),
+        ("US$", "USD"),
+        ("U.S$", "USD"),
+        ("U.S dollars", "USD"),
+        ("USD/美元", "USD"),
+        ("元", "CNY"),
+        ("金额元", "CNY"),
+    ],
+)
+def test_another_countrys_dollar_is_not_read_as_usd_or_yuan(words, currency):
+    data = as_csv([["Description", f"Amount ({words})"], ["Tea", 100]])
+    assert read_cleanly(data).items[0].value == Money(Decimal(100), currency)
+
+
+def test_an_unknown_chinese_currency_name_is_not_read_as_yuan():
+    assert "expected a currency" in only_problem(as_csv([["品名", "金额(文莱元)"], ["茶", 100]]))
+
+
+@pytest.mark.parametrize(
+    ("heading", "kilograms"),
+    [
+        ("Net weight (short tons)", "907.18474"),
+        ("净重(长吨)", "1016.0469088"),
+        ("净重(毫克)", "0.000001"),
+        ("Net weight/kg", "1"),
+        ("Net weight, kg/кг", "1"),
+    ],
+)
+def test_a_qualified_unit_of_mass_is_read_as_a_whole(heading, kilograms):
+    assert read_cleanly(masses(1, heading=heading)).items[0].net_mass_kg == Decimal(kilograms)
+
+
+@pytest.mark.parametrize(
+    "heading", ["Стоимость, USD/т", "Value ($ / kg)", "金额(元/吨)", "Net weight (kg/bag)", "Вес нетто, кг/мешок"]
+)
+def test_a_rate_is_not_read_as_the_items_value_or_mass(heading):
+    (item,) = read_cleanly(as_csv([["Description", "Qty, t", heading], ["Wheat", 20, 50]])).items
+    assert (item.value, item.net_mass_kg) == (None, None)
+
+
+def test_figures_in_hundreds_are_refused():
+    with pytest.raises(FormatError, match="written in full"):
+        read(masses(245, heading="Net weight (100 kg)"))
