@@ -38,6 +38,9 @@ _CERTIFICATES = {
     "060": "origin",
     "01": "permit",
 }
+# A person's identity document and power of attorney, whose numbers must not be open on the ledger.
+# These two codes are not confirmed against the official classifier.
+_PERSONAL_DOCUMENTS = ("11001", "11004")
 _CODE_LIST_ATTRIBUTES = ("codeListId", "currencyCodeListId", "measurementUnitCodeListId", "countryCodeListId")
 _NOT_SHARED = {
     "duties, taxes and guarantees concern the home authority only": (
@@ -285,6 +288,11 @@ class _Reader:
         parts = [
             element.find(name) for name in ("DocKindCode", "DocId", "DocName", "DocCreationDate", "DocValidityDate")
         ]
+        if parts[0].text in _PERSONAL_DOCUMENTS:
+            why = "personal details stay in the original file"
+            element.skip(why)
+            self._report.drop_document(f"kind {parts[0].text}", why)
+            return
         documents = self._declaration.documents
         position = self._document_positions.setdefault(tuple(part.text for part in parts), len(documents))
         if position >= MAX_DOCUMENTS:

@@ -207,3 +207,11 @@ def test_a_draft_does_not_repeat_thousands_of_documents_under_every_item():
     draft = draft_of(content)
     assert len(texts(draft, "DocId")) == 400
     assert "under its first item only" in draft.missing[0].what
+
+
+@pytest.mark.parametrize("code", ["11001", "11004"])
+def test_a_persons_document_does_not_reach_the_open_list_of_documents(code):
+    result = imported(wheat((">02015<", f">{code}<"), ("CMR-604118", "N01234567")))
+    assert result.ready
+    assert "N01234567" not in repr(result.payload)
+    assert f"document dropped: kind {code}: personal details stay in the original file" in result.warnings
