@@ -39,7 +39,7 @@ from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.service import AttachmentService
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
-from comity.contracts.attachment_references import document_references
+from comity.contracts.attachment_references import attachment_references, document_references
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.commitments import Opening, commitments_of
 from comity.contracts.declaration.goods_list import LISTED, unfold
@@ -135,6 +135,7 @@ class SealedDataOpener:
         goods_list = await self._read(signed[LISTED]["sha256"], GOODS, ucr) if LISTED in signed else None
         try:
             if ENVELOPE_HASH in signed:
+                await self._check_not_importers_envelope(caller, record, signed[ENVELOPE_HASH])
                 openings = await self._open_envelope(caller, record, signed[ENVELOPE_HASH], purpose)
                 content = await self._run(unseal_content, ucr, signed, openings, goods_list)
                 return OpenedDeclaration(record, statement.id, content)
@@ -220,6 +221,16 @@ class SealedDataOpener:
             raise Problem("not_yours_to_open", f"this gateway opens for {self._own_customs()} and for the declarant")
         if not self._keys:
             raise Problem("envelope_key_not_held", "this gateway has no envelope key")
+
+    async def _check_not_importers_envelope(self, caller: Principal, record: Declaration, sha256: bytes) -> None:
+        """Refuse an import's envelope whose hash and commitments were copied into a later version of the export."""
+        if not record.imports or self._is_own_customs(caller):
+            return
+        async for _, statement in self._attachments.statements_about(record.ucr):
+            if sha256 in attachment_references(statement.kind, statement.payload):
+                if "figures" in statement.payload:
+                    raise Problem("not_yours_to_open", f"import figures are opened for {self._own_customs()}")
+                return
 
     # ---- finding the files
 

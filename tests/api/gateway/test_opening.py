@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import sqlite3
 import time
+from dataclasses import replace
 from email.message import Message
 
 import pytest
@@ -18,7 +19,9 @@ from comity.api.client.http import AsyncClient, NotCopied, TokenSigner
 from comity.api.gateway.files._opening_log import OpeningLog
 from comity.api.gateway.files.models import DeclarationFiles, OpeningPage
 from comity.api.problems import Problem
+from comity.contracts.declaration.additions import ImportDeclaration
 from comity.contracts.declaration.commitments import Opening
+from comity.contracts.declaration.record import content_of
 from comity.nodes.cli.files.envelope import json_view
 from tests.api.fakes import ORIGIN
 from tests.api.gateway.document_support import (
@@ -36,7 +39,7 @@ from tests.api.gateway.document_support import (
     home,
     problem,
 )
-from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
+from tests.api.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
 from tests.contracts.declaration.v3.samples import import_figures, usd, wheat
 
 __all__ = ["corridor", "home"]  # fixtures
@@ -224,6 +227,28 @@ async def test_the_values_of_an_import_declaration_are_opened_for_customs_only(c
     with pytest.raises(Problem, match="not_yours_to_open"):
         await opener.figures(declarant, UCR, sealed.content, purpose="compare")
     assert await openings(home) == [(KZ_OFFICER, "envelope", "compare")]
+
+
+@pytest.mark.parametrize("copied", [True, False])
+async def test_an_imports_envelope_is_not_opened_for_a_declarant_who_names_it_in_an_amendment(corridor, home, copied):
+    content = {name: value for name, value in wheat().items() if name != "attachments"}
+    content["goods"][0]["value"] = usd(600_000)
+    figures = seal_content(UCR, import_figures(value=usd(600_000)), ["goods/0/value"], PUBLIC_KEYS)
+    own = seal_content(UCR, content, ["goods/0/value"], PUBLIC_KEYS)
+    for who, sealed in ((CN_OFFICER, figures), (DECLARANT, own)):
+        await home.put(who, ENVELOPE, sealed.envelope.encode())
+    number = "940520261000000017"
+    declared = corridor.record(
+        CN_OFFICER, "declaration.declare_import", UCR, {"number": number, "figures": figures.content}
+    )
+    amended = own.content | {name: figures.content[name] for name in ("commitments", "envelope_sha256") if copied}
+    amendment = corridor.record(DECLARANT, "declaration.request_amendment", UCR, {"reason": "x", "content": amended})
+    record = replace(declaration(UCR, DECLARANT, CARRIER), content=content_of(amended), lodged_statement=amendment.id)
+    imports = (ImportDeclaration(number, "declared", 1, declared.id, CN_OFFICER),)
+    put_declaration(corridor.ledger, record.with_additions(imports=imports))
+    await home.gateway.pool.finality.beyond(len(corridor.ledger.entries) - 1)
+    assert (await home.get(KZ_OFFICER, CONTENT)).status_code == 200
+    assert (await home.get(DECLARANT, CONTENT)).status_code == (403 if copied else 200)
 
 
 async def test_only_sealed_documents_for_exactly_the_authorities_are_accepted(corridor, home):
