@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from comity.contracts.declaration.commitments import parse_openings
+from comity.contracts.declaration.private_fields import COMMITMENTS, reveal
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import connect, open_client
 from comity.nodes.cli.gateway_errors import is_retryable
 from comity.nodes.cli.offline import stop
+from comity.nodes.cli.payload_files import payload_from_json
 from comity.nodes.exit_status import EXIT_FAILED
 
 if TYPE_CHECKING:
@@ -54,8 +57,11 @@ class Gateway:
             return Network()
         return Network(authorities, versions.get("declaration"))
 
-    def find_lodged(self, subjects: Sequence[str]) -> Lodged | None:
-        """Return the declaration under the first of these UCRs that the caller can see."""
+    def find_lodged(self, subjects: Sequence[str], openings: bytes = b"") -> Lodged | None:
+        """Return the declaration under the first of these UCRs that the caller can see.
+
+        Its sealed fields are opened with `openings` if those are its own, or else by the gateway if it will.
+        """
         from comity.api.client.http import NotFound
         from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch, with_items
 
@@ -66,7 +72,8 @@ class Gateway:
                 except NotFound:
                     continue
                 statement = content_statement(client, ucr, record)
-                return Lodged(ucr, with_items(ucr, statement.payload["content"], gateway_fetch(client, statement)))
+                content = with_items(ucr, statement.payload["content"], gateway_fetch(client, statement))
+                return Lodged(ucr, _opened(client, ucr, content, openings))
         return None
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
@@ -94,3 +101,17 @@ class Gateway:
                 yield client
             except LedgerError as error:
                 stop(f"{self.url}: {error}", EXIT_FAILED)
+
+
+def _opened(client: Client, ucr: str, content: dict[str, Any], openings: bytes) -> Mapping[str, Any]:
+    """Return the content with its sealed fields in place, or unchanged if they cannot be opened."""
+    from comity.api.client.exchange import ProblemError
+
+    if COMMITMENTS not in content:
+        return content
+    with suppress(LedgerError):  # no openings were kept, or they belong to another version
+        return reveal(content, parse_openings(openings))
+    with suppress(ProblemError):
+        opened: Any = payload_from_json(client.open_content(ucr)["content"])
+        return dict(opened)
+    return content

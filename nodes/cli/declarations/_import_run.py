@@ -16,6 +16,7 @@ from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
 from comity.api.formats.lodging import Lodgement, differences, seal
 from comity.api.wco.importer import LODGE, unused_file_problems
 from comity.api.wco.xml_reader import XmlRefused
+from comity.contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement
@@ -96,14 +97,14 @@ def finish_reports(jobs: list[Job], options: ImportOptions) -> None:
             job.report = {"file": str(job.file), **job.result.as_dict()}
 
 
-def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None) -> bool:
+def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None, out: Path | None = None) -> bool:
     """Return whether this declaration is on the ledger or earlier in this run, and say so in its report."""
     result = job.result
     if result is None or result.format == WCO or result.kind != LODGE:
         return False
     subjects = (result.subject, *result.earlier_subjects)
     lodged = next((earlier[ucr] for ucr in subjects if ucr in earlier), None)
-    lodged = lodged or (gateway.find_lodged(subjects) if gateway is not None else None)
+    lodged = lodged or (gateway.find_lodged(subjects, _saved_openings(job, out)) if gateway is not None else None)
     if (
         lodged is not None
         and result.number
@@ -126,6 +127,12 @@ def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None
         unchecked = "; sealed values were not compared" if "commitments" in lodged.content else ""
         job.report.update(state=ALREADY_LODGED, detail=detail + unchecked)
     return True
+
+
+def _saved_openings(job: Job, out: Path | None) -> bytes:
+    """Return the openings that an earlier import of a file of this name wrote into the folder, if there are any."""
+    path = None if out is None else out / f"{job.file.stem}{OPENINGS_SUFFIX}"
+    return read_small_file(path, MAX_OPENINGS_BYTES) if path is not None and path.is_file() else b""
 
 
 def sign(job: Job, signing: Signing, options: ImportOptions, lists: tuple[Path, ...]) -> None:

@@ -336,7 +336,7 @@ def _sign(
     reachable = gateway if options.authorities else None
     earlier: dict[str, Lodged] = {}
     for job in ready:
-        if not _import_run.skip_if_lodged(job, earlier, reachable):
+        if not _import_run.skip_if_lodged(job, earlier, reachable, arguments.out):
             _import_run.sign(job, signing, options, arguments.goods)
 
 

@@ -1,13 +1,17 @@
 """`comity import` and `comity export` with national formats, offline."""
 
 import json
+from contextlib import nullcontext
+from types import SimpleNamespace
 
 import pytest
 
 from comity.api.attachments.documents import open_document
 from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.client.exchange import ProblemError
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
+from comity.nodes.cli.declarations import _import_network
 from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
 from tests.nodes.cli_support import run, run_light
 
@@ -94,3 +98,45 @@ def test_the_light_install_says_which_extra_is_missing(folder):
 def test_export_says_what_a_draft_needs(options, words):
     result = run("export", "--format", "eaeu-r055", *options)
     assert (result.exit_code, words in result.output) == (2, True), result.output
+
+
+class LodgedWheat:
+    """A gateway's client that has the statement in `out`, and opens its content only if it is given one."""
+
+    def __init__(self, folder, opened):
+        self.raw, self.opened = (folder / "out/wheat.cose").read_bytes(), opened
+
+    def declaration(self, ucr):
+        return {"record": {"content_statement": "00"}}
+
+    def statement(self, statement_id):
+        return SimpleNamespace(raw=self.raw)
+
+    def open_content(self, ucr):
+        if self.opened is None:
+            raise ProblemError("envelope_key_not_held", {"status": 409})
+        return {"content": self.opened}
+
+
+@pytest.mark.parametrize("source", ["openings", "gateway", "none"])
+def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folder, monkeypatch, source):
+    (first,) = json.loads(run("import", "wheat.xml", *SIGN, *SEAL, "--json").stdout)["documents"]
+    client = LodgedWheat(folder, first["payload"]["content"] if source == "gateway" else None)
+    if source != "openings":
+        (folder / "out/wheat.openings").write_bytes(b"damaged")
+    network = _import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
+    monkeypatch.setattr(_import_network.Gateway, "network", lambda self: network)
+    monkeypatch.setattr(_import_network, "open_client", lambda *_: nullcontext(client))
+
+    def again(data):
+        (folder / "wheat.xml").write_bytes(data)
+        result = run("import", "wheat.xml", *SIGN, *SEAL, "--submit", "http://gateway.invalid", "--json")
+        return result.exit_code, json.loads(result.stdout)["documents"][0]["detail"]
+
+    same = f"already lodged as {EXAMPLE_UCR}, so nothing was sent"
+    status, detail = again(wheat(("8745.00", "9000.10")))
+    if source == "none":
+        assert (status, detail) == (0, f"{same}; sealed values were not compared")
+    else:
+        assert (status, "differs in value" in detail) == (1, True), detail
+        assert again(wheat()) == (0, same)
