@@ -142,7 +142,9 @@ function checkRetired(end, tree, report, dates) {
   if (!end) return;
   checkTree(end, tree);
   for (const [seconds, tolerance] of dates) checkTime(end, seconds, tolerance);
-  if (!equal(tree.root, end.root)) report.notChecked = [...report.notChecked, said("not.backdated")];
+  // A pass names a tree but is not in it, so retired keys can sign any facts together with a real tree.
+  if (report.kind === "pass") report.notChecked = [...report.notChecked, said("not.backdated_pass")];
+  else if (BigInt(tree.size) !== end.size || !equal(tree.root, end.root)) report.notChecked = [...report.notChecked, said("not.backdated")];
 }
 
 function adviseUpdate(policy, report) {

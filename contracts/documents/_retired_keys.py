@@ -13,6 +13,11 @@ NOT_CHECKED = (
     "that retired keys did not sign it afterwards, with an earlier date: compare it with the ledger "
     "(comity verify --against URL or ARCHIVE), or fetch a new proof"
 )
+# A pass names a tree but is not in it, so retired keys can sign any facts together with a real tree.
+PASS_NOT_CHECKED = (
+    "that retired keys did not sign the pass afterwards: a pass is not on the ledger, so no comparison shows this. "
+    "As evidence, use the crossing certificate"
+)
 
 
 def check_against_pin(found: Verification, context: Context) -> Verification:
@@ -21,7 +26,12 @@ def check_against_pin(found: Verification, context: Context) -> Verification:
         return found
     pin, tree = found.pin, found.tree
     found.facts["retired"] = {"subject": pin.subject, "tree_size": pin.size, "at_s": pin.time_s}
-    is_prefix = True if tree.root == pin.root else None if context.is_prefix is None else context.is_prefix(tree, pin)
+    is_pinned = (tree.size, tree.root) == (pin.size, pin.root)
+    is_prefix = True if is_pinned else None if context.is_prefix is None else context.is_prefix(tree, pin)
+    if found.kind == "pass":
+        found.not_checked = (*found.not_checked, PASS_NOT_CHECKED)
+        if is_prefix is not False:
+            return found
     if is_prefix is None:
         found.not_checked = (*found.not_checked, NOT_CHECKED)
         return found

@@ -145,7 +145,8 @@ class QuorumResult:
         """Return whether retired keys signed it, and it is not their pinned checkpoint: they could have signed it
         later.
         """
-        return self.pin is not None and self.pin.root != self.checkpoint.root
+        tree = (self.checkpoint.size, self.checkpoint.root)
+        return self.pin is not None and (self.pin.size, self.pin.root) != tree
 
     def _with_remark(self, text: str) -> str:
         return f"{text}; {self.remark}" if self.remark else text

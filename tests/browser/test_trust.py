@@ -14,7 +14,7 @@ from comity.ledger.tlog.membership import Step, StepAction, add_step, appoint_st
 from comity.ledger.tlog.note import format_vkey
 from comity.ledger.tlog.signed_changes import signer_key
 from tests.browser.cases import Case, flipped, under_trust
-from tests.ledger.periods import CN, DAY_MS, KZ, Periods, invented, three_periods
+from tests.ledger.periods import CN, DAY_MS, KZ, Periods, invented, invented_pass, three_periods
 
 HERE = Path(__file__).parent
 
@@ -86,3 +86,8 @@ def test_no_changed_byte_and_no_cut_gives_a_valid_trust_file(node, tmp_path):
     places = random.Random(35).sample(range(13, len(case.policy)), 150)
     cases = [replace(case, policy=data) for at in places for data in (flipped(case.policy, at), case.policy[:at])]
     assert {tuple(report["checks"][0][:2]) for report in compared(node, tmp_path, cases)} == {("policy", "fails")}
+
+
+def test_a_real_tree_does_not_clear_a_pass_of_retired_keys(node, tmp_path):
+    (report,) = compared(node, tmp_path, under_trust([invented_pass()], three_periods()[0].trust()))
+    assert any("retired keys" in line for line in report["notChecked"])

@@ -7,7 +7,7 @@ from functools import cache
 from pathlib import Path
 
 from comity.contracts.documents.certificate import make_certificate
-from comity.contracts.documents.crossing_pass import CrossingPass, sign_pass
+from comity.contracts.documents.crossing_pass import CrossingPass, parse_pass, sign_pass
 from comity.contracts.documents.pass_facts import pass_facts
 from comity.ledger.archive.export import export_archive
 from comity.ledger.state.status_proof import parse_status_proof
@@ -134,8 +134,8 @@ class Periods:
     def trust(self) -> TrustFile:
         return replace(self.first_day, changes=tuple(self.changes), history_note=self.signed(self.history()))
 
-    def note(self, keys: Keys | None = None) -> bytes:
-        keys, head = keys or self.keys(), self.head
+    def note(self, keys: Keys | None = None, head: Checkpoint | None = None) -> bytes:
+        keys, head = keys or self.keys(), head or self.head
         lines = [log_signature(key, head) for key in keys.logs]
         lines += [cosign(key, name, head, self.now_s) for name, key in keys.validators.items()]
         return format_note(Note(checkpoint_body(head), tuple(lines)))
@@ -206,3 +206,12 @@ def three_periods() -> tuple[Periods, tuple[Period, ...]]:
 def invented(after_ms: int = 1000) -> list[Document]:
     """What the keys of the first period sign of another history, which is shorter than their period."""
     return Periods("kz/truck/invented", after_ms).documents()
+
+
+def invented_pass() -> Document:
+    """A pass for another vehicle that the keys of the first period sign, naming their real last checkpoint."""
+    ledger, (first, *_) = three_periods()
+    real, pin = next(each for each in first.documents if each.name == "a.pass"), ledger.pins[0]
+    facts = replace(parse_pass(real.file).facts, vehicle="KZ/999ZZZ02", size=pin.size, root=pin.root)
+    signatures = tuple(sign_pass(key, facts) for key in first.keys.validators.values())
+    return replace(real, file=CrossingPass(facts, signatures).encode())

@@ -259,7 +259,7 @@ def test_the_first_days_trust_file_and_one_update_verify_every_period(corridor: 
     assert [each["holds"] for each in offline["proofs"]] == [True] * 21
     assert any("retired keys" in line for line in offline["not_checked"])
     online = light("verify", *corridor.kept, "--policy", trust, "--against", corridor.url)
-    assert not any("retired keys" in line for line in online["not_checked"])
+    assert all("the pass" in line for line in online["not_checked"] if "retired keys" in line)
 
     # The last validators came from snapshots, and still hand out the pins that the first ones made.
     assert all(

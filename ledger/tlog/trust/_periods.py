@@ -103,8 +103,9 @@ class TrustPolicy(Policy):
         result = policy.check(note)
         if pin is None or not result.satisfied:
             return result
-        caveat = "" if pin.root == result.checkpoint.root else ", so their signatures alone do not exclude backdating"
-        return replace(result, pin=pin, remark=pin.told + caveat)
+        result = replace(result, pin=pin)
+        caveat = ", so their signatures alone do not exclude backdating" if result.may_be_backdated else ""
+        return replace(result, remark=pin.told + caveat)
 
     def for_note(self, note: Note) -> Policy:
         return self._select(note)[0]

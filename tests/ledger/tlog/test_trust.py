@@ -23,7 +23,7 @@ from comity.ledger.tlog.signed_changes import signer_key
 from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file
 from comity.nodes.membership.member_policy import policy_of_members
 from tests.ledger import corridor
-from tests.ledger.periods import CN, DAY_MS, KZ, Document, Keys, Periods, invented, three_periods
+from tests.ledger.periods import CN, DAY_MS, KZ, Document, Keys, Periods, invented, invented_pass, three_periods
 
 
 def verified(document: Document, trust: TrustFile, **more) -> Verification:
@@ -121,9 +121,23 @@ def test_a_backdated_file_is_said_to_be_unchecked_offline_and_fails_against_the_
         found = verified(document, ledger.trust(), is_prefix=against)
         assert (found.holds, found.checks[-1].name, found.summary) == (False, "pin", ""), document.name
     for document in periods[0].documents:
-        found = verified(document, ledger.trust(), is_prefix=against)
-        assert (found.holds, found.checks[-1].name) == (True, "pin"), document.name
-        assert not any("retired keys" in line for line in found.not_checked)
+        found, is_pass = verified(document, ledger.trust(), is_prefix=against), document.name == "a.pass"
+        assert (found.holds, found.checks[-1].name == "pin") == (True, not is_pass), document.name
+        assert any("retired keys" in line for line in found.not_checked) == is_pass
+
+
+@pytest.mark.parametrize("is_prefix", [None, lambda tree, pin: True])
+def test_a_real_tree_does_not_clear_a_pass_of_retired_keys(is_prefix):
+    found = verified(invented_pass(), three_periods()[0].trust(), is_prefix=is_prefix)
+    assert "pin" not in [check.name for check in found.checks]
+    assert any("retired keys" in line for line in found.not_checked)
+
+
+def test_the_pinned_root_with_another_size_is_not_the_pinned_checkpoint():
+    ledger, periods = three_periods()
+    pin, keys = ledger.pins[0], periods[0].keys
+    tree = replace(ledger.head, size=pin.size - 1, root=pin.root)
+    assert TrustPolicy(ledger.trust()).check(parse_note(ledger.note(keys, tree))).may_be_backdated
 
 
 def test_an_answer_about_the_present_may_be_of_retired_keys_only_at_their_last_checkpoint():
