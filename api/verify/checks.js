@@ -8,7 +8,7 @@ import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./
 import { checkUnaltered, decimal, fromBase64, kidOf, NoEd25519, parseCheckpoint, parseNote, verifyEd25519, witnessed } from "./notes.js";
 import { authorityOf, hasKey, isStatement, Order, parseBlock, parseGenesis, parseStatement, readRecord } from "./records.js";
 import { MAX_RECEIPT_BYTES, MAX_TRANSPARENT_BYTES, openHeaderOf, parseReceipt, receiptsIn, verifyReceipts, withoutOpenHeader } from "./receipts.js";
-import { inclusionRoot, leafHash, parseStateProof, Untrue, verifyInclusion, verifyMultiproof, verifyStateProof } from "./trees.js";
+import { inclusionRoot, leafHash, parseStateProof, sha256, Untrue, verifyInclusion, verifyMultiproof, verifyStateProof } from "./trees.js";
 import { checkTime, checkTree, CLOCK_TOLERANCE_S, parseAnyPolicy, periodOfSigners, STATEMENT_AHEAD_S, weighInPeriod } from "./trust.js";
 import { said, Said, term } from "./languages.js";
 import { EVENTS } from "./tables.js";
@@ -489,6 +489,7 @@ async function crossing(checks, data, context, report) {
   else await checks.make("genesis", async () => {
     const { genesis } = certificate;
     if (genesis.origin !== checkpoint.origin) throw new Untrue(`it belongs to another log: expected ${checkpoint.origin}, got ${genesis.origin}`);
+    if (policy?.trust && policy.trust.registers[0].network !== hex(await sha256(certificate.entries[0].raw))) throw new Untrue("it is of another network: the trust file has another genesis record");
     const named = policy?.logs.some(({ key }) => genesis.authorities.some(({ logKey }) => equal(logKey, key.publicKey)));
     const names = genesis.authorities.map(({ name, country }) => `${name} (${country})`);
     // Log keys are replaced, the genesis record never is. The check before ties it to the root that both cosigned.

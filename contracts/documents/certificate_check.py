@@ -222,6 +222,8 @@ def _genesis(report: CertificateReport, policy: Policy | None, certificate: Cert
     if genesis.origin != report.checkpoint.origin:
         detail = f"it belongs to another log: expected {report.checkpoint.origin}, got {genesis.origin}"
         report.add(6, "genesis", Verdict.FAILS, detail)
+    elif policy.genesis not in (None, genesis):
+        report.add(6, "genesis", Verdict.FAILS, "it is of another network: the trust file has another genesis record")
     elif any(check.verdict is not Verdict.HOLDS for check in report.checks):
         report.add(6, "genesis", Verdict.NOT_REACHED, "needs entries that are proven under a final checkpoint")
     else:

@@ -91,3 +91,10 @@ def test_no_changed_byte_and_no_cut_gives_a_valid_trust_file(node, tmp_path):
 def test_a_real_tree_does_not_clear_a_pass_of_retired_keys(node, tmp_path):
     (report,) = compared(node, tmp_path, under_trust([invented_pass()], three_periods()[0].trust()))
     assert any("retired keys" in line for line in report["notChecked"])
+
+
+def test_a_certificate_of_a_rehearsal_with_the_same_origin_and_keys_is_refused(node, tmp_path):
+    rehearsal = Periods()
+    live = replace(rehearsal.first_day, genesis=replace(rehearsal.book.genesis, time_ms=1))
+    (report,) = compared(node, tmp_path, under_trust(rehearsal.documents()[-1:], live))
+    assert [name for name, verdict, _ in report["checks"] if verdict == "fails"] == ["genesis"]

@@ -66,6 +66,12 @@ def test_one_update_of_the_first_days_file_verifies_every_kind_of_file_of_every_
             assert any("retired keys" in line for line in found.not_checked) == (number < 2), document.name
 
 
+def test_a_certificate_of_a_rehearsal_with_the_same_origin_and_keys_is_refused():
+    rehearsal = Periods()
+    live = TrustFile(replace(rehearsal.book.genesis, time_ms=1), KZ)
+    assert "another network" in failure(verified(rehearsal.documents()[-1], live))
+
+
 def test_a_file_that_is_too_old_says_to_update_it():
     _, (first, _, last) = three_periods()
     for document in last.documents:
