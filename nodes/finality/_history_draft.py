@@ -61,7 +61,9 @@ class HistoryDrafter:
         for number in self._voter_changes():
             subject = voters_subject(number)
             ours, theirs = pins[subject], proposed.pin(subject)
-            lowest, highest = self._bounds(number) if known.pin(subject) is None else (ours.size, ours.size)
+            if known.pin(subject) is not None:
+                continue  # it must stay exactly as it is, or a partner could move it a little with every request
+            lowest, highest = self._bounds(number)
             if theirs is None or not lowest <= theirs.size <= highest or abs(theirs.time_s - ours.time_s) > MAX_APART_S:
                 return False
             pins[subject] = Pin(subject, theirs.size, self._chain.root_at(theirs.size), theirs.time_s)

@@ -205,3 +205,11 @@ def test_the_history_survives_a_restart_and_a_damaged_one_is_fetched_again(valid
     stored.write_bytes(stored.read_bytes()[:-40])
     assert validators.start("kz-kgd-1").history.version == (0, 0)
     assert validators.settle() == trust
+
+
+def test_a_signed_pin_cannot_be_moved_even_by_a_second(validators):
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
+    history = validators.settle().history
+    moved = replace(history, pins=(replace(history.pins[0], time_s=history.pins[0].time_s + 1),))
+    with pytest.raises(AttestationRefused, match="another key history"):
+        asyncio.run(validators.keepers["cn-gacc-1"].answer(moved.text().encode()))
