@@ -408,6 +408,7 @@ class ValidatorComponents(ABC):
             further=self.further,
             expiry=self.expiry,
             halt_reason=lambda: self.halted,
+            is_key_history_stale=lambda: self.key_history.is_stale,
             reachable=self.reachable,
             missing_authorities=self.missing_authorities,
         )

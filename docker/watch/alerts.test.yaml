@@ -82,6 +82,8 @@ tests:
         values: 2+0x180
       - series: 'comity_further_lag_seconds{job="comity-validator", instance="v"}'
         values: 30+0x180
+      - series: 'comity_key_history_stale{job="comity-validator", instance="v"}'
+        values: 0+0x180
       - series: 'comity_gateway_reference_fault{job="comity-gateway", instance="g"}'
         values: 0+0x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="answer", le="900"}'
@@ -215,6 +217,8 @@ tests:
         values: 2+1x180
       - series: 'comity_further_lag_seconds{job="comity-validator", instance="v"}'
         values: 600+0x180
+      - series: 'comity_key_history_stale{job="comity-validator", instance="v"}'
+        values: 1+0x180
       - series: 'comity_gateway_reference_fault{job="comity-gateway", instance="g"}'
         values: 1+0x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="answer", le="900"}'
@@ -330,6 +334,8 @@ tests:
           - labels: '{alertname="ComityPeerOffences"}'
             value: 1
           - labels: '{alertname="ComityFurtherLate"}'
+            value: 1
+          - labels: '{alertname="ComityKeyHistoryStale"}'
             value: 1
           - labels: '{alertname="ComityReferenceFault"}'
             value: 1

@@ -366,6 +366,17 @@ groups:
           description: >-
             Run comity status: it names who has not signed. Nothing else waits for them.
           runbook: docs/configuration.md#extra-cosignatures
+      - alert: ComityKeyHistoryStale
+        expr: comity_key_history_stale == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: >-
+            The key history at {{ $labels.instance }} lacks a change of validators or keys
+          description: >-
+            Trust files cannot be updated until a validator of each authority signs it. Check that both sides are
+            reachable, run this release, and have the right time.
+          runbook: docs/proofs.md#the-trust-file
       - alert: ComityReferenceFault
         expr: comity_gateway_reference_fault == 1
         for: 5m

@@ -70,6 +70,8 @@ class HistoryKeeper:
         self._path = data / FILE_NAME
         self._log = structlog.get_logger().bind(part="key_history")
         self.history = KeyHistory(0, roster.registers()[0].digest)
+        # Whether the ledger has a change that the signed history lacks, so that trust files cannot be updated.
+        self.is_stale = False
         self._note = b""
         self._lines: tuple[NoteSignature, ...] = ()
         self._trust_file: tuple[tuple[str, bool, bytes], bytes] | None = None
@@ -105,8 +107,9 @@ class HistoryKeeper:
             return  # a block was being written; the next tick reads again
         if draft is None:
             return
+        self.is_stale = draft.version > self.history.version
         unsigned = self._unsigned(draft)
-        if draft.version <= self.history.version and not unsigned:
+        if not self.is_stale and not unsigned:
             return
         now_s = self._clock.monotonic_s()
         if self._goal != (draft.version, unsigned):

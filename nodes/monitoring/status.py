@@ -73,6 +73,7 @@ GAUGES = {
     "protocol_unknown_messages": "Messages ignored because this release does not know their kind",
     "evidence_bundles": "Bundles of evidence that this validator has made: comity evidence list shows them",
     "key_unavailable": "1 while a hardware key of this validator is unavailable, so that it cannot cosign",
+    "key_history_stale": "1 while the signed key history lacks a change of validators or keys",
     "disk_trouble": "1 while the disk cannot be written or has no room for a snapshot, or no file descriptor is left",
     "disk_slow": "1 while the disk is too slow for a leader",
     "disk_free_bytes": "Free space on the ledger's disk that is available to users other than root",
@@ -145,6 +146,7 @@ class StatusSources:
     expiry: ExpiryMonitor
     # Returns why the validator has halted, or None.
     halt_reason: Callable[[], str | None]
+    is_key_history_stale: Callable[[], bool]
     reachable: Callable[[], set[str]]
     missing_authorities: Callable[[], tuple[str, ...]]
 
@@ -439,6 +441,7 @@ class StatusReport:
             "protocol_effective": sources.versions.effective,
             "protocol_unknown_messages": sum(sources.versions.unknown.values()),
             "key_unavailable": sources.execution.key_trouble is not None,
+            "key_history_stale": sources.is_key_history_stale(),
             "disk_trouble": self._disk_trouble() is not None,
             "disk_slow": sources.ordering.disk_health.slow,
             "disk_free_bytes": free_bytes,

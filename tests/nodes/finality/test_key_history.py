@@ -213,3 +213,14 @@ def test_a_signed_pin_cannot_be_moved_even_by_a_second(validators):
     moved = replace(history, pins=(replace(history.pins[0], time_s=history.pins[0].time_s + 1),))
     with pytest.raises(AttestationRefused, match="another key history"):
         asyncio.run(validators.keepers["cn-gacc-1"].answer(moved.text().encode()))
+
+
+def test_the_history_is_stale_until_both_authorities_have_signed_a_change(validators):
+    keeper = validators.keepers["kz-kgd-1"]
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
+    validators.away.update(("cn-gacc-1", "cn-gacc-2"))
+    validators.settle()
+    assert keeper.is_stale
+    validators.away.clear()
+    validators.settle()
+    assert not keeper.is_stale
