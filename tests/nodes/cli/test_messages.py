@@ -190,3 +190,13 @@ def test_a_certificate_from_a_private_ca_gets_advice_on_trusting_it(
         assert (unknown.exit_code, "SSL_CERT_FILE=ca.pem" in unknown.output) == (EXIT_UNAVAILABLE, True)
         monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "ca.pem"))
         assert "http status 403" in run("status", "--gateway", url).output
+
+
+def test_the_status_gives_no_figures_when_no_validator_responds(monkeypatch: pytest.MonkeyPatch) -> None:
+    document = EXAMPLE_STATUS | {"ready": False, "authorities": [], "validators": [], "size": 0, "final_lag_ms": 0}
+    client = SimpleNamespace(status=lambda: document)
+    monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
+    shown = run("status", "--gateway", "http://gateway.x.invalid")
+    assert shown.exit_code == EXIT_UNAVAILABLE
+    assert "unknown, because no validator responds" in shown.output
+    assert "0 entries" not in shown.output
