@@ -1,3 +1,3 @@
-# The base image is chosen by an argument that operators pin by digest.
+# The base image comes from a build argument, which operators pin by digest.
 ignored:
   - DL3006

@@ -1,4 +1,5 @@
-# One image for validators and gateways; the command decides. Built from the repository's root:
+# One image for validators and gateways; the command selects the role. Build from the repository
+# root:
 #   docker build -f docker/Dockerfile -t comity .
 ARG PYTHON=3.12-slim-bookworm
 
@@ -23,7 +24,7 @@ RUN /opt/build/bin/pip wheel --no-cache-dir --no-deps --no-build-isolation --whe
 FROM python:${PYTHON}
 LABEL org.opencontainers.image.title="comity" \
       org.opencontainers.image.description="Validator and gateway of the Comity ledger"
-# A fixed number, so that volumes can be handed to it and the cluster can insist on it.
+# A fixed UID and GID, so that volumes can be assigned to them and a cluster can enforce them.
 RUN groupadd --gid 10001 comity \
     && useradd --uid 10001 --gid 10001 --no-create-home --shell /usr/sbin/nologin comity
 COPY --from=build /opt/comity /opt/comity
@@ -31,7 +32,7 @@ ENV PATH=/opt/comity/bin:$PATH \
     PYTHONUNBUFFERED=1 \
     PYTHONDONTWRITEBYTECODE=1
 USER 10001:10001
-# Everything a node writes is below its mounted directory; the root file system may be read-only.
+# A node writes only to its mounted directory, so the root file system may be read-only.
 VOLUME ["/network"]
 WORKDIR /network
 STOPSIGNAL SIGTERM

@@ -1,9 +1,11 @@
-# The default network: two authorities, two validators and one gateway each. Make it first, beside this file:
+# The default network: two authorities, each with two validators and one gateway. Create it first,
+# next to this file:
 #   comity network init docker/network --host '{name}' --base-port 7000
 #   chown -R 10001:10001 docker/network/validators docker/network/gateways
 #   docker compose -f docker/compose.yaml up --build
 #
-# One file for both sides is a rehearsal. In service each authority runs its own half, on its own machines.
+# Running both sides from one file is for trials. In production, each authority runs its half on its
+# own machines.
 name: comity
 
 x-node: &node
@@ -11,13 +13,14 @@ x-node: &node
   build:
     context: ..
     dockerfile: docker/Dockerfile
-  # Not restarted by itself: exit status 4 means that people must look at its disk first (docs/repair.md).
+  # No automatic restart: exit status 4 means that an operator must inspect the disk first
+  # (docs/repair.md).
   restart: "no"
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   tmpfs: [/tmp]
-  # A validator that is killed loses nothing, but one that is asked to stop hands over its leadership first.
+  # A killed validator loses no data, but a graceful stop lets it transfer leadership first.
   stop_grace_period: 20s
   ulimits:
     nofile: 65536
@@ -63,7 +66,7 @@ services:
     depends_on: [cn-gacc-1, cn-gacc-2]
 
 networks:
-  # Validators of both sides meet here, with mutual TLS; a gateway is never on it.
+  # Connects both sides' validators, with mutual TLS. Gateways never join this network.
   border: {}
   kz-kgd: {}
   cn-gacc: {}

@@ -1,4 +1,5 @@
-// What somebody may begin: a movement, a declaration. Made from the contracts' tables, like every other button.
+// Actions that create a movement or a declaration. Like all buttons, they are derived from the
+// contracts' tables.
 
 import { checkDigit } from "../verify/checks.js";
 import { make } from "./dom.js";
@@ -6,7 +7,8 @@ import { countryOf, get, health, kept, query } from "./gateway.js";
 import { buttons } from "./parts.js";
 import { doing, pair, t } from "./speech.js";
 
-// In the place of a subject that there is not yet; an empty vehicle is planned by the same event.
+// Placeholders for a subject that does not exist yet. An empty vehicle is planned with the same
+// event.
 const [NEW, EMPTY] = ["new", "empty"];
 export const isNew = (subject) => subject === NEW || subject === EMPTY;
 const PLAN = "escort.plan";
@@ -25,15 +27,16 @@ export const beginButtons = (possible) => [
 
 export const titleOf = (kind, subject) => (subject === EMPTY ? pair(doing(kind), t("field.empty").toLowerCase()) : doing(kind));
 
-// A number that nobody has: who has one from the own system puts it in its place.
+// Generate an unused identifier. Users may replace it with one from their own system.
 export function newSubject(kind, { authority }) {
   if (kind !== PLAN) return "";
   const stem = `${String(new Date().getFullYear()).slice(2)}${countryOf(authority)}${String(Date.now()).slice(-12)}J`;
   return `${stem}${checkDigit(stem)}`;
 }
 
-// Trucks go the way they went before: what the last plan of this side says stands in the form. A declaration is for the
-// declarant's own authority, and mostly for goods that go to the other country.
+// Return the form's defaults. Trucks tend to repeat their route, so a plan starts from this side's
+// last plan. A declaration defaults to the declarant's authority and to goods bound for the other
+// country.
 export async function likeBefore(kind, subject, { authority }) {
   const partner = health.status.authorities.find(({ name }) => name !== authority)?.name;
   if (kind === LODGE) return { home: authority, partner, content: { origin: countryOf(authority), destination: countryOf(partner) } };
@@ -46,7 +49,7 @@ export async function likeBefore(kind, subject, { authority }) {
     const limits = LIMITS.filter((name) => last.legs[name] && !(subject === EMPTY && name === "limit_to_destination_s"));
     for (const name of limits) values[name] = last.legs[name];
     for (const name of LIKE_BEFORE) values[name] = last[name];
-    return values; // who carries the goods, and is liable for them, is for the officer to say
+    return values; // the officer must enter the carrier, who is liable for the goods
   }
   return values;
 }

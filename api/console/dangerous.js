@@ -1,4 +1,5 @@
-// Dangerous goods, named wherever their truck is: nobody on board can tell whoever comes to an accident.
+// Shows dangerous goods wherever their truck appears, because no driver is on board to warn
+// emergency responders.
 
 import { make } from "./dom.js";
 import { get, Trouble } from "./gateway.js";
@@ -6,14 +7,15 @@ import { pair, t } from "./speech.js";
 
 export const dangerWords = ({ un, class: named, packing_group }) => [t("dangerous.un", { n: un }), named && t("dangerous.class", { n: named }), packing_group && t("dangerous.group", { n: packing_group })].filter(Boolean).join(", ");
 
-// What a declaration names: its items, and its list of goods.
+// Collect the dangerous goods from a declaration's items and its goods list.
 const namedIn = ({ goods, goods_list: list }) => [...goods.map(({ dangerous }) => dangerous), ...(list?.dangerous ?? [])].filter(Boolean);
 
 const line = (named) => named.length > 0 && make("p", { class: "bad danger" }, pair(t("field.dangerous"), [...new Set(named.map(dangerWords))].join("; ")));
 
 export const dangerIn = (content) => line(namedIn(content));
 
-// What the declarations of a movement say now: they can be corrected while its truck is under way.
+// Cached dangerous goods by declaration. Entries expire because a declaration can be corrected
+// while the truck is under way.
 const contents = new Map();
 const EVERY_MS = 60_000;
 
@@ -25,7 +27,8 @@ export async function findDangerous({ declarations }) {
       contents.set(ucr, { at_ms: Date.now(), named: namedIn(record.content) });
     } catch (error) {
       if (!(error instanceof Trouble)) throw error;
-      // Who may see a movement and not its declarations does not ask again; all others do, until they know.
+      // Cache a refusal (a user may see a movement but not its declarations); retry temporary
+      // errors.
       if (!error.isForLater) contents.set(ucr, { at_ms: Date.now(), named: [] });
     }
   }));

@@ -1,4 +1,5 @@
-// The first screen: what stands, why, since when, and whose turn it is. What goes well is a number.
+// The home screen: what is stopped, why, since when, and who must act. Normal traffic is only
+// counted.
 
 import { make } from "./dom.js";
 import { mayErase, waiting } from "./erasures.js";
@@ -13,20 +14,22 @@ import { findPosts, whereabouts } from "./track.js";
 const ROWS = 50;
 const SOON_S = 15 * 60;
 
-// An auditor has no gates. Where nobody knows whether one needs a person, that is said, and the trucks are shown all the same.
+// An auditor has no gates. If the gates' status is unavailable, report that and still show the
+// trucks.
 const orTrouble = (error) => {
   if (!(error instanceof Trouble)) throw error;
   return { gates: [], trouble: error.isForLater && error };
 };
 
-// Trucks that stand are looked for every second; what is not so urgent, and mere figures, less often.
+// Stopped trucks are polled every second; less urgent items and statistics less often.
 const others = kept(3_000, (caller) => Promise.all([
   get(query("v1/work", { contract: "declaration", limit: ROWS })),
   get(query("v1/movements", { state: "disputed", limit: ROWS })),
   endingSoon(caller),
 ]));
 
-// An offer that no gate takes up lapses soon: an officer of the side that it was made to can refuse it.
+// List movements with a near deadline. An offer that no gate accepts expires soon, and an officer
+// of the receiving side can refuse it.
 async function endingSoon({ authority }) {
   const { movements } = await get(query("v1/movements", { due_within_s: SOON_S, limit: ROWS }));
   await Promise.all(movements.map(findPosts));
@@ -37,7 +40,7 @@ const LAPSES = [{ event: "refuse_handover" }];
 
 const moving = kept(10_000, () => get("v1/statistics/now"));
 const crossings = kept(60_000, () => get(query("v1/statistics/dwell", lastDays(1))).catch(() => null));
-// Who has decided sees at once what came of it.
+// Clear the cache so that the user sees the effect of a decision immediately.
 onChange(({ state }) => { if (state === "recorded") others.forget(); });
 
 export const decide = {
@@ -57,7 +60,7 @@ export const decide = {
   },
   draw({ trucks, papers, disputed, disputed_next, soon, counts, gates, trouble, dwell, erasures }, { caller }) {
     const mine = new Set(trucks.work.map(({ subject }) => subject));
-    // A dispute stays here after the own word: what the other side says of it is still awaited.
+    // A dispute stays listed after this side has decided, until the other side decides.
     const theirs = disputed.filter(({ mrn, decisions }) => !mine.has(mrn) && decisions[caller.authority]).map((record) => ({ subject: record.mrn, since_ms: record.since.time_ms, record: { ...record, pending: record.pending.filter(({ by }) => by !== caller.authority || !record.decisions[by]) }, possible: [] }));
     const standing = [...trucks.work, ...theirs];
     const underWay = MOVING.reduce((sum, state) => sum + counts.movements[state], 0);
@@ -86,7 +89,8 @@ const group = (title, rows, more) => rows.length > 0 && make("section", {}, make
 
 const row = (mark, number, happened, whose, actions) => make("li", { class: `row ${mark}` }, make("div", { class: "what" }, number), make("div", { class: "happened" }, happened), make("div", { class: "whose" }, whose), make("div", { class: "actions" }, actions));
 
-// A gate says "seals HS0184 broken, HS0185" or "mass 33.40 t": its words are ours, its numbers stay as they are.
+// Translate part of a gate's message, such as "seals HS0184 broken, HS0185" or "mass 33.40 t".
+// Numbers are unchanged.
 export function part(text) {
   const [name, ...value] = text.split(" ");
   const weighed = name === "mass" && value.length === 2 && value[1] === "t";
@@ -94,7 +98,7 @@ export function part(text) {
   return [word("gate.part", name), ...(weighed ? [mass(Math.round(Number(value[0]) * 1e6))] : said)].join(" ");
 }
 
-// What it is about, as the ledger calls it: a state, an outcome; else what the gate itself says.
+// Translate a ledger state or outcome; otherwise use the gate's own message.
 export const about = (detail) => {
   const prefix = ["movement.state", "outcome"].find((each) => isSaid(each, detail));
   return prefix ? word(prefix, detail) : ofLedger(detail);

@@ -1,4 +1,4 @@
-// Filling in a decision, signing it, and what becomes of it. Nothing is signed but by its button.
+// The decision screen: fill in a form, sign it and follow its progress. Only the sign button signs.
 
 import { isNew, likeBefore, newSubject, titleOf } from "./beginning.js";
 import { dangerOn, findDangerous } from "./dangerous.js";
@@ -13,22 +13,25 @@ import { draftOf, read } from "./store.js";
 
 const INTACT = "intact";
 const OPEN = ["broken", "opened", "missing"];
-// Kept with a draft beside its fields: how the record looked to whoever typed it, and the number that a new one is to have.
+// Extra keys of a draft: the record as its author saw it, and the identifier for a new record.
 const [SEEN, NUMBER] = ["#seen", "#number"];
-// What trucks report by themselves, and what others take off the same declaration, changes no decision.
+// Fields that do not affect a decision: automatic truck reports, and other write-offs against the
+// same declaration.
 const PASSING = ["position", "position_count", "batch_count", "late_reports", "sightings", "consignment"];
 const MAY_LOOK_MS = 3_000;
-// Hashes of pictures that are left at the gateway; all others are of papers that everybody keeps themselves.
+// Hash fields whose photos are uploaded to the gateway. Other hashes refer to documents that their
+// owners keep.
 const PHOTOS = { escort: ["photo_sha256"], "escort.control": ["sha256"] };
 
 const recordPath = (contract, subject) => `v1/possible/${contract}/${subject.split("/").map(encodeURIComponent).join("/")}`;
-// How the own authority's number of a declaration looks: the schema is that of all countries.
+// Example declaration numbers by authority, since the schema is the same for all countries.
 const NUMBERS = { KZ: "57608/201226/0000123", CN: "940520261000000123" };
 const UCR = "KZ-AGRO-2026/77";
-// What an event mostly says, though its schema does not ask for it.
+// Optional fields that are usually filled in, by event.
 const USUAL = { "escort.plan": ["truck", "manned", "receiver"], "escort.plan/empty": ["truck", "manned", "tare_g", "receiver"] };
 
-// What closes nothing any more when a stopped truck goes on: the ledger wants new seals in its place, or a reason.
+// Return the seals that are no longer effective when a stopped truck resumes. The ledger requires
+// replacements or a reason.
 function opened({ seals, incidents, since }) {
   const happened = incidents.filter(({ time_ms }) => time_ms >= since.time_ms).map(({ code }) => code);
   const isLeft = ({ container }) => happened.includes("goods_transferred") || (happened.includes("vehicle_changed") && !container);
@@ -38,18 +41,19 @@ const needsSeals = (kind, record) => kind === "escort.resume" && opened(record).
 
 const asSeen = (record) => JSON.stringify(record, (name, value) => (PASSING.includes(name) ? undefined : value));
 
-// Whether something else would be decided than what stands here. What cannot be decided any more the ledger refuses, and
-// says why; where nobody answers, it is signed as it stands, and the line above says from when that is.
+// Return whether the record has changed since it was displayed. If the action is no longer
+// possible, the ledger rejects it with a reason. If the gateway is unreachable, signing proceeds,
+// and the status line shows the age of the data.
 async function hasChanged(kind, subject, record) {
   const now = await get(recordPath(kind.split(".")[0], subject), { patience_ms: MAY_LOOK_MS }).catch(() => null);
   return now !== null && now.possible.some((each) => each.kind === kind && !each.refused) && asSeen(now.record) !== asSeen(record);
 }
 
-// Which version, or which decision, a statement is about is never typed.
+// The version or decision that a statement refers to comes from the record, never from user input.
 const about = ({ properties = {} }, record) => ({ ...(properties.version && { version: record.version }), ...(properties.statement && { statement: record.since.statement }) });
 
-// What the record says already need not be typed. Whatever is put here stands in the form and can be changed. Nothing
-// here is an answer: how a seal was found, and of which class a new one is, says whoever has looked at it.
+// Prefill the form from the record; the user can change these values. Never prefill findings: the
+// person who inspected a seal must enter its state, or the class of a new one.
 async function known(kind, schema, record) {
   const values = about(schema, record);
   const properties = schema.properties ?? {};
@@ -65,7 +69,8 @@ async function known(kind, schema, record) {
   return values;
 }
 
-// The latest of those that both sides have registered; where they keep no register, the one that this side cited last.
+// Return the latest legal basis that both sides have registered or, without a register, the one
+// this side last cited.
 async function basisOf({ partner }) {
   const { legal_basis } = await get("v1/governance", { open: true }).catch(() => ({ legal_basis: [] }));
   if (legal_basis.length) return legal_basis.toSorted((one, other) => (one.effective < other.effective ? 1 : -1))[0];
@@ -75,7 +80,7 @@ async function basisOf({ partner }) {
 
 export const decision = {
   title: ([kind, subject]) => (isNew(subject) ? titleOf(kind, subject) : t("sign.title", { do: doing(kind), what: subject })),
-  // Drawn once: nothing that comes in later moves a field under somebody's hand.
+  // Rendered once, so that later updates do not move a field while the user is typing.
   async open(page, [kind, chosen, part = ""], session) {
     const [contract] = kind.split(".");
     const draftKey = [kind, chosen, part].filter(Boolean).join("/");
@@ -93,10 +98,11 @@ export const decision = {
     if (schema.properties?.number) schema.properties.number.examples = [NUMBERS[ownCountry()]];
     for (const name of ["home", "partner"]) if (schema.properties?.[name]) schema.properties[name].enum = health.status.authorities.map((each) => each.name);
     for (const name of PHOTOS[kind] ?? PHOTOS[contract] ?? []) if (schema.properties?.[name]) schema.properties[name].isPhoto = true;
-    // The ledger wants a mass, or the reason why there is none: the schema has both as they come.
+    // The ledger requires a mass or a reason for its absence, although the schema makes both
+    // optional.
     const mayLeaveBoth = record?.empty && !["escort.offer", "escort.accept"].includes(kind);
     if (schema.properties?.not_weighed && !mayLeaveBoth) schema.oneOf = [{ required: ["mass_g"] }, { required: ["not_weighed"] }];
-    // Which country the sides of a dispute are stands beside them.
+    // Label each side of a dispute with its country.
     if (record?.destination && schema.properties?.decision) schema.properties.decision.named = { handed_over: authorityName(record.destination), returned: authorityName(record.departure) };
     const values = draft ?? (begins ? await likeBefore(kind, chosen, session.caller) : await known(kind, schema, record));
     const hasMoved = Boolean(record && draft?.[SEEN] && draft[SEEN] !== asSeen(record));
@@ -108,7 +114,7 @@ export const decision = {
     const form = make("form", { novalidate: true });
     const keeping = draftOf(draftKey, () => { kept.textContent = ""; });
     const changed = async () => {
-      // Hidden, not emptied: the line keeps its room.
+      // Hide the line instead of emptying it, so that the layout does not shift.
       kept.style.visibility = "hidden";
       if (!(await keeping.keep(values))) return;
       kept.textContent = t("sign.draft");
@@ -162,14 +168,15 @@ export const decision = {
 
 const STEPS = ["signed", "recorded", "final"];
 
-// Which field a refusal is about: the ledger names its place in the payload, as `seals[0].id`.
+// Find the field that a refusal refers to. The ledger gives its path in the payload, such as
+// `seals[0].id`.
 function fieldOf(outcome, detail) {
   const [, path] = (outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)) || [];
   const names = path?.split(".").map((part) => part.split(/[[\]]/)).map(([name, at], depth, parts) => label(name, { parent: parts[depth - 1]?.[0] }) + (at ? ` ${Number(at) + 1}` : ""));
   return names ? ` (${names.join(", ")})` : "";
 }
 
-// The way of a statement: signed, recorded, final; or why not, in the person's language.
+// Show a statement's progress (signed, recorded, final), or why it failed, in the user's language.
 export function steps({ state, outcome, detail, photo_refused: refused }) {
   if (state === "refused") return [make("strong", { class: "bad" }, t("sign.step.refused")), " ", t("sign.refused"), make("br"), isSaid("outcome", outcome) ? [word("outcome", outcome), fieldOf(outcome, detail)] : troubleWords({ code: outcome, message: detail })];
   if (state === "given_up") return make("strong", { class: "bad" }, t("sign.given_up"));
@@ -178,7 +185,8 @@ export function steps({ state, outcome, detail, photo_refused: refused }) {
   return [way, refused && make("p", { class: "bad" }, t("sign.no_photo"), " ", troubleWords(refused))];
 }
 
-// Where the record stands after what was signed, and whose turn it is: a dispute goes on until the other side has decided.
+// Describe the record's state after the statement, and who must act next. A dispute continues until
+// the other side decides.
 async function standsNow({ kind, subject }, caller) {
   const [contract] = kind.split(".");
   if (!(contract in STATES)) return null;

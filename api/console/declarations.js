@@ -1,4 +1,5 @@
-// Declarations: which wait for us, which the other side recognised or not, and one of them whole.
+// Declaration screens: those awaiting this side, those the other side has or has not recognised,
+// and the detail page.
 
 import { beginButtons, beginnings } from "./beginning.js";
 import { dangerIn, dangerWords } from "./dangerous.js";
@@ -82,7 +83,7 @@ export const declaration = {
     if (terms) facts.push([t("field.delivery_terms"), lodged([terms.code, terms.place].filter(Boolean).join(" "))]);
     const { consignment } = record;
     if (consignment) facts.push([t("declaration.gone"), consignment.gone_g ? make("a", { class: "fact", href: `#/search/${encodeURIComponent(record.ucr)}`, title: t("passages.open") }, mass(consignment.gone_g)) : mass(0)], [t("declaration.under_way"), [mass(consignment.under_way_g), consignment.under_way.map(({ mrn }) => [" ", linkTo("movement", mrn)])]], [t("declaration.to_come"), mass(consignment.to_come_g)]);
-    // It is nobody's turn while the ledger would refuse the only thing that is waited for.
+    // Show no next actor while the ledger would reject the only pending action.
     const [notYet, next] = [refusals(record.pending, possible), buttons(record.ucr, record.pending, possible)];
     return [
       make("div", { class: "head" }, make("p", { class: "sentence" }, `${word("declaration.state", record.status)} ${standsSince(record.status, record.since.time_ms)}${stop()}`, make("span", { class: "turn" }, notYet.length && !next.length ? "" : turn(record.pending, caller))), make("div", { class: "actions" }, buttons(record.ucr, record.pending, possible, { all: true }))),
@@ -104,11 +105,11 @@ export const declaration = {
   },
 };
 
-// `entry`: makes of a text the link to the entry that it comes from.
+// `entry` wraps a text in a link to its source log entry.
 const goodsTable = (items, entry) => table([t("field.hs"), t("field.description"), t(items.some(({ quantities }) => quantities) ? "field.quantities" : "field.mass_g"), t("field.packages"), t("field.dangerous")], items.map((goods) => [[entry(goods.hs), (goods.tariff_codes ?? []).map(({ country, code, extension }) => make("div", { class: "faint" }, entry(`${country} ${fullCode(code, extension)}`)))], goods.description ? entry(goods.description) : hidden(), [goods.mass_g ? entry(mass(goods.mass_g)) : !goods.quantities && "—", goods.quantities && make("div", {}, entry(quantitiesOf(goods)))], goods.packages ? entry(goods.packages) : "—", goods.dangerous ? make("span", { class: "bad" }, entry(dangerWords(goods.dangerous))) : "—"]), { label: t("declaration.goods") });
 const hidden = () => make("span", { class: "faint" }, t("declaration.hidden"));
 
-// What somebody wants to have changed beside the goods, as it is and as it would be.
+// Formatters for the old and new values of an amendment's fields, other than the goods.
 const IN_WORDS = {
   gross_mass_g: mass,
   containers: (all) => all.join(", "),
@@ -127,7 +128,7 @@ function changes(before, after) {
   return changed.length > 0 && table(["", t("sign.now"), t("entry.says")], changed.map((name) => [label(name), said(name, before[name]), said(name, after[name])]), { labelled: true, class: "changes", label: t("declaration.do.request_amendment") });
 }
 
-// The items of a large declaration stand in a list, which is fetched once; where it is not there, its codes are.
+// Cached goods lists of large declarations. If a list is unavailable, its codes are shown instead.
 const lists = new Map();
 async function listed({ content: { goods_list: list } }, address) {
   if (!lists.has(list.sha256)) {
@@ -139,16 +140,16 @@ async function listed({ content: { goods_list: list } }, address) {
   return lists.get(list.sha256);
 }
 
-// The entry that has the present content: as customs corrected it, as an amendment that was accepted asked for it, or
-// none, where it is as it was lodged.
+// Return the entry with the current content: a customs correction or an accepted amendment. There
+// is none if the declaration is unchanged since it was lodged.
 function versionOf(events) {
   const last = events.findLastIndex(({ kind }) => kind === "declaration.accept_amendment" || kind === "declaration.correct");
   if (last < 0) return undefined;
   return events[last].kind === "declaration.correct" ? events[last].id : events.slice(0, last).findLast(({ kind }) => kind === "declaration.request_amendment")?.id;
 }
 
-// On a telephone a long number goes on in the next line behind a stroke, not anywhere.
+// On narrow screens, break a long number only after a slash.
 const inParts = (text) => text.split(/(?<=\/)/).map((part, at) => [at > 0 && make("wbr"), part]);
 
-// `numbers` is by country, the home side's first.
+// `numbers` is keyed by country, with the home side first.
 const numberOf = (numbers, side, { home }) => Object.values(numbers)[side === home ? 0 : 1];

@@ -6,7 +6,7 @@ import { entryLink, table, troubleWords } from "./parts.js";
 import { save, saved } from "./saving.js";
 import { grouped, t, word } from "./speech.js";
 
-// The last listing. It survives the page's periodic redrawing, but not a change of reader or declaration.
+// The last listing. It survives periodic re-rendering, but not a change of reader or declaration.
 let listing = { key: "", files: null, problem: "" };
 
 const pathOf = (ucr) => `v1/declarations/${encodeURIComponent(ucr)}/documents`;

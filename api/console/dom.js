@@ -1,13 +1,14 @@
-// Elements made of text, never of markup: what participants have written stays what it is, text.
+// DOM helpers. Content is always inserted as text, never as markup, because participants write it.
 
-// What moves, hides or turns around other text is spelled out: names in a record are their makers'.
+// Escape control, invisible and bidirectional characters: names in a record are untrusted.
 export const plain = (text) =>
   String(text).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (each) => (each === "\n" ? each : `\\u{${each.codePointAt(0).toString(16)}}`));
 
-// Elements that listen, or have something in them that does.
+// Elements that have an event listener, or contain an element that has one.
 const listening = new WeakSet();
 
-// `make("a", { href, class, onclick }, child, ...)`; children are texts, elements, lists of them, or nothing.
+// Create an element: `make("a", { href, class, onclick }, child, ...)`. A child is a string, an
+// element, a list of these, or empty.
 export function make(tag, attributes = {}, ...children) {
   const made = tag === "svg" || tag.startsWith("svg:") ? document.createElementNS("http://www.w3.org/2000/svg", tag.replace("svg:", "")) : document.createElement(tag);
   for (const [name, value] of Object.entries(attributes ?? {})) {
@@ -33,8 +34,8 @@ export function add(parent, children) {
 
 export const element = (id) => document.getElementById(id);
 
-// Puts new children in the place of the old ones where they differ, and leaves the focus where it was. A list of which
-// one row has changed gets one new row: what stands still is not drawn again, nor lost under a finger.
+// Replace only the children that differ, and preserve the focus. Unchanged rows are not rendered
+// again, so they do not disappear during a tap.
 export function show(parent, ...children) {
   const probe = parent.cloneNode(false);
   add(probe, children);
@@ -50,7 +51,7 @@ export function show(parent, ...children) {
   return true;
 }
 
-// Whatever listens is put in anew: it may know of other data than its words say.
+// Always replace elements with listeners: a listener may capture data that the text does not show.
 function settle(old, next) {
   const [before, after] = [[...old.childNodes], [...next.childNodes]];
   let first = 0;

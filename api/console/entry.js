@@ -1,4 +1,4 @@
-// One entry of the log, as it was signed: where every fact of this console can be followed to.
+// Shows one log entry as it was signed. Every fact in the console links to such an entry.
 
 import { decode, hex } from "../verify/cbor.js";
 import { make } from "./dom.js";
@@ -38,7 +38,8 @@ export const entry = {
   },
 };
 
-// Only an incident's own `code` has words: a nested one is that of an office, a tariff or a procedure.
+// Translate only an incident's top-level `code`. A nested one identifies an office, a tariff or a
+// procedure.
 export const inWords = (payload, parent) => make("dl", { class: "facts" }, [...payload].map(([name, value]) => [make("dt", {}, label(name, { parent })), make("dd", {}, parent && name === "code" ? value : said(name, value))]));
 
 function said(name, value) {
@@ -47,7 +48,7 @@ function said(name, value) {
   if (typeof value === "boolean") return t(value ? "yes" : "no");
   if (value instanceof Uint8Array) return hex(value);
   if (typeof value === "number" || typeof value === "bigint") return isMoment(name) ? when(Number(value)) : shownNumber(name, Number(value));
-  // What is no word of the contracts was written by somebody: it stays as it is.
+  // A value that is not a contract term is user text and stays untranslated.
   const words = choice(name, value);
   return words === value.replaceAll("_", " ") ? value : words;
 }

@@ -1,6 +1,8 @@
-// Erasures that the other authority asks for: who asks, about what, which files here are meant, and carrying them out.
+// Erasure requests from the other authority: shows the requester, the subject and the affected
+// files, and erases them.
 //
-// It goes as with `comity erase`: nothing while a legal hold stands, then each file, then the signed record of it.
+// The steps match `comity erase`: stop if a legal hold is in force, delete each file, then sign a
+// record of the erasure.
 
 import { make, show } from "./dom.js";
 import { ask, get, health, kept, query, Trouble } from "./gateway.js";
@@ -16,7 +18,7 @@ const FILES_A_RECORD = 800;
 export const mayErase = ({ decides, registrar }) => decides || registrar;
 const sideOf = (participant) => authorityName(participant.split("/")[0]);
 
-// Those that wait for a person of this side; a gateway that keeps no files has none.
+// Requests that await this side. A gateway that stores no files has none.
 export const waiting = kept(10_000, () => get(query("v1/erasures", { open: true, limit: PAGE })).then(({ erasures: all }) => all).catch(() => []));
 
 export const erasures = {
@@ -40,7 +42,7 @@ async function all(path, name, values) {
   return found;
 }
 
-// The subject; for a participant also what it has lodged, and the movements that it has driven.
+// Return the subject and, for a participant, the declarations it lodged and the movements it drove.
 async function subjectsOf(subject) {
   const subjects = [subject];
   if (!subject.includes("/")) return subjects;
@@ -74,7 +76,7 @@ async function record(own, subject, files) {
 
 export const erasure = {
   title: ([subject]) => t("erasure.title", { what: subject }),
-  // Drawn once: what is deleted is what somebody has seen.
+  // Rendered once, so that only files the user has seen are deleted.
   async open(page, [subject], session) {
     const { said, held, subjects, files } = await look(subject);
     const left = files.filter(({ state }) => state !== "deleted");

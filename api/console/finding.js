@@ -1,4 +1,4 @@
-// Finding a record by any identifier, the list of movements, and what to do at a first look.
+// Search by any identifier, the list of movements, and guidance for first-time users.
 
 import { beginButtons, beginnings } from "./beginning.js";
 import { make } from "./dom.js";
@@ -11,7 +11,7 @@ const PAGE = 50;
 const ALL = "all";
 const STATES = ["", "started", "at_border", "offered", "disputed", "held", "overdue", "handed_over", "arrived", "discharged", ALL];
 
-// What has the form of no number finds nothing.
+// A malformed identifier is treated as no match.
 const NO_NUMBER = ["bad_request", "bad_identifier", "not_found"];
 
 export const search = {
@@ -20,7 +20,7 @@ export const search = {
   async load([text = "", cursor]) {
     const look = (from) => get(query("v1/lookup", { q: text, cursor: from })).catch((error) => (NO_NUMBER.includes(error.code) ? { found: [] } : Promise.reject(error)));
     let page = await look(cursor);
-    // Where most is others', a page may be empty although more follow.
+    // If the user may see few of the records, a page can be empty although more pages follow.
     while (!page.found.length && page.next) page = await look(page.next);
     return { text, cursor, ...page };
   },

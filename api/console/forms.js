@@ -1,7 +1,8 @@
-// A form made from the JSON Schema of a payload, and the payload made from the form.
+// Builds a form from a payload's JSON Schema, and the payload from the form.
 //
-// Every field of the schema can be filled in, so a new version of a contract brings its own form. What must be there and
-// what is known already stands first; the rest is one step away. The ledger judges what is filled in, not this page.
+// Every schema field is editable, so a new contract version needs no new form. Required and
+// prefilled fields come first; the rest are collapsed. The ledger validates the content, not this
+// page.
 
 import { make } from "./dom.js";
 import { inFull, isMoment, momentField, readMoment, readNumber, shownNumber, unclear } from "./numbers.js";
@@ -22,7 +23,7 @@ export const label = (name, schema = {}) => {
   return said === name.replaceAll("_", " ") && schema.description && spoken() === "en" ? schema.description : said;
 };
 
-// Gives every nested field of a schema its `parent`.
+// Set `parent` on every nested field of a schema.
 export function withParents(schema, parent) {
   for (const [name, each] of Object.entries(schema.properties ?? {})) {
     each.parent = parent;
@@ -31,9 +32,9 @@ export function withParents(schema, parent) {
   return schema;
 }
 
-// `values`: what is in the fields, by name, as the person sees it. `changed()` after each change; `redraw()` after those
-// that add or remove fields. `needed`: what the ledger would ask for as things stand, though the schema does not;
-// `usual`: what stands first, too.
+// Render a schema's fields. `values`: the displayed values, by name. `changed()` is called after
+// each change, and `redraw()` after one that adds or removes fields. `needed`: optional fields that
+// the ledger currently requires. `usual`: other fields to show first.
 export function fields(schema, values, changed, redraw, needed = [], usual = []) {
   const required = new Set([...(schema.required ?? []), ...needed]);
   const either = new Set((schema.oneOf ?? []).flatMap((each) => each.required));
@@ -54,7 +55,7 @@ function field(name, schema, required, values, changed, redraw, remark) {
     changed();
   };
   if (schema.type === "boolean") return choices(name, title, required, [[true, t("yes")], [false, t("no")]], values[name], set);
-  // What need not be chosen can be taken back: a list has an empty line.
+  // An optional choice must be clearable, so it uses a drop-down list with an empty entry.
   if (schema.enum && schema.enum.length <= FEW_CHOICES && required) return choices(name, title, required, schema.enum.map((each) => [each, schema.named?.[each] ? pair(choice(name, each), schema.named[each]) : choice(name, each)]), values[name], set);
   if (schema.enum) {
     const options = schema.enum.map((each) => make("option", { value: each, selected: each === values[name] }, choice(name, each)));
@@ -84,7 +85,8 @@ function field(name, schema, required, values, changed, redraw, remark) {
       set(input.files[0] ?? undefined);
       chosen.textContent = input.files[0]?.name ?? "";
     };
-    // Who chooses the same file again has changed it: a browser would not say so.
+    // Reset the input: browsers fire no change event when the same, possibly edited, file is chosen
+    // again.
     input.addEventListener("click", () => { input.value = ""; });
     for (const event of ["change", "cancel"]) input.addEventListener(event, take);
     return make("label", { class: "file" }, make("span", {}, title), make("br"), input, make("span", { class: "button quiet" }, t("form.choose")), chosen);
@@ -98,8 +100,9 @@ function field(name, schema, required, values, changed, redraw, remark) {
   return make("label", {}, title, long ? make("textarea", { ...attributes, rows: 2, spellcheck: "true", maxlength: schema.maxLength }) : make("input", { ...attributes, maxlength: schema.maxLength }), hint);
 }
 
-// A number is kept as the payload has it as soon as it is understood, so that no other language reads it in another way.
-// Who types a mark of thousands or of a fraction sees at once what it was taken for.
+// A numeric field. Once parsed, the value is stored in payload form, so that a change of language
+// cannot reinterpret it. If the input has a thousands or decimal separator, the parsed value is
+// shown immediately.
 function number(name, title, attributes, values, set, hint) {
   const taken = make("span", { class: "taken", "aria-live": "polite" });
   const oninput = ({ target: { value: text } }) => {
@@ -111,7 +114,7 @@ function number(name, title, attributes, values, set, hint) {
   return make("label", {}, title, make("input", { ...attributes, value, inputmode: "decimal", oninput }), taken, hint);
 }
 
-// A time is the official one of this country, as everywhere on the page.
+// A time field, in this country's official time like all times on the page.
 function moment(name, title, required, values, set) {
   const value = typeof values[name] === "number" ? momentField(values[name]) : "";
   return make("label", {}, title, make("input", { type: "datetime-local", name, required, value, oninput: ({ target }) => set(target.value && readMoment(target.value)) }));
@@ -161,10 +164,11 @@ function list(name, title, schema, values, changed, redraw) {
   return make("fieldset", {}, make("legend", {}, title), rows, add);
 }
 
-// --- from what people see to what is signed
+// --- converting form values to a payload
 
-// Seals, plates and containers are read aloud, and typed on Russian and Chinese keyboards. What is their number but for
-// spaces, small, wide or Cyrillic letters becomes it, and stands in the field so; anything else stays as it was typed.
+// Seal, plate and container numbers are dictated and typed on Russian and Chinese keyboards. If
+// normalising spaces and lower-case, full-width or Cyrillic letters gives a valid number, the field
+// shows that number. Other input is unchanged.
 const CYRILLIC = Object.fromEntries([..."АВЕКМНОРСТУХ"].map((letter, at) => [letter, "ABEKMHOPCTYX"[at]]));
 
 export function spelled(text, { pattern }) {
@@ -176,12 +180,13 @@ export function spelled(text, { pattern }) {
   return [bare, latin, latin.replace(/^FLEET/, "fleet"), latin.replace(/-/g, ""), bare.toLowerCase()].find(is) ?? typed;
 }
 
-// What keeps a form from being signed, as a sentence: a field that is required and empty, or a number that is none.
+// The form cannot be signed: a required field is empty or a number is invalid. The message is for
+// the user.
 export class Unfinished extends Error {}
 export const missing = (what) => new Unfinished(t("sign.missing", { what }));
 
-// `files`: takes each file that was chosen, by its hash; called once for each. `within`: whose values these are, for one
-// of several.
+// Build the payload from the form's values. `files` is called once for each chosen file, with its
+// hash. `within` names the list item that the values belong to.
 export async function payloadOf(schema, values, files, within = "") {
   const payload = {};
   for (const [name, each] of Object.entries(schema.properties ?? {})) {
@@ -195,7 +200,7 @@ export async function payloadOf(schema, values, files, within = "") {
   return payload;
 }
 
-// A file that was chosen may be gone by now, or on a card that somebody has taken out.
+// A chosen file may have been deleted since, or its memory card removed.
 const readable = (reading, name, schema) => reading.catch(() => { throw new Unfinished(t("form.unreadable", { what: label(name, schema) })); });
 
 async function one(name, schema, value, files) {

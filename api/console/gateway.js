@@ -1,4 +1,5 @@
-// The gateway that this page came from: asked with the person's own token, and never anybody else.
+// Client for the gateway that served this page. Requests carry the user's token and go to no other
+// host.
 
 import { bearer, bindTo, knownLedger } from "./signing.js";
 
@@ -6,15 +7,16 @@ const ROOT = new URL("..", import.meta.url);
 const PATIENCE_MS = 15_000;
 const PROBLEM = /^urn:comity:problem:([\w-]+)$/;
 
-// Why something could not be had: the gateway's own problem code, an outcome of the contracts, or `away`.
+// A failed request. `code` is the gateway's problem code, a contract outcome, or `away`
+// (unreachable).
 export class Trouble extends Error {
   constructor(code, detail, { status = 0, problem = {} } = {}) {
     super(detail || code);
     Object.assign(this, { code, status, outcome: problem.outcome ?? null, retry_ms: problem.retry_after_ms ?? 0 });
   }
 
-  // A failure over there, or of a proxy before it, is no refusal, nor is a line that held up what was sent. Where there is
-  // no room for a file, nothing waits for it.
+  // Whether to retry: gateway or proxy failures, timeouts and rate limits are temporary.
+  // Insufficient storage (507) is not retried.
   get isForLater() {
     return this.code === "away" || this.status === 408 || this.status === 429 || (this.status >= 500 && this.status !== 507);
   }
@@ -26,7 +28,7 @@ let audience = "";
 export function enter(own) {
   key = own;
   audience = own?.audience ?? audience;
-  // For a page that was opened while the status could not be had.
+  // The status may have been unavailable when the page was opened.
   if (!knownLedger()) bindTo(own?.ledger);
 }
 
@@ -44,12 +46,13 @@ export async function ask(path, { method = "GET", body, type, accept, open = fal
   }
   if (answer.ok) return answer;
   const problem = (await answer.json().catch(() => null)) ?? {};
-  // The gateway always names its problem. Who does not stands before it, and has decided nothing: it is asked again.
+  // The gateway always sends a problem code. A response without one comes from a proxy and decides
+  // nothing, so retry.
   const code = String(problem.type).match(PROBLEM)?.[1].replaceAll("-", "_") ?? (answer.status === 413 ? "too_large" : "away");
   throw new Trouble(code, problem.detail ?? problem.title ?? `HTTP ${answer.status}`, { status: answer.status, problem });
 }
 
-// An answer that broke off, or that something before the gateway gave in its place, is none: as if nobody had answered.
+// Treat a truncated response, or one substituted by a proxy, as no response.
 export const whole = (reading) => reading.catch((error) => { throw new Trouble("away", String(error)); });
 export const get = async (path, options) => whole((await ask(path, options)).json());
 
@@ -58,7 +61,8 @@ export const query = (path, values) => {
   return given.length ? `${path}?${new URLSearchParams(given)}` : path;
 };
 
-// What changes seldom: asked for at most every so often, and had at once after the first time. `forget` has it asked anew.
+// Cache data that rarely changes: refresh at most every `every_ms`, and return immediately after
+// the first load. `forget` forces a refresh.
 export function kept(every_ms, ask_) {
   let [value, asked_ms, whose] = [undefined, 0, ""];
   const now = (caller) => {
@@ -76,7 +80,7 @@ export function kept(every_ms, ask_) {
   return Object.assign(last, { forget: () => { value = undefined; } });
 }
 
-// --- how the network is: asked all the time, by everybody, without a token
+// --- network status: polled continuously, without a token
 
 export const health = { status: null, reached_ms: 0, away: false };
 
@@ -98,7 +102,7 @@ export const knownAudience = () => audience;
 export const recordOf = (participant, options) => get(`v1/participants/${participant.split("/").map(encodeURIComponent).join("/")}`, options);
 export const countryOf = (authority) => health.status?.authorities.find(({ name }) => name === authority)?.country ?? "";
 
-// What was signed about a subject, from an entry on: read up to where the log is final now.
+// Fetch a subject's statements from entry `from` up to the current end of the final log.
 export async function history(subject, from = 0) {
   const reading = new AbortController();
   const giveUp = setTimeout(() => reading.abort(), PATIENCE_MS);
@@ -118,7 +122,7 @@ export async function history(subject, from = 0) {
         const id = block.match(/^id: (\d+)$/m);
         if (id) next = Number(id[1]) + 1;
         if (data && block.includes("event: statement")) events.push(JSON.parse(data[1]));
-        // The comment says how far the log was read: there is no more now.
+        // This event-stream comment marks the current end of the log.
         if (/^: (final up to|alive)/m.test(block)) return { events, next };
       }
     }

@@ -1,4 +1,5 @@
-// The partner's import declarations for one export, and where their open figures differ from the export's.
+// Shows the partner's import declarations for one export, and where their unsealed figures differ
+// from the export's.
 
 import { make } from "./dom.js";
 import { entryLink, table, when } from "./parts.js";

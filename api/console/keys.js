@@ -1,4 +1,4 @@
-// Keys: making one's own, and, for a registrar, enrolling those of others.
+// Key screens: creating the user's key and, for a registrar, enrolling other people's keys.
 
 import { hex } from "../verify/cbor.js";
 import { make } from "./dom.js";
@@ -15,12 +15,13 @@ const PEOPLE = ["customs.officer", "customs.registrar", "carrier", "declarant", 
 const PAGE = 50;
 const SOON_MS = 5 * DAY_MS;
 const REQUEST_AGAIN_MS = 10 * 60_000;
-// Outcomes after which a key never counts again, and those after which it will.
+// Outcomes that mean a key is permanently invalid, and those that mean it is temporarily invalid.
 export const isGone = (outcome) => ["key_expired", "key_revoked"].includes(outcome);
 const RESTS = ["key_suspended", "key_not_yet_valid"];
-// Both need a key as bytes, which nobody types: those of people come with their requests, all others by `comity enrol`.
+// These events need a key as bytes, so they have no form. People's keys arrive with their requests;
+// others use `comity enrol`.
 const NOT_TYPED = ["registry.rotate", "registry.publish_envelope_key"];
-// What can be decided about one key, by its state.
+// The actions available for a key, by its state.
 const ABOUT_KEY = { active: ["suspend", "revoke"], suspended: ["resume", "revoke"], expired: [], revoked: [] };
 
 const exampleId = (role) => {
@@ -29,7 +30,7 @@ const exampleId = (role) => {
   return role.startsWith("customs.") ? `${authority}/officer-17` : `${land}/${role}/astyk`;
 };
 
-// --- a first visit, and another key
+// --- first visit and key renewal
 
 export async function newKey({ id, role, name }, place) {
   const own = Object.assign(await makeKey(id, health.status.authority), { audience: knownAudience(), ledger: knownLedger(), role, name });
@@ -38,7 +39,8 @@ export async function newKey({ id, role, name }, place) {
   return own;
 }
 
-// The registrar has to have the key itself, not only its digits. The gateway forgets who does not ask again.
+// The registrar needs the key itself, not only its fingerprint. The gateway drops requests that are
+// not repeated.
 let asked_ms = 0;
 async function request({ participant, cose, role, name }) {
   await ask("v1/enrolments", { method: "POST", open: true, type: "application/json", body: JSON.stringify({ participant, key: hex(cose), roles: [role], description: name || null }) });
@@ -74,8 +76,8 @@ export function welcome(done) {
 
 const toRead = (digits, { participant }) => [make("p", { class: "digits" }, digits), make("p", {}, participant)];
 
-// Why somebody who has a key does not come in: it was never enrolled, it rests, or it will never count again. `changed`:
-// there is another key, or none.
+// Explain why a key is not accepted: it is not enrolled, suspended or permanently invalid.
+// `changed` is called when the key is replaced or removed.
 export async function waiting(own, outcome, changed) {
   const forget = async () => {
     if (!confirm(t("enter.forget.sure"))) return;
@@ -103,7 +105,7 @@ async function making(button, trouble, make_) {
   }
 }
 
-// Another key before the own one ends: that one signs until the new one is enrolled.
+// Renew a key before it expires. The old key keeps signing until the new one is enrolled.
 export const renewal = {
   title: () => t("enter.renew"),
   every_ms: 2_000,
@@ -125,21 +127,21 @@ export const renewal = {
   },
 };
 
-// Whether the gateway takes a key.
+// Return whether the gateway accepts a key.
 export const counts = (key) => recordOf(key.participant, { by: key }).then(() => true, (error) => {
   if (error instanceof Trouble) return false;
   throw error;
 });
 
-// The key to work with now, or none: another tab may have made one, taken the next, or forgotten all since this one looked.
-// `known`: the one of before, which is given back if it is still the one.
+// Return the current key, if any. Another tab may have created, rotated or deleted keys. `known` is
+// the previous result, which is returned if it is still current.
 export async function keyInUse(known) {
   const next = await ownKey(NEXT);
   const own = next && (await counts(next)) ? await takeNextKey() : await ownKey();
   return own && known && hex(own.kid) === hex(known.kid) ? known : own;
 }
 
-// When the own key ends, if that is soon: a registrar has to be found before.
+// Return the expiry of the user's key if it is near, since renewal needs a registrar.
 export const endsSoon = (own, { keys: all }) => {
   const ends_ms = all.find(({ kid }) => kid === hex(own.kid))?.valid_until_ms;
   return ends_ms && ends_ms - Date.now() < SOON_MS ? ends_ms : null;
@@ -168,7 +170,7 @@ export const keys = {
   },
 };
 
-// A key that has ended is still active on the ledger, which asks for its end each time.
+// An expired key keeps the state "active" on the ledger, which checks the expiry on each use.
 const stateOf = ({ state, valid_until_ms }) => (state === "active" && valid_until_ms !== null && valid_until_ms <= Date.now() ? "expired" : state);
 
 function ends({ keys: all }) {
@@ -177,10 +179,11 @@ function ends({ keys: all }) {
   return active.some(({ valid_until_ms }) => valid_until_ms === null) ? t("keys.never") : when(Math.max(...active.map(({ valid_until_ms }) => valid_until_ms)));
 }
 
-// For how long each asked key is to count, as the registrar typed it: the list is drawn anew when somebody else asks.
+// The validity typed for each request, kept because the list is rendered again when a request
+// arrives.
 const typedDays = new Map();
 
-// Who has had a key before keeps the own roles: whatever the request says of them is not signed.
+// An existing participant keeps its roles: the roles in the request are not signed.
 function asking({ participant, key, thumbprint: kid, roles, description, digits: shown, enrolled }, own) {
   const event = enrolled ? "rotate" : "enrol";
   const days = make("input", { type: "number", min: 1, max: 3650, value: typedDays.get(kid) ?? String(DAYS), oninput: ({ target }) => typedDays.set(kid, target.value), class: "days", "aria-label": t("keys.days"), "data-keep": `days/${participant}` });
@@ -213,7 +216,7 @@ export const participant = {
   },
 };
 
-// --- what was signed at this browser
+// --- statements signed in this browser
 
 const of = ({ kind, subject }) => (pageOf[kind.split(".")[0]] ? linkTo(pageOf[kind.split(".")[0]], subject) : subject);
 

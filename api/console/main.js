@@ -1,4 +1,4 @@
-// The frame: who works here, how the network is, and the screen that the address names.
+// The application shell: current user, network status, and routing from the URL to a screen.
 
 import { LANGUAGES } from "../verify/languages.js";
 import { declaration, declarations } from "./declarations.js";
@@ -21,7 +21,7 @@ import { clock, country, pair, speak, spoken, t, word } from "./speech.js";
 
 const LOOK_MS = 2_000;
 const ASK_AGAIN_MS = 1_000;
-// One question that fails is asked again a moment later: nobody need read of that.
+// A failed request is retried shortly, so a single failure is not shown to the user.
 const OLD_MS = 10_000;
 const SEES_ALL = (role) => role.startsWith("customs.") || role === "auditor";
 
@@ -41,17 +41,17 @@ const MENU = [
   ["help", "nav.help", () => true],
 ];
 
-// Who runs the nodes needs no key to see whether they work.
+// Operators need no key to see the network status.
 const WITHOUT_KEY = [["", "enter.title"], ["network", "nav.network"]];
 
 const REMEMBERED = 60;
 
 const session = { own: null, caller: null, parameters: [], begin, anew };
-// `at_ms`: from when the data are that the page shows; `isOld`: newer ones were asked for and did not come.
+// `at_ms`: when the displayed data was fetched. `isOld`: a refresh has failed since.
 let current = { name: "", turn: 0, at_ms: 0, isOld: false };
 let timer = 0;
 
-// --- who is here
+// --- session
 
 const callerOf = ({ id, authority, roles }) => ({ id, authority, roles, sees_all: roles.some(SEES_ALL), decides: roles.includes("customs.officer"), registrar: roles.includes("customs.registrar") });
 
@@ -72,7 +72,8 @@ async function begin() {
   return whoAmI();
 }
 
-// The way in that `comity up` prints: one click makes a key, and the registrar of that network enrols whoever asks.
+// Handle the trial link that `comity up` prints: one click creates a key, and that network's
+// registrar enrols every request.
 function tryOut(role) {
   top();
   const go = async () => {
@@ -88,7 +89,7 @@ async function whoAmI() {
   clearTimeout(timer);
   const own = await keyInUse(session.own);
   if (own === undefined) return begin();
-  // Only another one: what the gateway has said since of whom tokens are for stays.
+  // Only if the key changed, to keep the token audience that the gateway has reported since.
   if (own !== session.own) enter(session.own = own);
   try {
     const { record } = await recordOf(session.own.participant);
@@ -99,12 +100,13 @@ async function whoAmI() {
     if (error.isForLater && session.own.caller) session.caller = session.own.caller;
     else {
       session.caller = null;
-      // The gateway names the outcome that a statement with this key would have.
+      // The gateway reports the outcome that a statement signed with this key would have.
       const outcome = error.message.replaceAll(" ", "_");
       if (isGone(outcome) && (await ownKey(NEXT))) enter(session.own = await takeNextKey());
       else {
         top();
-        // Of the key itself only this says something; the others are about this computer, as its clock.
+        // Only `token_untrusted` concerns the key. Other token errors concern this computer, such
+        // as its clock.
         const isAboutKey = error.isForLater || error.code === "token_untrusted";
         show(element("page"), isAboutKey ? await waiting(session.own, outcome, () => { void begin(); }) : make("p", { class: "bad", role: "alert" }, troubleWords(error)));
         if (isGone(outcome)) return;
@@ -117,9 +119,9 @@ async function whoAmI() {
   await go();
 }
 
-// --- the frame
+// --- page layout
 
-// On a telephone the menu is one button: half of the first screen is for what waits.
+// On a phone the menu collapses to one button, to leave room for pending work.
 const narrow = matchMedia("(max-width: 30rem)");
 narrow.addEventListener("change", top);
 
@@ -154,18 +156,18 @@ function top() {
   else if (ends_ms) show(notice, t("enter.ends", { time: when(ends_ms) }), " ", make("a", { href: "#/renewal" }, t("enter.renew")));
 }
 
-// --- the screen
+// --- routing and rendering
 
 const parsed = () => {
   const [, name = "", ...parameters] = location.hash.split("/");
   try {
     return [name, parameters.map(decodeURIComponent)];
   } catch {
-    return ["", []]; // an address that somebody has cut or typed
+    return ["", []]; // truncated or mistyped URL
   }
 };
 
-// The same screen from its beginning, as if somebody had come to it now.
+// Reload the current screen as if the user had just navigated to it.
 function anew() {
   current.address = "";
   return go();
@@ -193,10 +195,11 @@ async function go() {
   if (moved) page.focus({ preventScroll: true });
   scrollTo(0, 0);
   if (screen.open) return opened(screen, body, turn);
-  // What was there the last time, or in the list that one comes from, is there at once; the new comes into its place.
+  // Show cached data from the last visit or the previous list first, then replace it with fresh
+  // data.
   const known = remembered.get(location.hash) ?? screen.known?.(parameters);
   if (known !== undefined) {
-    await painted(); // the click is answered before a long list is drawn
+    await painted(); // respond to the click before rendering a long list
     if (turn !== current.turn) return null;
     current.at_ms = known.at_ms;
     show(body, screen.draw(known.data, session));
@@ -204,7 +207,7 @@ async function go() {
   return again(screen, body, turn);
 }
 
-// What is drawn once is asked for until it is there.
+// Retry a render-once screen until it has loaded.
 async function opened(screen, body, turn) {
   if (turn !== current.turn) return;
   const at_ms = Date.now();
@@ -214,7 +217,7 @@ async function opened(screen, body, turn) {
   else timer = setTimeout(opened, ASK_AGAIN_MS, screen, body, turn);
 }
 
-// The browser has shown what stands on the page. It paints nothing that nobody sees.
+// Resolve once the browser has painted. Hidden tabs are never painted, so they use a timer.
 const painted = () => new Promise((done) => { if (document.hidden) setTimeout(done); else requestAnimationFrame(() => setTimeout(done)); });
 
 const remembered = new Map();
@@ -242,7 +245,7 @@ async function again(screen, body, turn) {
   if (turn === current.turn) timer = setTimeout(again, screen.every_ms, screen, body, turn);
 }
 
-// Whether it is done, or refused: what failed for now is for the caller to try again.
+// Return true if `run` succeeded or was refused. The caller retries temporary failures.
 async function guarded(body, run) {
   try {
     await run();
@@ -253,7 +256,7 @@ async function guarded(body, run) {
       void whoAmI();
       return true;
     }
-    // What was there stays there: it is old, and the line above says from when it is.
+    // Keep the stale content; the status line shows its age.
     if (error.isForLater && body.hasChildNodes()) {
       current.isOld = true;
       top();
@@ -262,7 +265,7 @@ async function guarded(body, run) {
   }
 }
 
-// --- the keyboard: j, k, Enter, Esc, / and ?; none of them signs anything
+// --- keyboard shortcuts: j, k, Enter, Esc, / and ?; none of them signs anything
 
 function step(by) {
   const links = [...document.querySelectorAll("#page .rows a.number, #page td a.number")];
@@ -270,7 +273,7 @@ function step(by) {
   links[Math.max(0, Math.min(links.length - 1, at + by))]?.focus();
 }
 
-// A Russian or a Kazakh keyboard has other characters in these places.
+// Russian and Kazakh layouts have other characters on these keys.
 const CYRILLIC = { KeyJ: { о: "j" }, KeyK: { л: "k" }, Slash: { ".": "/", "№": "/", ",": "?" } };
 
 addEventListener("keydown", (event) => {

@@ -1,4 +1,5 @@
-// Both services' figures of the same goods beside each other, so that a gap is found in a month and not in a yearbook.
+// Mirror statistics: both authorities' figures for the same goods, so that gaps show up monthly
+// instead of yearly.
 
 import { listOf } from "./declarations.js";
 import { make } from "./dom.js";
@@ -14,7 +15,8 @@ const kilograms = (grams) => grouped(Math.round(grams / KG));
 const headingName = (heading) => (heading === SEVERAL ? t("mirror.several") : heading);
 const way = (home, partner) => `${countryOf(home)} → ${countryOf(partner)}`;
 
-// Each figure opens the declarations that it sums up: all, those that the other side recognises, or the others.
+// Each figure links to the declarations behind it: all of them, those the other side recognises, or
+// the rest.
 const address = ({ month, heading, home, partner }, which, cursor) => `#/counted/${[month, heading, home, partner, which, ...(cursor ? [cursor] : [])].map(encodeURIComponent).join("/")}`;
 const WHICH = { all: undefined, recognised: true, unrecognised: false };
 

@@ -1,4 +1,5 @@
-// One movement: both sides' readings beside each other, so that a difference is seen and not searched.
+// The movement page. It shows both sides' readings next to each other, so that differences stand
+// out.
 
 import { decode, hex } from "../verify/cbor.js";
 import { LANGUAGES } from "../verify/languages.js";
@@ -14,18 +15,19 @@ import { findPosts, trackOf } from "./track.js";
 const MAX_PAYLOAD_BYTES = 32 * 1024;
 const READ_AGAIN_MS = 3_000;
 
-// What was signed about the movement, kept while its page is open and read on from where it ended.
+// The movement's statements, cached while its page is open and fetched incrementally.
 let told = { subject: "", next: 0, events: [], at_ms: 0 };
 
 const payloadOf = ({ statement }) => decode(decode(Uint8Array.from(atob(statement), (each) => each.charCodeAt(0)).subarray(1), MAX_PAYLOAD_BYTES)[2], MAX_PAYLOAD_BYTES);
 
 export async function story(subject) {
   if (told.subject !== subject) told = { subject, next: 0, events: [], at_ms: 0 };
-  // The page of another may be open when the answer comes: what belongs to this one stays with it.
+  // Another movement may be open by the time the response arrives, so keep a reference to this
+  // cache.
   const own = told;
   if (Date.now() - own.at_ms > READ_AGAIN_MS) {
     const { events, next } = await history(subject, own.next);
-    // Two may have asked at once: each entry is told once.
+    // Concurrent requests can return the same entries; skip duplicates.
     const known = new Set(own.events.map(({ index }) => index));
     const fresh = events.filter(({ index }) => !known.has(index));
     for (const event of fresh) event.payload = payloadOf(event);
@@ -34,7 +36,7 @@ export async function story(subject) {
   return own.events;
 }
 
-// Rows of lists, by their number: the page of a movement has them at once, and what was signed about it soon after.
+// List rows by movement number, so that the page renders immediately while its statements load.
 let rows = new Map();
 export const know = (records) => { rows = new Map(records.map(({ subject, record, possible }) => [subject, { data: { record, possible, events: null }, at_ms: Date.now() }])); };
 
@@ -48,7 +50,8 @@ export const movement = {
     return { ...found, events };
   },
   draw({ record, possible: offered, events: told }, { caller }) {
-    // What a decision has followed cannot be taken back: the record says whether one can.
+    // Offer undo only if the record allows it: a decision cannot be undone once something has
+    // followed it.
     const possible = offered.filter(({ kind }) => kind !== "escort.undo" || record.can_be_undone);
     const events = told ?? [];
     return [
@@ -68,16 +71,18 @@ export const movement = {
   },
 };
 
-// Everything that was signed about a record, the newest first.
+// Render all statements about a record, newest first.
 export const signedAbout = (events) => table([t("entry.time"), t("entry.kind"), t("entry.by")], events.toReversed().map((event) => [entryLink(event.id, when(event.block_time_ms)), happened(event.kind), event.iss]), { label: t("movement.what"), class: "list" });
 
-// What becomes of a dispute that is not decided.
+// Explain what happens to a dispute that nobody decides.
 export const ifNobody = ({ state, legs, custody }) => state === "disputed" && make("p", {}, legs.deadline_ms ? t("movement.if_nobody_until", { time: when(legs.deadline_ms), name: authorityName(custody.authority) }) : t("movement.if_nobody"));
 
-// Kazakhstan left and China right, whichever way the truck goes; other countries by their names.
+// Kazakhstan on the left and China on the right, in either direction. Other countries are sorted by
+// name.
 const columns = ({ departure, destination }) => [departure, destination].sort((one, other) => (countryOf(one) === "KZ" ? -1 : countryOf(other) === "KZ" ? 1 : one < other ? -1 : 1));
 
-// Both sides' times are in the reader's own, as all others on the page: a difference is a difference.
+// Both sides' times use the reader's time zone, like all others on the page, so they can be
+// compared directly.
 export function sides(record, events) {
   const photos = events.filter(({ payload }) => pictureIn(payload));
   const both = columns(record);
@@ -98,7 +103,7 @@ export function sides(record, events) {
   const written = events.filter(({ payload }) => writtenIn(payload).length);
   if (written.length) rows.push([t("movement.written"), ...each((side) => written.filter(({ iss }) => sideOf(iss, record) === side).map((event) => make("p", {}, entryLink(event.id, pair(happened(event.kind), writtenIn(event.payload).join("; ")))))).map(orNone)]);
   if (record.state === "disputed" || Object.values(record.decisions).some(Boolean)) rows.push([t("movement.decision"), ...each((side) => make("strong", {}, record.decisions[side] ? entryLink(events.findLast(({ kind, iss }) => kind === "escort.resolve" && sideOf(iss, record) === side)?.id, word("value", record.decisions[side])) : t("movement.undecided")))]);
-  // Whatever was not said again stands in the plan.
+  // A field that no later statement set comes from the plan.
   const said = (field, text) => entryLink(events.findLast(({ payload }) => payload.has(field))?.id ?? record.planned.statement, text);
   const facts = [
     [t("movement.custody"), entryLink(record.custody.since_statement, authorityName(record.custody.authority))],
@@ -116,10 +121,10 @@ export function sides(record, events) {
   ];
 }
 
-// Whether an event says something of a seal: that it was put on, or what became of it.
+// Return whether an event mentions a seal: its application or a change of its state.
 const names = (id) => ({ payload }) => payload.get("seal") === id || (payload.get("seals") ?? []).some((each) => each instanceof Map && each.get("id") === id);
 
-// Participants are named after their country or their authority.
+// Participant ids are named after their country or authority.
 const sideOf = (participant, { departure, destination }) => [departure, destination].find((side) => participant.startsWith(`${side}/`) || participant.startsWith(`${countryOf(side).toLowerCase()}/`));
 
 const photoOf = ({ payload, kind, id }) => photo(hex(pictureIn(payload)), id, happened(kind));
@@ -127,17 +132,18 @@ const pictureIn = (payload) => payload.get("photo_sha256") ?? (payload.has("cont
 
 const orNone = (found) => (found.length ? found : "—");
 
-// What somebody wrote in words: why, and what was found.
+// Collect a payload's free text: reasons and findings.
 const writtenIn = (payload) => [payload.get("reason"), payload.get("note"), payload.get("findings"), payload.get("not_weighed"), payload.get("not_done")].flat().filter((each) => typeof each === "string" && each);
 
-// --- papers: saved as files, since a browser sends no token with a link
+// --- documents: saved as files, because a browser sends no token when it follows a link
 
 const PAPERS = [
   ["paper.certificate", (mrn) => `v1/movements/${mrn}/certificate`, "crossing"],
   ["paper.pass", (mrn) => `v1/movements/${mrn}/pass`, "pass"],
 ];
 
-// A paper is read on both sides of the window: one's own language, and that of the other country unless another is chosen.
+// Both sides read a printed document, so it has two languages: the user's and, by default, the
+// other country's.
 let second = null;
 const beside = () => second ?? (spoken() === "zh" ? "ru" : "zh");
 

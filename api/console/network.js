@@ -1,4 +1,5 @@
-// For those who run the nodes, and for the head of a post: are both sides there, what ends soon, how long do trucks take.
+// The network screen, for operators and heads of post: availability of both sides, upcoming
+// expiries and dwell times.
 
 import { make } from "./dom.js";
 import { get, health, query } from "./gateway.js";
@@ -6,10 +7,10 @@ import { authorityName, lastDays, table, when } from "./parts.js";
 import { opens } from "./passages.js";
 import { duration, pair, postName, t, word } from "./speech.js";
 
-// What a node says itself, with names and figures: in English, for those who run it.
+// A node's own diagnostic message, shown in English for operators.
 const detail = (words) => make("div", { class: "faint", lang: "en" }, words);
 
-// A name is not broken at its hyphen.
+// Prevent line breaks at the hyphens in names.
 const names = (list) => (list.length ? list.map((name) => [make("span", { class: "whole" }, name), " "]) : "—");
 
 export const network = {
@@ -17,7 +18,8 @@ export const network = {
   every_ms: 2_000,
   async load(_, { caller }) {
     const { status } = health;
-    // Which claim each bundle makes is for who sees all; the others read the validators' own words.
+    // Only users who see all records get each evidence bundle's claim; others see the validators'
+    // messages.
     const bundles = status?.evidence.length && caller.sees_all ? await get("v1/evidence").catch(() => null) : null;
     return { ...status, bundles: bundles?.evidence ?? [] };
   },

@@ -1,7 +1,8 @@
-// What was signed here is kept until both sides have confirmed it, and is sent again, byte for byte, until then.
+// Stores signed statements and resends them, byte for byte, until both sides have confirmed them.
 //
-// The same statement has one effect however often it arrives, so that sending again is always safe: after a lost answer,
-// a restart of the gateway, or a day without the other side. What nobody took for three days is given up, and said so.
+// Statements are idempotent, so resending is always safe: after a lost response, a gateway restart,
+// or a day without the other side. A statement that is not accepted within three days is abandoned,
+// and the user is notified.
 
 import { hex } from "../verify/cbor.js";
 import { ask, Trouble, whole } from "./gateway.js";
@@ -30,7 +31,8 @@ async function note(entry, changes) {
   for (const told of waiters) told(entry);
 }
 
-// Signs, keeps, and begins to send. What this returns is on the disk, with the photos whose hashes were signed.
+// Sign a statement, store it and start sending. On return, the statement and its photos are on
+// disk.
 export async function submit(key, kind, subject, payload, photos = []) {
   const { raw, id } = await signStatement(key, kind, subject, payload);
   const entry = { id, raw, kind, subject, photos, signed_ms: Date.now(), state: "signed", outcome: null, detail: "" };
@@ -56,10 +58,11 @@ async function deliver(entry) {
   if (answer.status === 200) await note(entry, { state: "final", index: (await whole(answer.json())).index });
 }
 
-// Said no, though not by the gateway: a proxy that lets one thing through and another not.
+// A refusal that may come from a proxy that filters requests, rather than from the gateway.
 const isSaidNo = ({ status }) => status >= 400 && status < 500 && status !== 429;
 
-// What counts is the hash, which is on the ledger: a gateway that takes no photo holds up no decision. Why it took none, if so.
+// Upload a photo and return the reason if it is refused. Only its hash is on the ledger, so a
+// refused photo does not block the decision.
 async function leave(hash, type, body) {
   try {
     await ask(`v1/attachments/${hex(hash)}`, { method: "PUT", body, type });
@@ -73,8 +76,8 @@ async function leave(hash, type, body) {
 
 const waits = ({ state }) => state === "signed" || state === "recorded";
 
-// One at a time and in order: what was decided later must not arrive before. Where one alone is refused on its way, only
-// what is about the same waits behind it.
+// Send one statement at a time, so that decisions arrive in order. If one is refused in transit, it
+// blocks only later statements about the same subject.
 export async function send() {
   if (sending) return;
   sending = true;
@@ -106,7 +109,7 @@ export async function send() {
   if ((await entries()).some(waits)) setTimeout(send, pause_ms);
 }
 
-// As soon as the other side is back, or the network is.
+// Retry immediately, when the other side or the network is available again.
 export function now() {
   pause_ms = PAUSE_MS;
   void send();

@@ -1,4 +1,5 @@
-// Pieces that several screens show: where somebody waits, what may be pressed, a seal, a time with its entry.
+// Components shared by several screens: pending actions, buttons, seals, and times that link to log
+// entries.
 
 import { make } from "./dom.js";
 import { countryOf, health } from "./gateway.js";
@@ -13,14 +14,15 @@ export const authorityName = (name) => {
 
 export const ownCountry = () => countryOf(health.status?.authority ?? "") || "KZ";
 export const when = (ms, options) => (ms ? clock(ms, ownCountry(), options) : "");
-// Days that end today, as questions about them name them: by the official time in which this page shows all others.
+// Return the query parameters for the last `count` days, including today, in the page's official
+// time.
 export const lastDays = (count) => ({ from: dayOf(Date.now() - (count - 1) * DAY_MS, ownCountry()), to: dayOf(Date.now(), ownCountry()), utc_offset_min: utcOffsetMin(ownCountry()) });
 
-// The screen of a record, by the contract that keeps it.
+// The screen that shows a record, by contract.
 export const pageOf = { escort: "movement", declaration: "declaration", registry: "participant" };
 export const linkTo = (contract, subject, text = subject) => make("a", { href: `#/${contract}/${encodeURIComponent(subject)}`, class: "number", "data-keep": `${contract}/${subject}` }, text);
-// Why the gateway could not do what it was asked for: in the person's language, with what it says itself behind it where
-// that tells more.
+// Describe a failed request in the user's language, followed by the gateway's message if it adds
+// detail.
 export function troubleWords({ code, message }) {
   if (!isSaid("problem", code)) return t("problem.other", { text: message });
   return [word("problem", code), EXPLAINED.includes(code) && `(${message})`].filter(Boolean).join(" ");
@@ -29,10 +31,12 @@ const EXPLAINED = ["may_not_pass", "authority_unreachable", "bad_identifier", "n
 
 export const entryLink = (id, text) => (id ? make("a", { href: `#/entry/${id}`, title: t("entry.open"), class: "fact" }, text) : text);
 
-// The words of `pending` of a record name events: those are what the row offers; all others stand on the record's page.
+// A list row offers only the events named in the record's `pending`. The others are on the record's
+// page.
 const named = (pending, kind) => pending.some(({ event }) => event.split(/[^a-z_]+/).includes(kind.split(".")[1]));
 
-// `all`: the others, too, behind them; all alike where nothing is waited for.
+// Render the buttons for pending actions. `all` appends the other actions; if none is pending, all
+// look alike.
 export function buttons(subject, pending, possible, { all = false } = {}) {
   const offered = possible.filter(({ refused }) => refused === null);
   const [first, others] = [true, false].map((wanted) => offered.filter(({ kind }) => named(pending, kind) === wanted).map(({ kind }) => button(kind, subject)));
@@ -40,21 +44,21 @@ export function buttons(subject, pending, possible, { all = false } = {}) {
   return first.length ? [first, others.length > 0 && make("details", { class: "others" }, make("summary", {}, t("actions.other")), make("div", { class: "actions" }, others))] : others;
 }
 
-// `part`: what of the record it is about, as one of its keys.
+// `part` is the part of the record that the action applies to, such as one of its keys.
 export function button(kind, subject, part) {
   const place = [subject, part].filter(Boolean).map(encodeURIComponent).join("/");
   return make("a", { class: "button", role: "button", href: `#/sign/${kind}/${place}`, "data-keep": `${kind}/${place}` }, `${doing(kind)}…`);
 }
 
-// A number that stands alone, with what it is the number of.
+// Link to a record, labelling its number with the record type.
 export const linkToNamed = (contract, subject) => linkTo(contract, subject, ["movement", "declaration"].includes(contract) ? `${t(contract)} ${subject}` : subject);
 
-// Why something is not offered that a person would expect.
+// Explain why an expected action is unavailable.
 export function refusals(pending, possible) {
   return possible.filter(({ kind, refused }) => refused !== null && named(pending, kind)).map(({ kind, refused }) => make("p", { class: "faint" }, pair(doing(kind), word("outcome", refused.outcome))));
 }
 
-// A truck or a terminal that is waited for is no person's turn.
+// Show who must act next. Waiting for a truck or a terminal is not a person's turn.
 export function turn(waited, caller) {
   const pending = waited.filter(({ by }) => countryOf(by));
   if (!pending.length) return t("turn.nobody");
@@ -62,15 +66,15 @@ export function turn(waited, caller) {
   return t("turn.other", { name: [...new Set(pending.map(({ by }) => authorityName(by)))].join(", ") });
 }
 
-// What the first screen counts as moving, and under which name it is listed.
+// The states that the home screen counts as moving, and their name in the list.
 export const MOVING = ["started", "at_border", "offered", "handed_over"];
 export const MOVING_ONES = "moving";
 
-// Nobody's turn while a truck drives, or when it has come to its end.
+// No action is due while a truck is driving or after its movement has finished.
 export const DRIVING = ["started", "handed_over", "sent_back"];
 export const movementTurn = ({ state, pending }, caller) => (pending.length && !DRIVING.includes(state) ? turn(pending, caller) : "");
 
-// One sentence on what happened to a movement: the cause, and what it is about.
+// Summarise what happened to a movement in one sentence: the cause and its subject.
 export function movementSentence(movement) {
   const { state, incidents, reason } = movement;
   if (state === "held" && incidents.length) {
@@ -81,12 +85,13 @@ export function movementSentence(movement) {
   return reason && state !== "overdue" ? ofLedger(reason) : "";
 }
 
-// What the ledger writes itself, as the reason of a state that nobody has decided, it always writes in one way. What a
-// person wrote stays as it is.
+// Reasons that the ledger generates have fixed wording and can be translated. User text is
+// unchanged.
 const keyOf = (text) => text.toLowerCase().replace(/\W+/g, "_");
 export const ofLedger = (text) => (isSaid("ledger", keyOf(text)) ? word("ledger", keyOf(text)) : text);
 
-// So it does with differences: "seal X broken", "seal X not read", "mass differs from loaded by -240000 g".
+// Differences also have fixed wording: "seal X broken", "seal X not read", "mass differs from
+// loaded by -240000 g".
 function difference(text) {
   const weighed = text.match(/^mass differs from .* by (-?)(\d+) g$/);
   if (weighed) return t(weighed[1] ? "movement.mass.less" : "movement.mass.more", { mass: mass(Number(weighed[2])) });
@@ -97,12 +102,12 @@ function difference(text) {
 
 export const differencesOf = (movement) => [...new Set(movement.differences.map(difference))];
 export const age = (ms) => duration(Date.now() - ms);
-// What goes on is told by how long it has, what has happened by how long ago that was.
+// Ongoing states show their duration; past events show how long ago they happened.
 const GOING_ON = ["started", "at_border", "offered", "disputed", "overdue", "recovery", "sent_back", "under_control"];
 export const standsSince = (state, ms) => t(GOING_ON.includes(state) ? "lasts" : "ago", { time: age(ms) });
 export const sealState = (state) => make("span", { class: state === "intact" || state === "removed" || state === "replaced" ? "" : "bad" }, word("seal.state", state));
 
-// `named`: on a telephone, where rows are paragraphs, each value has the name of its column before it.
+// `named`: on a phone, where rows become paragraphs, prefix each value with its column name.
 export function table(heads, rows, options = {}) {
   const head = heads && make("thead", {}, make("tr", {}, heads.map((each) => (each ? make("th", { scope: "col" }, each) : make("td")))));
   const line = (cells) => make("tr", {}, cells.map((each, at) => (at === 0 && options.labelled ? make("th", { scope: "row" }, each) : make("td", { "data-head": (options.named && heads[at]) || undefined }, each))));

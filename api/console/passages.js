@@ -1,4 +1,5 @@
-// The movements that a dwell time counts: each figure is the time of one of them, and each opens its entry.
+// Lists the movements behind a dwell-time figure. Each figure is the time of one movement, and each
+// movement links to its log entry.
 
 import { make } from "./dom.js";
 import { get, query } from "./gateway.js";
@@ -10,8 +11,8 @@ const PAGE = 50;
 const address = (asked, skip) => `#/passages/${[asked.interval, asked.side, asked.post, asked.from, asked.to, asked.utc_offset_min, asked.size, skip].map((each) => encodeURIComponent(each ?? "")).join("/")}`;
 const askedIn = ([interval, side, post, from, to, utc_offset_min, size]) => ({ interval, side, post, from, to, utc_offset_min, size });
 
-// A figure of an answer about dwell times, as a link to what it counts. `percentile`: the list begins with the very
-// movement whose time it is, by nearest rank; otherwise with the longest.
+// Link a dwell-time figure to the movements behind it. With `percentile`, the list starts at the
+// movement with that time (nearest rank); otherwise at the longest.
 export function opens({ interval, side, post, all }, { from, to, utc_offset_min, size }, text, percentile = 100) {
   const skip = all.count - Math.ceil((all.count * percentile) / 100);
   return make("a", { class: "fact", href: address({ interval, side, post, from, to, utc_offset_min, size }, skip), title: t("passages.open") }, text);

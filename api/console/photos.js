@@ -1,5 +1,5 @@
-// Photos as they were taken, small beside each other and large when pressed. Each is fetched once, from one's own gateway:
-// those of the other side are copied there, and may be a moment behind.
+// Shows photos as thumbnails that enlarge on click. Each is fetched once from the user's own
+// gateway. The other side's photos are replicated there and may lag briefly.
 
 import { hex } from "../verify/cbor.js";
 import { make } from "./dom.js";
@@ -9,11 +9,12 @@ import { pair, t } from "./speech.js";
 const LOOK_AGAIN_MS = 5_000;
 const KEPT = 40;
 
-// What a gateway takes; to a tablet's width, a seal can still be read.
+// The gateway's limits. A seal is still legible at tablet width.
 const [JPEG, JPEG_BEGINS, MOST_BYTES] = ["image/jpeg", "ffd8ff", 4 * 1024 * 1024];
 const [LONGEST_PX, QUALITY] = [2560, 0.85];
 
-// A picture as the gateway takes it. Of one that is larger, or of another kind, a copy that is not; null where it is none.
+// Return a photo that the gateway accepts, converting it if it is too large or not a JPEG. Return
+// null if the file is not an image.
 export async function asPhoto(file) {
   const begins = new Uint8Array(await file.slice(0, 3).arrayBuffer());
   if (hex(begins) === JPEG_BEGINS && file.size <= MOST_BYTES) return new Blob([file], { type: JPEG });
@@ -53,7 +54,7 @@ export function photo(hash, statement, title) {
   return make("span", { class: "faint", "data-photo": hash, title }, pair(title, t("movement.photo.elsewhere")));
 }
 
-// One listener for all, so that what is drawn again every second need not be put in anew.
+// One delegated listener, so that thumbnails need not be replaced on each re-render.
 addEventListener("click", ({ target }) => {
   const pressed = target.closest("button[data-photo]");
   if (!pressed) return;

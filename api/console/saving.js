@@ -1,4 +1,4 @@
-// Papers and proofs, saved as files: a browser sends no token with a link.
+// Downloads documents and proofs as files, because a browser sends no token when it follows a link.
 
 import { element, make } from "./dom.js";
 import { ask, Trouble, whole } from "./gateway.js";
@@ -6,13 +6,14 @@ import { troubleWords } from "./parts.js";
 import { t } from "./speech.js";
 
 const KEPT_MS = 10_000;
-// A certificate is put together, drawn and signed when it is asked for.
+// A certificate is assembled, rendered and signed on request, which takes time.
 const PATIENCE_MS = 120_000;
 const PDF = "application/pdf";
 const SHOWN_MS = 10_000;
 const LOOK_MS = 100;
 
-// What became of the last one, said as long as the page stays open: a browser shows a saved file only in a corner.
+// The result of the last download, shown while the page is open because browsers' own notices are
+// easy to miss.
 let last = { address: "", words: "", failed: false };
 
 export function saved() {
@@ -26,10 +27,10 @@ export const save = (button, path, name, accept, said = "paper.saved") => fetche
   return t(said, { name });
 });
 
-// Where the browser shows PDFs, it prints this one at once, from a tab of its own, where it can be saved, too. Any other
-// browser saves it.
+// Print a PDF from a new tab, where it can also be saved. A browser without a PDF viewer downloads
+// it instead.
 export async function printOut(button, path, name) {
-  // Opened by the click itself: later it would be a window that nobody asked for.
+  // Open the tab during the click; later, the browser would block it as a pop-up.
   const tab = navigator.pdfViewerEnabled ? open("", "_blank") : null;
   if (!tab) return save(button, path, name, PDF);
   tab.document.title = name;
@@ -46,7 +47,8 @@ export async function printOut(button, path, name) {
 
 const isShown = ({ document: { contentType, readyState } }) => contentType === PDF && readyState === "complete";
 
-// Whether it came; `deliver` has its address, and says what became of it.
+// Fetch a file and return whether that succeeded. `deliver` receives its URL and returns a status
+// message.
 async function fetched(button, path, accept, deliver) {
   const address = location.hash;
   const tell = (words, failed = false) => {

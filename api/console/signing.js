@@ -1,7 +1,7 @@
-// The person's key, and what is signed with it: statements (docs/formats.md) and the bearer tokens that reads need.
+// Manages the user's key, and signs statements (docs/formats.md) and bearer tokens for reads.
 //
-// Promises: the private key is made by the browser, cannot be taken out of it, and signs nothing but these two. A
-// statement is spelled as the ledger spells it, to the byte; an ES256 signature has its `s` in the lower half.
+// Guarantees: the browser generates the private key, which is not extractable and signs only these
+// two things. Statements use the ledger's canonical encoding, and ES256 signatures have a low `s`.
 
 import { compare, concat, hex, spellBytes, spellText } from "../verify/cbor.js";
 import { drop, dropDrafts, keep, read } from "./store.js";
@@ -11,13 +11,13 @@ const SIGNATURE = { name: "ECDSA", hash: "SHA-256" };
 const ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 const TOKEN_LIFETIME_S = 240;
 const TOKEN_SPARE_S = 30;
-// The key that signs, and the one that is to take its place as soon as it is enrolled.
+// The current signing key, and the key that replaces it once enrolled.
 export const [OWN, NEXT] = ["own", "next"];
 
 const utf8 = new TextEncoder();
 const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
 
-// --- deterministic CBOR, RFC 8949 section 4.2.1, of what payloads have
+// --- deterministic CBOR (RFC 8949 section 4.2.1) for the types used in payloads
 
 function head(major, count) {
   const value = BigInt(count);
@@ -49,7 +49,7 @@ export function encode(value) {
 const fromUrl = (text) => Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (each) => each.charCodeAt(0));
 const toUrl = (bytes) => btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 
-// Makes a key for a participant. `participant`: the id under which it is to be enrolled.
+// Generate a key. `participant` is the id under which it will be enrolled.
 export async function makeKey(participant, authority) {
   const pair = await crypto.subtle.generateKey(CURVE, false, ["sign", "verify"]);
   const { x, y } = await crypto.subtle.exportKey("jwk", pair.publicKey);
@@ -59,13 +59,13 @@ export async function makeKey(participant, authority) {
 
 export const keepKey = (key, place = OWN) => keep("keys", place, key);
 export const ownKey = (place = OWN) => read("keys", place);
-// Nor does the next person at this computer get what this one has typed.
+// Also delete the drafts, so that the next user of this computer cannot read them.
 export async function forgetKey() {
   await dropDrafts();
   for (const place of [NEXT, OWN]) await drop("keys", place);
 }
 
-// The next key is the own one from now on. Another tab may have taken it a moment before.
+// Promote the next key to the current key. Another tab may already have done so.
 export async function takeNextKey() {
   const next = await ownKey(NEXT);
   if (next) await keepKey(next);
@@ -73,7 +73,8 @@ export async function takeNextKey() {
   return next ?? ownKey();
 }
 
-// Twelve groups of digits would not be compared by anybody: 80 bits, four groups of five, are, and cannot be met by chance.
+// Return an 80-bit fingerprint in four groups of five characters: short enough for people to
+// compare, and too long to collide by accident.
 export async function thumbprint(kid) {
   const bytes = typeof kid === "string" ? Uint8Array.from(kid.match(/../g), (each) => parseInt(each, 16)) : kid;
   let value = 0n;
@@ -93,7 +94,8 @@ async function sign(key, message) {
 
 const MARKER = Uint8Array.of(0xc0, 0xb1, 0x7d, 0x01);
 const [NONCE_BYTES, TAG_BYTES] = [6, 6];
-// The SHA-256 of the genesis record, in hex. Empty while only a gateway of an older release has answered.
+// The SHA-256 of the genesis record, in hex. Empty if only a gateway of an older release has
+// responded.
 let ledger = "";
 
 export const knownLedger = () => ledger;
@@ -101,7 +103,7 @@ export function bindTo(genesis_sha256) {
   if (/^[0-9a-f]{64}$/.test(genesis_sha256)) ledger = genesis_sha256;
 }
 
-// A new cti, which makes the statement valid on this ledger only (docs/formats.md).
+// Generate a cti that makes the statement valid on this ledger only (docs/formats.md).
 async function newCti(subject) {
   if (!ledger) return crypto.getRandomValues(new Uint8Array(16));
   const nonce = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
@@ -112,7 +114,7 @@ async function newCti(subject) {
 
 // --- statements
 
-// A statement as it is sent, and its id.
+// Sign a statement and return its bytes and its id.
 export async function signStatement(key, kind, subject, payload) {
   const claims = new Map([[1, key.participant], [2, subject], [6, Math.floor(Date.now() / 1000)], [7, await newCti(subject)]]);
   const header = encode(new Map([[1, -7], [3, `application/comity.${kind}.v1+cbor`], [4, key.kid], [15, claims]]));

@@ -1,9 +1,9 @@
-// The language of the person at this browser, and how numbers, masses and times are written in it.
+// The user's language, and the formatting of numbers, masses and times in it.
 
 import { known, LANGUAGES, say } from "../verify/languages.js";
 
 const KEPT_AS = "comity.language";
-// Neither country changes its clocks; both times are the official ones of the whole country.
+// Each country has one official time zone and no daylight saving time.
 const OFFICIAL_H = { KZ: 5, CN: 8 };
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -21,7 +21,7 @@ export function speak(code) {
 
 export const t = (key, values) => say(language, key, values);
 
-// A word of the contracts: their own name for it, readable, where nobody has translated it yet.
+// Translate a contract term, falling back to a readable form of its name.
 export function word(prefix, name) {
   const key = `${prefix}.${name}`;
   return known(key) ? t(key) : String(name).replaceAll("_", " ");
@@ -34,10 +34,10 @@ export const doing = (kind) => {
   return word(`${contract === "escort" ? "movement" : contract}.do`, event);
 };
 
-// The same, told afterwards.
+// The name of an event in the past tense.
 export const happened = (kind) => word("event", kind);
 
-// Posts as plans have them, with where they stand behind an @.
+// Posts as plans name them; a plan may append coordinates after an @.
 const POSTS = { "KZ/BAKHTY": "bakhty", CNBKT: "baketu" };
 export function postName(place) {
   const [code] = place.split("@");
@@ -46,13 +46,14 @@ export function postName(place) {
 
 export const country = (code) => word("country", code);
 
-// A name with its value, and the end of a sentence that another follows, as each script has them.
+// Punctuation by script: between a name and its value, and between sentences.
 export const pair = (name, value) => `${name}${language === "zh" ? "：" : ": "}${value}`;
 export const stop = () => (language === "zh" ? "。" : ". ");
 
 export const grouped = (number) => String(number).replace(/\B(?=(\d{3})+$)/g, language === "en" ? "," : language === "zh" ? "" : "\u00a0");
 
-// To the thousandth, which is a gram of a kilogram. `numbers.js` reads what this writes.
+// Format a number with up to three decimals (grams, for kilograms). `numbers.js` parses this
+// format.
 export function written(number) {
   const [whole, rest] = number.toFixed(3).replace(/\.?0+$/, "").split(".");
   return grouped(whole) + (rest ? `${language === "en" || language === "zh" ? "." : ","}${rest}` : "");
@@ -73,7 +74,7 @@ export function duration(ms) {
   return t("unit.d", { n: Math.floor(ms / DAY_MS) });
 }
 
-// A day as a country has it; every count "of today" is asked for with both.
+// A country's UTC offset and calendar day. Queries for today's counts need both.
 export const utcOffsetMin = (code) => (OFFICIAL_H[code] ?? 0) * 60;
 export const dayOf = (ms, code) => new Date(ms + utcOffsetMin(code) * MINUTE_MS).toISOString().slice(0, 10);
 
@@ -82,7 +83,7 @@ export function distance(metres) {
   return t("unit.km", { n: language === "ru" || language === "kk" ? km.replace(".", ",") : km });
 }
 
-// The official time of a country, as its forms write it.
+// Format a time in a country's official time zone, as on its official forms.
 export function clock(ms, code, { date: withDate = true } = {}) {
   const [day, time] = new Date(ms + (OFFICIAL_H[code] ?? 0) * HOUR_MS).toISOString().split("T");
   return [withDate && date(day), time.slice(0, 5)].filter(Boolean).join(" ");

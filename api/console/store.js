@@ -1,4 +1,4 @@
-// What this browser keeps: the key of whoever works here, what was signed and is not final yet, and drafts.
+// Browser storage for the user's key, signed statements that are not yet final, and drafts.
 
 const NAME = "comity";
 const STORES = ["keys", "outbox", "drafts"];
@@ -18,7 +18,7 @@ function open() {
 async function run(name, mode, ask) {
   const database = await open();
   return new Promise((resolve, reject) => {
-    // Strict: what is said to be kept is on the disk, and not only on its way there.
+    // Strict durability: the transaction completes only once the data is on disk.
     const transaction = database.transaction(name, mode, { durability: "strict" });
     const asked = ask(transaction.objectStore(name));
     transaction.oncomplete = () => resolve(asked.result);
@@ -31,9 +31,10 @@ export const readAll = (name) => run(name, "readonly", (store) => store.getAll()
 export const keep = (name, key, value) => run(name, "readwrite", (store) => store.put(value, key));
 export const drop = (name, key) => run(name, "readwrite", (store) => store.delete(key));
 
-// What is typed into a form, kept in the order in which it changes. What cannot be kept, as a photo on a card that was
-// taken out, holds up neither what is typed next nor what is signed: `failed()` is told. Each call ends with its change;
-// `keep` with true if that is on the disk and no other waits.
+// Persist a form's draft, applying changes in order. A failed write (such as a photo on a removed
+// memory card) calls `failed()` and blocks neither later changes nor signing. Each call resolves
+// when its change is done; `keep` resolves to true if the draft is on disk and no other change is
+// queued.
 export function draftOf(key, failed) {
   let last = Promise.resolve();
   const then = (change) => (last = last.then(change).catch(failed));
@@ -44,11 +45,12 @@ export function draftOf(key, failed) {
   return { keep: keepNewest, drop: () => then(() => drop("drafts", key)) };
 }
 
-// What was typed and never signed may name people: it goes with whoever typed it, and with what it is about.
+// Drafts may contain personal data, so they are deleted with their author's key and with their
+// subject.
 export const dropDrafts = () => run("drafts", "readwrite", (store) => store.clear());
 export async function dropDraftsAbout(subjects) {
   for (const key of await run("drafts", "readonly", (store) => store.getAllKeys())) {
-    const about = key.slice(key.indexOf("/") + 1); // behind the kind; a part may follow
+    const about = key.slice(key.indexOf("/") + 1); // after the kind; a part may follow
     if (subjects.some((subject) => `${about}/`.startsWith(`${subject}/`))) await drop("drafts", key);
   }
 }

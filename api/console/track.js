@@ -1,4 +1,4 @@
-// Where a truck was, drawn and as a table: the same fixes in both.
+// Shows a truck's position fixes as a drawing and as a table.
 
 import { make } from "./dom.js";
 import { get } from "./gateway.js";
@@ -14,14 +14,15 @@ const SHOWN = 20;
 
 const degrees = (udeg) => (udeg / DEGREE).toFixed(4);
 
-// Posts say where they stand: `KZ/BAKHTY@46672000,82735000`. Of one with a UN/LOCODE, the gateway's table may know it.
+// A post's name may include coordinates: `KZ/BAKHTY@46672000,82735000`. Otherwise its UN/LOCODE is
+// looked up at the gateway.
 const listed = new Map();
 const postsOf = ({ route, exit_post, entry_post }) => [...new Set([exit_post, ...route, entry_post])];
 
 export async function findPosts(record) {
   const asked = postsOf(record).filter((place) => !place.includes("@") && !listed.has(place));
   await Promise.all(asked.map(async (place) => {
-    // Where the gateway was away for a moment, it is asked again; what it does not know, it will not know tomorrow.
+    // Retry if the gateway was unavailable, but cache an unknown code.
     const found = await get(`v1/reference/unlocode/${encodeURIComponent(place)}`, { open: true }).catch((error) => (error.isForLater ? null : {}));
     if (found === null) return;
     const { latitude_udeg: latitude, longitude_udeg: longitude } = found;
@@ -37,14 +38,15 @@ function postAt(place) {
 const EARTH_M = 6_371_000;
 const radians = (udeg) => (udeg / DEGREE) * (Math.PI / 180);
 
-// As the crow flies.
+// Return the straight-line distance.
 function metresBetween(one, other) {
   const [north, east] = [radians(other.latitude - one.latitude), radians(other.longitude - one.longitude)];
   const half = Math.sin(north / 2) ** 2 + Math.cos(radians(one.latitude)) * Math.cos(radians(other.latitude)) * Math.sin(east / 2) ** 2;
   return 2 * EARTH_M * Math.asin(Math.sqrt(half));
 }
 
-// How far a truck on the road was from the post that it drives to, and when; from the other where nobody knows that place.
+// Describe a moving truck's last known distance from the post ahead, and the time. Use the other
+// post if that one's location is unknown.
 export function whereabouts({ position, state, exit_post, entry_post }) {
   const next = state === "handed_over" ? [entry_post, exit_post] : [exit_post, entry_post];
   const place = next.find(postAt);
@@ -53,7 +55,7 @@ export function whereabouts({ position, state, exit_post, entry_post }) {
   return t("movement.away", { far: distance(metresBetween(here, postAt(place))), post: postName(place), time: when(position.at_ms, { date: false }) });
 }
 
-// A place is told by the post that it is nearest to: its degrees stand in the table.
+// Describe a position by the nearest post. The table shows the coordinates.
 function nearest(fix, record) {
   const [post] = postsOf(record).map(postAt).filter(Boolean).toSorted((one, other) => metresBetween(fix, one) - metresBetween(fix, other));
   return post && t("movement.away", { far: distance(metresBetween(fix, post)), post: postName(post.name), time: when(fix.at_ms) });
@@ -74,7 +76,7 @@ export function trackOf(record, events) {
 }
 
 function drawing(fixes, record) {
-  const width = Math.min(MAX_WIDTH, innerWidth - 2 * MARGIN); // drawn anew rather than made smaller: names stay readable
+  const width = Math.min(MAX_WIDTH, innerWidth - 2 * MARGIN); // redraw instead of scaling, so labels stay legible
   const posts = postsOf(record).map(postAt).filter(Boolean);
   const points = [...fixes, ...posts];
   const [west, east] = [Math.min(...points.map(({ longitude }) => longitude)), Math.max(...points.map(({ longitude }) => longitude))];
@@ -85,7 +87,7 @@ function drawing(fixes, record) {
   const y = (latitude) => (HEIGHT / 2 - (latitude - (south + north) / 2) * scale).toFixed(1);
   const line = fixes.map(({ longitude, latitude }) => `${x(longitude)},${y(latitude)}`).join(" ");
   const last = fixes.at(-1);
-  // Where nobody knows the place of a post, its name stands at the edge to which, or from which, the truck goes.
+  // Label a post of unknown location at the edge that the truck is heading to or coming from.
   const goesEast = last.longitude >= (posts.find(({ name }) => record.exit_post.startsWith(name)) ?? fixes[0]).longitude;
   const beyond = (place, isEast) => !postAt(place) && make("svg:text", { x: isEast ? width - 8 : 8, y: HEIGHT / 2, "text-anchor": isEast ? "end" : "start" }, isEast ? `${postName(place)} →` : `← ${postName(place)}`);
   return make("svg", { viewBox: `0 0 ${width} ${HEIGHT}`, class: "track", role: "img", "aria-label": t("movement.track") },

@@ -1,8 +1,10 @@
-// Deterministic CBOR: RFC 8949 section 4.2.1, as docs/formats.md restricts it. One value has one spelling.
+// Deterministic CBOR: RFC 8949 section 4.2.1, as restricted by docs/formats.md. Each value has one
+// canonical encoding.
 //
-// Promises: `decode` takes exactly the canonical bytes: shortest heads, definite lengths, keys in bytewise order and
-// each once, valid UTF-8, nothing after the item, no tags, floats or other simple values. Integers come as Number
-// where that is exact and as BigInt beyond it, byte strings as Uint8Array, maps as Map.
+// Guarantees: `decode` accepts only canonical bytes: shortest heads, definite lengths, unique keys
+// in bytewise order, valid UTF-8, no trailing data, and no tags, floats or other simple values.
+// Integers decode to Number if that is exact and to BigInt otherwise, byte strings to Uint8Array,
+// and maps to Map.
 
 export class Malformed extends Error {}
 
@@ -120,7 +122,7 @@ function map(reader, count, depth) {
   return values;
 }
 
-// --- writing what is signed: heads, texts and byte strings are all that a Sig_structure has.
+// --- encoding: a Sig_structure needs only heads, text strings and byte strings
 
 export function head(major, count) {
   if (count < 24) return Uint8Array.of((major << 5) | count);

@@ -1,8 +1,9 @@
-// What `comity verify` checks of a tlog-proof, a statement with its receipts, a single receipt, a status proof, a crossing
-// pass and a crossing certificate, in its words.
+// The checks of `comity verify`, with the same messages, for a tlog-proof, a statement with
+// receipts, a single receipt, a status proof, a crossing pass and a crossing certificate.
 //
-// Promises: every check that can be made is made; one that cannot, because an earlier one failed, says what it needs; and
-// each report says what no such file can tell. The same files hold here and there; tests hold the two against each other.
+// Guarantees: every possible check runs. A check that depends on a failed one reports what it
+// needs. Each report states what the file cannot prove. This page and the command accept the same
+// files; tests compare the two.
 
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { checkUnaltered, decimal, fromBase64, kidOf, NoEd25519, parseCheckpoint, parseNote, verifyEd25519, witnessed } from "./notes.js";
@@ -32,7 +33,8 @@ class Checks {
   #add(name, verdict, detail) {
     this.made.push({ number: this.made.length + 1, name, verdict, detail });
   }
-  // Runs one check. Returns what it returns, null if it fails; what it does not expect is a bug, and not swallowed.
+  // Run one check and return its result, or null if it fails. An unexpected error is a bug and is
+  // rethrown.
   async make(name, work) {
     try {
       const [value, detail] = await work();
@@ -58,11 +60,13 @@ const hashesOf = (bytes) => {
   return Array.from({ length: bytes.length / 32 }, (_, at) => bytes.subarray(32 * at, 32 * at + 32));
 };
 
-// A pass as a QR code has it, base45 (RFC 9285), is the pass; anything else stays as it is (contracts/documents/pass_code.py).
+// A pass scanned from a QR code is base45 (RFC 9285) and is decoded; other input is unchanged
+// (contracts/documents/pass_code.py).
 const ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:";
 const CODE_START = ":FR";
-const START_IN_RUSSIAN = "ЖАК"; // the same keys
-// The text of a code as it was scanned, whatever Caps Lock and an editor have made of it; null for anything else.
+const START_IN_RUSSIAN = "ЖАК"; // the same keys on a Russian layout
+// Return the text of a scanned code, undoing changes by Caps Lock or an editor; null for other
+// input.
 function scannedText(data) {
   if (![0x3a, 0xef, 0xff, 0xfe, 0xd0].includes(data[0])) return null;
   const lines = new TextDecoder(encodingOf(data)).decode(data).split(/[\r\n]+/);
@@ -88,11 +92,12 @@ function passOf(data) {
   return Uint8Array.from(raw);
 }
 
-// The beginning of a text file, also of one that an editor has saved with a mark or as UTF-16: it is to be told so.
+// Detect a byte order mark, so that a text file saved with one, or as UTF-16, gets a specific
+// error.
 const encodingOf = (data) => ({ fffe: "utf-16le", feff: "utf-16be" })[hex(data.subarray(0, 2))] ?? "utf-8";
 const beginning = (data) => new TextDecoder(encodingOf(data)).decode(data.subarray(0, 4096));
 
-// What a file is, by its bytes. A statement that has its receipts with it is one thing, and one without them another.
+// Detect a file's type from its bytes. Statements with and without receipts are different types.
 export function kindOf(data) {
   const text = beginning(data);
   if (text.startsWith("c2sp.org/tlog-proof@")) return "tlog-proof";
@@ -108,7 +113,7 @@ export function kindOf(data) {
 // `context`: { policy: bytes, statement: bytes or null, now: seconds }
 export async function verify(data, context) {
   const found = kindOf(data);
-  // Who hands in a statement alone means to have it verified: it is told what is missing.
+  // Verify a bare statement too, so that the report explains that its receipts are missing.
   const kind = found === "statement" ? "transparent-statement" : found;
   const checks = new Checks();
   const check = { "tlog-proof": tlogProof, "transparent-statement": transparent, receipt: singleReceipt, "status-proof": statusProof, pass, crossing }[kind];
@@ -130,7 +135,8 @@ async function policyOf(checks, context) {
 
 const signers = (times) => (times.size ? [...times].map(([name, at]) => (at ? said("signer", { name, time: time(at) }) : said("signer.undated", { name }))) : said("nobody"));
 
-// Weighs a checkpoint in its period. Retired keys cannot have signed what is dated after their end.
+// Check a checkpoint's signatures under its key period. Retired keys cannot have signed anything
+// dated after their retirement.
 async function weighDated(policy, note, report, dates) {
   const weighed = await weighInPeriod(policy, note);
   if (weighed.log && weighed.met) checkRetired(weighed.end, weighed.checkpoint, report, dates);
@@ -151,7 +157,7 @@ function adviseUpdate(policy, report) {
   if (policy.trust) report.notChecked = [...report.notChecked, said("not.updated")];
 }
 
-// The period of the validators that signed a receipt or a pass, by their COSE key ids.
+// Find the key period of the validators that signed a receipt or a pass, from their COSE key ids.
 async function periodOfKids(policy, kids, report) {
   const hasSigned = async ({ key }) => {
     const own = await kidOf(key.publicKey);
@@ -164,8 +170,9 @@ async function periodOfKids(policy, kids, report) {
   return period;
 }
 
-// Checks `log` and `quorum` of a checkpoint. Returns the checkpoint; null where its signatures could not be weighed.
-// `dates`: pairs of a time in the file, in seconds, and how far it may be ahead of the ledger's.
+// Run the `log` and `quorum` checks. Return the checkpoint, or null if its signatures could not be
+// checked. `dates`: pairs of a time in the file, in seconds, and how far it may be ahead of ledger
+// time.
 async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
   if (policy === null || note === null) {
     checks.notReached("log", needs);
@@ -237,7 +244,7 @@ async function tlogProof(checks, data, context, report) {
   return null;
 }
 
-// --- COSE receipts: with their statement, and one by itself
+// --- COSE receipts: attached to a statement, or standalone
 
 const told = ({ kind, subject, issuer, signedAt }) => said("statement.short", { kind: kindSaid(kind), subject, issuer, time: time(signedAt) });
 
@@ -292,7 +299,7 @@ async function enoughReceipts(checks, statement, receipts, policy, report) {
   report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
 }
 
-// Who signed, in words; Untrue unless these are as many, of each side, as the policy demands.
+// Describe the signers. Throw Untrue unless each side has as many as the policy requires.
 function enough(policy, names) {
   const found = witnessed(policy, names);
   if (names.length && (policy.quorum === "none" || found.has(policy.quorum))) return names;
@@ -302,12 +309,14 @@ function enough(policy, names) {
 
 // --- status proof
 
-// Any text has a place in the state map: of one that only looks like a record's key, that there is none says nothing.
+// Any text is a valid key of the state map, so a proof of absence for a lookalike of a record's key
+// proves nothing about the record.
 const PRINTABLE = /^[\x20-\x7e]+$/;
 const NAMED = /^(declaration\/[0-9A-Z/-]{1,35}|registry\/[a-z0-9][a-z0-9./_-]{0,63})$/;
 const canBe = (key) => NAMED.test(key) || (key.startsWith("escort/") && isMrn(key.slice(7)));
 
-// Form and check digit, which is as containers have it (ISO 6346): letters count from 10 on, and none is a multiple of 11.
+// Check an MRN's format and check digit. As for containers (ISO 6346), letter values start at 10
+// and skip multiples of 11.
 const isMrn = (text) => /^[0-9]{2}[A-Z]{2}[A-Z0-9]{13}[0-9]$/.test(text) && Number(text[17]) === checkDigit(text);
 
 export function checkDigit(text) {
@@ -377,7 +386,7 @@ function parsePass(data) {
   if (!(body instanceof Uint8Array) || !equal(body, PASS_HEADER) || !(unprotected instanceof Map) || unprotected.size) throw new Malformed("pass has another header");
   if (!(payload instanceof Uint8Array) || !Array.isArray(signed) || signed.length < 1 || signed.length > 16) throw new Malformed("pass must have a payload and 1 to 16 signatures");
   const facts = decode(payload, MAX_BYTES.pass);
-  const some = facts instanceof Map && facts.has("dangerous") ? 1 : 0; // only where there is any
+  const some = facts instanceof Map && facts.has("dangerous") ? 1 : 0; // optional field
   if (!(facts instanceof Map) || facts.size !== PASS_FIELDS.length + some || PASS_FIELDS.some((name) => !facts.has(name))) throw new Malformed("facts of a pass have other fields");
   const values = Object.fromEntries(facts);
   for (const name of ["as_of_s", "until_s"]) if (typeof values[name] !== "number") throw new Malformed(`${name} must be a number`);
@@ -447,7 +456,7 @@ async function pass(checks, data, context, report) {
   report.summary = goods.length ? said("says.dangerous", { goods, ...seen }) : said("says.compare", seen);
 }
 
-// Of a pass the command line has the names as the ledger spells them.
+// For a pass, the command line prints the ledger's raw state names.
 const stateSaid = (state) => new Said(`movement.state.${state}`, {}, state);
 
 async function passSignatures({ facts, payload, signatures }, policy) {
@@ -492,7 +501,8 @@ async function crossing(checks, data, context, report) {
     if (policy?.trust && policy.trust.registers[0].network !== hex(await sha256(certificate.entries[0].raw))) throw new Untrue("it is of another network: the trust file has another genesis record");
     const named = policy?.logs.some(({ key }) => genesis.authorities.some(({ logKey }) => equal(logKey, key.publicKey)));
     const names = genesis.authorities.map(({ name, country }) => `${name} (${country})`);
-    // Log keys are replaced, the genesis record never is. The check before ties it to the root that both cosigned.
+    // Log keys can be replaced, but the genesis record cannot. The previous check ties it to the
+    // cosigned root.
     return [null, said(named ? "genesis" : "genesis.replaced", { names })];
   });
   const times = await checks.make("blocks", async () => blockTimes(certificate, checkpoint));
@@ -572,7 +582,7 @@ function blockTimes(certificate, checkpoint) {
   return [times, said("blocks", { count })];
 }
 
-// A payload may be of any shape where nothing before it held.
+// If the earlier checks failed, a payload may have any shape.
 function storyOf(certificate, times, report) {
   try {
     return story(certificate, times, report);
@@ -638,10 +648,10 @@ async function movementRecord(checks, certificate, checkpoint, told, report) {
     await verifyStateProof(last.block.state_root, key, value, parseStateProof(decode(proof, 16_384)));
     const record = readRecord(key, value);
     const found = { custody: record.custody, "liable party": record.liable, handover: hex(record.handover), plan: hex(record.planned), vehicle: record.vehicle, containers: record.containers.join(" "), incidents: Number(record.incidents), seals: sealsIn(record.seals) };
-    // A story that stops early has only these in common with the record.
+    // A history that stops early can be compared with the record only on these fields.
     const compared = Object.entries(found).filter(([name]) => told.until === null || name === "plan" || name === "incidents");
     for (const [name, got] of compared) if (got !== told.facts[name]) throw new Untrue(`${name}: the record says ${got}, the statements ${told.facts[name]}`);
-    // A time limit may have passed of which no statement tells; nothing else changes a state without one.
+    // A deadline can pass without a statement; every other state change needs one.
     if (told.until === null && !told.states.includes(record.state)) throw new Untrue(`state: the record says ${record.state}, the statements ${told.states[0]}`);
     const state = term("movement.state", record.state);
     report.summary = said("says.movement", { mrn: certificate.mrn, state, custody: record.custody, liable: record.liable });

@@ -1,4 +1,4 @@
-// Which language a person reads, and what is said in it.
+// Language selection and translation lookup.
 
 import { WORDS } from "./words.js";
 
@@ -7,7 +7,7 @@ const PLACES = Object.keys(LANGUAGES);
 
 export const known = (key) => Object.hasOwn(WORDS, key);
 
-// One entry in a language, with values put where their names stand in braces.
+// Translate a key and fill in its {placeholders}.
 export function say(language, key, values = {}) {
   const said = WORDS[key]?.[PLACES.indexOf(language)] ?? WORDS[key]?.[0] ?? key;
   return said.replace(/\{(\w+)\}/g, (whole, name) => spelled(language, values[name] ?? whole));
@@ -15,8 +15,8 @@ export function say(language, key, values = {}) {
 
 const spelled = (language, value) => (value instanceof Said ? value.in(language) : Array.isArray(value) ? value.map((each) => spelled(language, each)).join(language === "zh" ? "、" : ", ") : String(value));
 
-// What was found, kept so that each reader gets it in the own language; as a text it is English. Values may be found, too.
-// `english`: where the command line has a name of its own for it.
+// A message that is translated when it is displayed; its string form is English. Values may be
+// messages too. `english` overrides the English text where the command line uses a different name.
 export class Said {
   constructor(key, values = {}, english = undefined) {
     Object.assign(this, { key, values, english });
@@ -29,10 +29,10 @@ export class Said {
 
 export const said = (key, values) => new Said(`check.${key}`, values);
 
-// A word of the contracts, which the command line calls by its own name.
+// A translatable contract term. The command line prints its untranslated name.
 export const term = (prefix, name) => new Said(`${prefix}.${name}`, {}, name.replaceAll("_", " "));
 
-// All that the page that verifies says, by its own names.
+// Return all texts of the verification page, by name.
 export function words(language) {
   const said = { verdicts: {} };
   for (const key of Object.keys(WORDS)) {

@@ -1,7 +1,8 @@
-// C2SP signed-note, tlog-checkpoint, tlog-cosignature (Ed25519) and tlog-policy. Ed25519 by WebCrypto.
+// C2SP signed-note, tlog-checkpoint, tlog-cosignature (Ed25519) and tlog-policy. Ed25519 uses
+// WebCrypto.
 //
-// What this page does not check are cosignatures of other algorithms (ML-DSA-44, SM2, GOST R 34.10-2012): it counts their
-// signers as missing, and says so. `comity verify` checks them.
+// This page does not check cosignatures of other algorithms (ML-DSA-44, SM2, GOST R 34.10-2012). It
+// counts their signers as missing and reports that. `comity verify` checks them.
 
 import { equal, hex, Malformed, spellBytes } from "./cbor.js";
 import { sha256, Untrue, MAX_TREE_SIZE } from "./trees.js";
@@ -9,7 +10,7 @@ import { sha256, Untrue, MAX_TREE_SIZE } from "./trees.js";
 const LOG = 1;
 const COSIGNATURE = 4;
 const POST_QUANTUM = 6;
-const IDENTIFIED = 255; // an identifier of the algorithm stands before the key
+const IDENTIFIED = 255; // an algorithm identifier precedes the key
 const UNCHECKED = [POST_QUANTUM, IDENTIFIED];
 const MAX_NOTE_BYTES = 256 * 1024;
 const MAX_POLICY_BYTES = 256 * 1024;
@@ -39,7 +40,8 @@ function utf8(bytes, what) {
   }
 }
 
-// Above ASCII the octets of a policy have no meaning, and need be no UTF-8: then each is a character of its own.
+// Non-ASCII bytes in a policy are opaque and need not be UTF-8. If they are not, decode each byte
+// as one character.
 function octets(bytes) {
   try {
     return decoder.decode(bytes);
@@ -48,12 +50,13 @@ function octets(bytes) {
   }
 }
 
-// A name of a key: not empty, no space of any script, no plus, no control character. Unicode's own property says what a
-// space is, as for the C2SP tools: `\s` counts a byte order mark (U+FEFF) and not U+0085.
+// A key name is non-empty and has no whitespace, plus sign or control character. Like the C2SP
+// tools, use Unicode's White_Space property: `\s` includes the byte order mark (U+FEFF) and omits
+// U+0085.
 export const isKeyName = (name) => /^[^\p{White_Space}+\x00-\x1f]+$/u.test(name) && encoder.encode(name).length <= 255;
 
-// Points of small order, without their sign: a signature that begins with one, or a key that is one, says nothing about
-// a message. Some browsers take them; `comity verify` takes none.
+// Small-order points, without the sign bit. A signature that starts with one, or a key that is one,
+// proves nothing about a message. Some browsers accept them; `comity verify` does not.
 const SMALL_ORDER = new Set([
   "0000000000000000000000000000000000000000000000000000000000000000",
   "0100000000000000000000000000000000000000000000000000000000000000",
@@ -136,7 +139,7 @@ async function parseVkey(text) {
   return key;
 }
 
-// A text file that an editor or a mail program has saved in its own way breaks a rule of its format: this tells why.
+// Explain the format error of a text file that an editor or a mail program has altered.
 export function checkUnaltered(bytes) {
   const start = hex(bytes.subarray(0, 3));
   let altered = null;
@@ -220,7 +223,8 @@ export function witnessed(policy, names) {
   return found;
 }
 
-// Every signature of a known key is checked, and one that is bad spoils all. Who signed, and whether that is enough.
+// Verify every signature by a known key; one invalid signature fails the note. Return the signers
+// and whether they form a quorum.
 export async function weigh(policy, noteBytes) {
   const note = parseNote(noteBytes);
   const checkpoint = parseCheckpoint(note.text);
@@ -250,6 +254,6 @@ export async function weigh(policy, noteBytes) {
   return { checkpoint, log, times, met, missing, unchecked };
 }
 
-// The thumbprint (RFC 9679) by which COSE names a validator's Ed25519 key.
+// Return the thumbprint (RFC 9679) that identifies a validator's Ed25519 key in COSE.
 export const kidOf = (publicKey) => sha256(Uint8Array.of(0xa3, 0x01, 0x01, 0x20, 0x06, 0x21), spellBytes(publicKey));
 

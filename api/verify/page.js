@@ -1,4 +1,5 @@
-// The page: files in, reports out. Everything shown is put in as text, never as markup.
+// The verification page: reads files and shows reports. All output is inserted as text, never as
+// markup.
 
 import { equal, hex } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
@@ -22,11 +23,11 @@ const BROKEN = {
 const element = (id) => document.getElementById(id);
 let language = localStorage.getItem(LANGUAGE_KEY) ?? navigator.language.slice(0, 2);
 let policy = null;
-let named = null; // the SHA-256 of the certificate that a scanned code names
+let named = null; // the SHA-256 of the certificate that a scanned code refers to
 let camera = null;
-const open = new Map(); // the reports on the page, and what writes each anew
+const open = new Map(); // the displayed reports and their render functions
 
-// What moves, hides or turns around other text is spelled out: names in a file are its maker's.
+// Escape control, invisible and bidirectional characters: names in a file are untrusted.
 const plain = (text) => text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (each) => `\\u{${each.codePointAt(0).toString(16)}}`);
 
 function make(tag, className, text) {
@@ -36,7 +37,7 @@ function make(tag, className, text) {
   return made;
 }
 
-// --- words
+// --- translations
 
 function speak(code) {
   language = code in LANGUAGES ? code : "en";
@@ -96,14 +97,14 @@ async function takeRead(read) {
   const others = read.filter((each) => !of("policy", "evidence").includes(each));
   for (const { name } of of("evidence")) trouble(`${name}: ${words(language).evidence}`);
   for (const { name, bytes } of of("policy")) {
-    // Whoever shows a file may have put a policy of his own beside it: none is taken with the file that it is to judge,
-    // and none takes the place of another unasked.
+    // The person presenting a file could add a forged policy. Never accept a policy together with a
+    // file to verify, and never replace the current policy implicitly.
     if (policy === null && others.length) {
       trouble(`${name}: ${words(language).policyAlone}`);
       return;
     }
     if (policy !== null) {
-      // An update of the trust file in force proves itself, whoever brings it.
+      // An update of the current trust file is self-authenticating, so its source does not matter.
       if (!equal(policy.bytes, bytes) && continues(policy.parsed, await parseAnyPolicy(bytes).catch(() => ({})))) await takePolicy(bytes, name);
       if (!equal(policy.bytes, bytes)) {
         trouble(`${name}: ${words(language).policyKept}`);
@@ -114,13 +115,13 @@ async function takeRead(read) {
     try {
       await takePolicy(bytes, name);
     } catch (error) {
-      // Whoever hands in another policy does not mean the one before it.
+      // The user meant to change the policy, so do not fall back to the previous one.
       policy = null;
       showPolicy();
       trouble(`${name}: ${error.message}`);
     }
   }
-  // A statement that has its receipts with it is a proof, and may be what another one is about.
+  // A statement with receipts is a proof, and may also be the subject of another proof.
   const statements = of("statement", "transparent-statement");
   const bare = of("statement");
   const proofs = others.filter((each) => !bare.includes(each));
@@ -134,13 +135,13 @@ async function takeRead(read) {
       trouble(`${name}: ${words(language).keyboard}`);
       continue;
     }
-    // Of several statements, the one of the same name; of one, that one.
+    // Use the statement with the same base name, or the only statement.
     const stem = name.replace(/\.[^.]*$/, "");
     const statement = statements.find((each) => each.name.replace(/\.[^.]*$/, "") === stem) ?? (statements.length === 1 ? statements[0] : null);
     if (["tlog-proof", "receipt"].includes(kindOf(bytes))) shown.add(statement);
     await report(name, bytes, statement?.bytes ?? null);
   }
-  // What no proof is about is told what it lacks.
+  // Report what is missing for each statement that has no proof.
   for (const each of bare) if (!shown.has(each)) await report(each.name, each.bytes, null);
 }
 
@@ -160,7 +161,7 @@ async function report(name, bytes, statement) {
   element("reports").prepend(shown);
 }
 
-// In the language of now: what is open is written anew when that changes.
+// Render a report in the current language. Open reports are rendered again when it changes.
 function written(shown, name, found, matches) {
   const own = words(language);
   shown.className = `report ${found.holds ? "holds" : "fails"}`;
@@ -180,8 +181,8 @@ function written(shown, name, found, matches) {
   if (found.notChecked.length) shown.append(list(own.notChecked, found.notChecked.map((each) => each.in(language)), true));
 }
 
-// What was found, in the reader's language. What names bytes is for those who write programs, and in English: what it
-// means for the file stands before it.
+// Explain a finding in the reader's language. Byte-level details are for developers and stay in
+// English, after a translated summary.
 function explained(check, verdict, detail) {
   if (detail instanceof Said) return [plain(detail.in(language))];
   if (language === "en") return [plain(detail)];
@@ -201,7 +202,7 @@ function list(title, lines, open = false) {
   return shown;
 }
 
-// --- codes: a pass, or what the code of a printed certificate says
+// --- scanned codes: a pass, or the code on a printed certificate
 
 async function takeCode(text) {
   const lines = text.split("\n");
@@ -268,7 +269,7 @@ function stopCamera() {
   element("camera").textContent = words(language).camera;
 }
 
-// --- begin
+// --- start-up
 
 for (const [code, name] of Object.entries(LANGUAGES)) element("language").append(new Option(name, code));
 element("language").addEventListener("change", ({ target }) => {

@@ -1,7 +1,8 @@
-// COSE receipts (RFC 9942) and statements that have theirs with them (RFC 9943): docs/formats.md, "Receipt".
+// COSE receipts (RFC 9942) and statements with attached receipts (RFC 9943): docs/formats.md,
+// "Receipt".
 //
-// A receipt is a validator's signature of the root of the log's tree, to which its path leads from the statement. Index and
-// size are not signed.
+// A receipt is a validator's signature over the log's root hash, with an inclusion path from the
+// statement to that root. The index and the tree size are not signed.
 
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { isKeyName, kidOf, verifyEd25519 } from "./notes.js";
@@ -24,14 +25,14 @@ function sign1(data, what, maxBytes) {
   return parts;
 }
 
-// What stands in the header that follows the protected one, by its first bytes: "receipts", "proof", or "".
+// Classify the unprotected header by its first bytes: "receipts", "proof" or "".
 export function openHeaderOf(data) {
   if (data[0] !== 0xd2 || data[1] !== 0x84 || (data[2] !== 0x58 && data[2] !== 0x59)) return "";
   const end = data[2] === 0x58 ? 4 + data[3] : 5 + ((data[3] << 8) | data[4]);
   return { a119018a: "receipts", a119018c: "proof" }[hex(data.subarray(end, end + 4))] ?? "";
 }
 
-// A statement as it stands on the log, whatever was put into the header that nothing vouches for.
+// Return a statement as the log stores it, with its unprotected header emptied.
 export function withoutOpenHeader(data) {
   let parts;
   try {
@@ -71,7 +72,7 @@ function pathIn(open) {
   return { size, index, hashes };
 }
 
-// The receipts that a statement has with it.
+// Return the receipts attached to a statement.
 export function receiptsIn(data) {
   const [, open] = sign1(data, "transparent statement", MAX_TRANSPARENT_BYTES);
   const found = hasOnly(open, RECEIPTS) ? open.get(RECEIPTS) : null;
@@ -85,7 +86,8 @@ function checkLog(receipt, policy) {
   if (!policy.logs.some(({ key }) => key.name === receipt.origin)) throw new Untrue(`unknown_log: made for another log: got ${receipt.origin}`);
 }
 
-// What verifyReceipt returns, for each. If all are of unknown keys and one is of another log, it is the policy that is of another one.
+// Apply verifyReceipt to each receipt. If no key is known and a receipt names another log, report
+// that the policy is for a different log.
 export async function verifyReceipts(receipts, leaf, policy) {
   const names = [];
   for (const receipt of receipts) names.push(await verifyReceipt(receipt, leaf, policy));
@@ -93,7 +95,7 @@ export async function verifyReceipts(receipts, leaf, policy) {
   return names;
 }
 
-// The witness of the policy that vouches for the leaf; null for a key that the policy does not know.
+// Return the name of the policy's witness that signed for the leaf, or null if the key is unknown.
 async function verifyReceipt(receipt, leaf, policy) {
   for (const { name, key } of policy.witnesses) {
     if (key.algorithm !== 4 || !equal(await kidOf(key.publicKey), receipt.kid)) continue;

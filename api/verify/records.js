@@ -1,4 +1,4 @@
-// Entries of the log as their bytes say: statements, block records, the genesis record; and records of the state.
+// Parsers for log entries (statements, block records, the genesis record) and for state records.
 
 import { decode, hex, Malformed } from "./cbor.js";
 import { leafHash, Untrue } from "./trees.js";
@@ -57,7 +57,7 @@ export function authorityOf(genesis, participant) {
   return genesis.authorities.find(({ name, country }) => namespace === name || namespace === country.toLowerCase())?.name ?? "";
 }
 
-// --- what a record of the state says, as far as a gate needs it
+// --- state records: only the fields that a gate needs
 
 export function readRecord(key, value) {
   const record = decode(value, 256 * 1024);
@@ -76,18 +76,19 @@ export function readRecord(key, value) {
   return { sort: key.split("/", 1)[0], name: key.slice(key.indexOf("/") + 1), state: "" };
 }
 
-// Whether one of a participant's keys is in force at a time.
+// Return whether any of a participant's keys is valid at the given time.
 export const hasKey = (keys, time_ms) => keys.some(([, , , from, until, state]) => state === "active" && time_ms >= from && (until === null || time_ms < until));
 
-// --- the order of a movement's statements, by the table of its contract (contracts/documents/crossing_history.py)
+// --- replay of a movement's statements against its contract's transition table
+// (contracts/documents/crossing_history.py)
 
 export class Order {
   state = "-";
   vehicle = "";
   containers = [];
   seals = new Map();
-  passes = false; // whether custody passed with the last statement
-  #closes = new Map(); // seal to its container
+  passes = false; // whether the last statement transferred custody
+  #closes = new Map(); // maps each seal to its container
   #cameFrom = "";
   #opened = new Set();
   #truck = "";
@@ -97,9 +98,10 @@ export class Order {
   #incidentVehicle = "";
   #plan = new Map();
   #onBoard = []; // declarations
-  #before = null; // the last decision, and what it found
+  #before = null; // the last decision and the state before it
 
-  // The state after the next statement; Untrue if it cannot be the next.
+  // Apply the next statement and return the new state. Throw Untrue if the transition is not
+  // allowed.
   take(index, event, payload, issuer, authority, id) {
     if (!ROWS[`${this.state} ${event}`]) {
       const lapsed = DEADLINES[this.state];
@@ -121,12 +123,12 @@ export class Order {
     if (!row.includes(to)) throw new Untrue(`entry ${index}, escort.${event}, cannot bring the movement from ${this.state} to ${to}`);
     this.passes = event === "take_back" || (["accept", "resolve"].includes(event) && ["handed_over", "discharged"].includes(to));
     if (to !== this.state || !BESIDE.includes(event)) this.#before = this.passes || FOR_GOOD.includes(event) ? null : [id, found];
-    else if (event === "resolve" || INCIDENT_CONSEQUENCES[payload.get("code")] === "held") this.#before = null; // something has followed
+    else if (event === "resolve" || INCIDENT_CONSEQUENCES[payload.get("code")] === "held") this.#before = null; // the decision can no longer be undone
     this.state = to;
     return to;
   }
 
-  // What a decision can change, and its being taken back restores.
+  // Snapshot the fields that a decision can change and an undo restores.
   #asItStands() {
     const now = [this.state, this.vehicle, this.containers, new Map(this.seals), this.#cameFrom, this.#opened, this.#truck, new Set(this.#atBorder), new Map(this.#decisions), this.#vehicleChanged, this.#incidentVehicle, this.#onBoard];
     return () => {
@@ -139,14 +141,15 @@ export class Order {
     const reported = this.#atBorder;
     this.#before[1]();
     this.#before = null;
-    for (const party of reported) this.#atBorder.add(party); // a report, which no decision takes back
+    for (const party of reported) this.#atBorder.add(party); // an undo does not revert reports
     const onTheRoad = this.state === "started" || (this.state === "overdue" && this.#cameFrom === "started");
     if (onTheRoad && this.#isThere()) [this.state, this.#cameFrom] = ["at_border", ""];
     this.passes = false;
     return this.state;
   }
 
-  // Where movements can stand now: as the last statement left it, or where the passing of a time limit leads.
+  // Return the possible current states: the one after the last statement, and those reached when a
+  // deadline passes.
   statesNow() {
     return DEADLINES[this.state] ? [this.state, DEADLINES[this.state]] : [this.state];
   }
@@ -156,10 +159,10 @@ export class Order {
     const vehicle = payload.get("vehicle") || this.#incidentVehicle || this.vehicle;
     this.#closedAnew();
     const changed = this.#vehicleChanged || vehicle !== this.vehicle;
-    // What closed the old vehicle closes nothing now, and an offer of it is taken back.
+    // A change of vehicle removes the old vehicle's seals and withdraws its handover offer.
     if (changed && (payload.has("seals") || payload.has("unsealed"))) this.#end("intact", "removed");
     const now = payload.get("containers");
-    if (now) this.#end("intact", "removed", (id) => this.#closes.get(id) && !now.includes(this.#closes.get(id))); // it stayed behind
+    if (now) this.#end("intact", "removed", (id) => this.#closes.get(id) && !now.includes(this.#closes.get(id))); // container left behind
     const otherLoad = payload.has("mass_g") || payload.has("taken_off");
     if ((this.#cameFrom === "offered" && (changed || otherLoad)) || (this.#cameFrom === "disputed" && otherLoad)) {
       this.#cameFrom = "at_border";
@@ -176,24 +179,24 @@ export class Order {
     for (const [id, state] of this.seals) if (state === from && which(id)) this.seals.set(id, to);
   }
 
-  // It goes on: what was open has other seals now, or the statement says why it has none.
+  // The movement resumes: broken and opened seals were replaced, or the statement explains why not.
   #closedAnew() {
     this.#end("broken", "replaced");
     this.#end("opened", "replaced");
   }
 
-  // The declarations with which it goes on after an unloading.
+  // Return the declarations that remain on board after an unloading.
   #notUnloaded(payload) {
     const unloaded = payload.get("declarations") ?? this.#onBoard;
     return this.#onBoard.filter((ucr) => !unloaded.includes(ucr));
   }
 
-  // What becomes of the seals: new ones are those with a class, the others that a statement names are readings.
+  // Update the seal states. A seal listed with a class is new; one without is a reading.
   #seal(index, event, payload) {
     const named = [...(payload.get("seals") ?? []), ...(payload.get("new_seals") ?? [])];
-    if (event === "seal") this.#end("intact", "replaced"); // said again
+    if (event === "seal") this.#end("intact", "replaced"); // supersedes the earlier seals
     const read = new Map(named.filter((each) => !each.has("class")).map((each) => [each.get("id"), each.get("state")]));
-    // One that was read twice is among them if it was found open once.
+    // A seal that was read twice counts as opened if either reading says so.
     if (event === "accept_with_differences") this.#opened = new Set(named.filter((each) => each.get("state") !== "intact").map((each) => each.get("id")));
     if (event === "resolve" && (named.length || payload.has("unsealed"))) this.#end("intact", named.length ? "replaced" : "removed", (id) => this.#opened.has(id));
     if (event === "incident" && SEAL_BECOMES[payload.get("code")]) {
@@ -248,7 +251,8 @@ export class Order {
     if (event === "reroute" && !["planned", "loaded", "sealed"].includes(this.state)) this.#atBorder.clear();
     return row.includes(this.state) ? this.state : row[0];
   }
-  // At the border when truck and gate have both said so, or the gate, of a vehicle without a computer.
+  // A movement is at the border once both truck and gate have reported it. For a vehicle without an
+  // on-board computer, the gate's report is enough.
   #isThere() {
     return this.#atBorder.has(false) && (this.#atBorder.has(true) || !this.#truck);
   }

@@ -1,10 +1,10 @@
-// RFC 6962 trees and the authenticated state map, as far as a verifier needs them. SHA-256 by WebCrypto.
+// Proof verification for RFC 6962 trees and the authenticated state map. SHA-256 uses WebCrypto.
 //
-// Sizes and indexes are BigInt: a tree may have 2^63 - 1 leaves.
+// Sizes and indexes are BigInt, because a tree may have 2^63 - 1 leaves.
 
 import { concat, equal, hex, Malformed } from "./cbor.js";
 
-// `why`: a text, or what was found, to be said in the reader's language.
+// A failed verification. `why` is a string, or a message to translate into the reader's language.
 export class Untrue extends Error {
   constructor(why) {
     super(String(why));
@@ -25,7 +25,7 @@ export const nodeHash = (left, right) => sha256(Uint8Array.of(1), left, right);
 const bitLength = (value) => (value === 0n ? 0 : value.toString(2).length);
 const bitCount = (value) => value.toString(2).replaceAll("0", "").length;
 
-// The root to which the proof leads from a leaf: what it is worth, others have to say.
+// Compute the root from a leaf and its inclusion proof. The caller must authenticate that root.
 export async function inclusionRoot(index, size, leaf, proof) {
   if (index < 0n || index >= size) throw new Untrue(`leaf is not in the tree: expected an index below ${size}, got ${index}`);
   const inner = bitLength(index ^ (size - 1n));
@@ -46,7 +46,8 @@ export async function verifyInclusion(index, size, leaf, proof, root) {
 
 const split = (count) => 1n << BigInt(bitLength(count - 1n) - 1);
 
-// One proof for many leaves: docs/formats.md, "Crossing certificate". `leaves` is [[index, hash], ...], indexes rising.
+// Verify one proof for many leaves: docs/formats.md, "Crossing certificate". `leaves` is [[index,
+// hash], ...] in ascending order of index.
 export async function verifyMultiproof(leaves, size, proof, root) {
   const last = leaves.at(-1)?.[0];
   if (last === undefined || last >= size) throw new Untrue(`leaf is not in the tree: expected an index below ${size}, got ${last}`);

@@ -1,7 +1,9 @@
-// The trust file (docs/formats.md#trust-file): verifies its steps, and picks the period whose keys signed a file.
+// Verifies the steps of a trust file (docs/formats.md#trust-file) and selects the period whose keys
+// signed a file.
 //
-// It checks every signature and the hash that links each step to the one before. Whether a signed change was allowed by
-// the rules of the membership is left to the validators, who signed the key history after it.
+// It checks every signature and the hash that links each step to the previous one. It relies on the
+// validators, who signed the resulting key history, to check that the membership rules allowed each
+// change.
 
 import { decode, equal, hex, Malformed } from "./cbor.js";
 import { checkUnaltered, decimal, fromBase64, parseCheckpoint, parseNote, parsePolicy, toBase64, verifyEd25519, weigh, witnessed } from "./notes.js";
@@ -18,7 +20,8 @@ export const CLOCK_TOLERANCE_S = 60;
 export const STATEMENT_AHEAD_S = 30 * 24 * 60 * 60;
 const encoder = new TextEncoder();
 
-// A trust file or a plain policy. The fields of a trust file's policy are those of its newest period.
+// Parse a trust file or a plain policy. For a trust file, the policy fields are those of its newest
+// period.
 export async function parseAnyPolicy(bytes) {
   checkUnaltered(bytes);
   if (new TextDecoder().decode(bytes.subarray(0, 13)) !== "comity trust ") return parsePolicy(bytes);
@@ -106,7 +109,8 @@ async function withDigest(register) {
   return { ...register, digest: hex(await sha256(encoder.encode(lines.join("")))) };
 }
 
-// The membership after a change that a registrar of every authority has signed for this very place.
+// Apply a membership change. A registrar of every authority must have signed it for this position
+// in the chain.
 async function after(before, { text, signatures }) {
   const number = before.number + 1;
   const place = `${CHANGE}origin ${before.origin}\nnetwork ${before.network}\nnumber ${number}\npresent ${before.digest}\n`;
@@ -176,7 +180,7 @@ async function readHistory(trust, { text, signatures }) {
   }
 }
 
-// Each set of voters with its end, newest first.
+// Return each voter set with the end of its period, newest first.
 async function periodsOf(trust) {
   const periods = [];
   const names = ({ witnesses }) => witnesses.map(({ name }) => name).sort().join(" ");
@@ -192,7 +196,7 @@ async function periodsOf(trust) {
   return periods;
 }
 
-// Whether `offered` is the trust file `held` after an update: the same terms, and every step that it has.
+// Return whether `offered` is an update of `held`: it has the same terms and all of its steps.
 export function continues({ trust: held }, { trust: offered }) {
   if (!held || !offered || held.terms !== offered.terms) return false;
   const keepsPin = (pin, other) => other && (other.size !== pin.size || equal(other.root, pin.root));
@@ -203,7 +207,7 @@ export function continues({ trust: held }, { trust: offered }) {
   );
 }
 
-// --- picking a period
+// --- period selection
 
 async function policyOfPeriod(trust, { voters }, logs, size) {
   const policy = { ...voters, logs };
@@ -221,7 +225,8 @@ async function policyOfPeriod(trust, { voters }, logs, size) {
   };
 }
 
-// The newest period whose quorum has signed, if possible one that covers the tree; else the one with most signers.
+// Return the newest period whose quorum has signed, preferring one that covers the tree. Otherwise
+// return the period with the most signers.
 async function bestPeriod(trust, hasSigned, covers) {
   let best = null;
   for (const period of trust.periods) {
@@ -244,7 +249,8 @@ export function checkTime(end, seconds, tolerance) {
   if (end?.subject.startsWith("voters/") && Number(seconds) > end.time + tolerance) throw new Untrue(said("retired.time", { date: new Date(end.time * 1000).toISOString().slice(0, 10) }));
 }
 
-// `weigh` under the period of the note's keys. Also returns the `quorum` of that period, and its `end` if it has one.
+// Call `weigh` with the period of the note's keys. Also return that period's `quorum`, and its
+// `end` if it has one.
 export async function weighInPeriod(policy, noteBytes) {
   const { trust } = policy;
   if (!trust) return { ...(await weigh(policy, noteBytes)), quorum: policy.quorum };
@@ -260,7 +266,8 @@ export async function weighInPeriod(policy, noteBytes) {
   return { ...(await weigh(chosen, noteBytes)), quorum: chosen.quorum, end: period.end ?? logEnd };
 }
 
-// The policy of the period to which the signers of a receipt or pass belong, with its `end` if it has one.
+// Return the policy of the period that the signers of a receipt or pass belong to, with its `end`
+// if it has one.
 export async function periodOfSigners(policy, hasSigned) {
   if (!policy.trust) return policy;
   const period = await bestPeriod(policy.trust, hasSigned, () => true);

@@ -1,5 +1,5 @@
-# Alarms for those who run validators and gateways. `page`: somebody is woken. `ticket`: it can wait for the morning.
-# Each says what to do, and which section says more. docs/monitoring.md lists them.
+# Alerts for operators of validators and gateways. Severity `page` wakes someone; `ticket` can wait
+# until morning. Each alert says what to do and links to the manual. docs/monitoring.md lists them.
 groups:
   - name: comity, is the other side there
     rules:

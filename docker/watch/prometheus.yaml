@@ -1,5 +1,6 @@
-# What Prometheus asks, with the addresses of `comity network init border --base-port 7000`: write your own.
-# Each authority watches its own nodes. The alarms and the board go by these two names of jobs.
+# Example scrape targets for `comity network init border --base-port 7000`; substitute your
+# addresses. Each authority monitors its own nodes. The alerts and the dashboard depend on these two
+# job names.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -13,5 +14,5 @@ scrape_configs:
       - targets: ["127.0.0.1:7002", "127.0.0.1:7005"]
   - job_name: comity-gateway
     static_configs:
-      # `metrics` under [listen] in each gateway.toml: it is not there unless you write it
+      # `metrics` under [listen] in each gateway.toml; disabled unless you set it
       - targets: ["127.0.0.1:9100"]
