@@ -147,9 +147,13 @@ def _check_items(items: Sequence[object], names: list[str], form: int) -> None:
 
 def summary_of(goods: GoodsList) -> dict[str, Any]:
     """Return the summary that a statement carries for this list, in `content.goods_list`."""
+    return _summary(goods, goods.sha256)
+
+
+def _summary(goods: GoodsList, sha256: bytes) -> dict[str, Any]:
     dangerous = {encode(item["dangerous"]): item["dangerous"] for item in goods.items if "dangerous" in item}
     sealed = sorted({name.rpartition("/")[2] for name, _ in goods.commitments})
-    summary: dict[str, Any] = {"sha256": goods.sha256, "items": len(goods.items)}
+    summary: dict[str, Any] = {"sha256": sha256, "items": len(goods.items)}
     if dangerous:
         summary["dangerous"] = [dangerous[key] for key in sorted(dangerous)]
     if sealed:
@@ -198,10 +202,11 @@ def fold(subject: str, content: Content, salts: Salts) -> tuple[dict[str, Any], 
     has_many_documents = not is_old and len(encode(content.get(DOCUMENTS, []))) > _MAX_DOCUMENTS_BYTES
     documents = tuple(folded.pop(DOCUMENTS)) if has_many_documents else ()
     unchecked = GoodsList(subject, salts(SALT_BYTES), items, of_items, FORMAT if is_old else FORMAT_2, documents)
-    goods = parse_goods_list(unchecked.encode())
+    raw = unchecked.encode()
+    goods = parse_goods_list(raw)
     if repeated := _documents_with_hash(goods):
         folded[DOCUMENTS] = repeated
-    return {**folded, LISTED: summary_of(goods)}, goods
+    return {**folded, LISTED: _summary(goods, hashlib.sha256(raw).digest())}, goods
 
 
 def _accepts(schema: Schema, value: object) -> bool:
