@@ -285,7 +285,11 @@ class AccessControl:
             return True
         if contract == "registry":  # no look-up: a participant is visible to itself alone
             return subject == principal.id
-        return await (await self._record_viewers(contract, subject, index)).include(principal)
+        if await (await self._record_viewers(contract, subject, index)).include(principal):
+            return True
+        # A cached refusal may predate the caller's own final statement. Hidden and absent records are treated alike.
+        last = self._final_size() - 1
+        return index < 0 <= last and await (await self._record_viewers(contract, subject, last)).include(principal)
 
     async def may_see_declaration(self, principal: Principal, ucr: str) -> bool:
         return await self.may_see_record(principal, "declaration", ucr)

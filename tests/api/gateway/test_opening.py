@@ -354,3 +354,12 @@ async def test_documents_are_erased_unless_they_are_held(corridor, home):
     assert problem(await home.get(KZ_OFFICER, lodged.path())) == (410, "attachment_deleted")
     assert [(each.state, each.name) for each in await listed(home, DECLARANT)] == [("deleted", None)] * 2
     assert problem(await home.put(DECLARANT, DOCUMENT, lodged.documents[0].raw)) == (410, "attachment_deleted")
+
+
+async def test_a_declarant_who_looked_before_lodging_reads_the_declaration_as_soon_as_it_is_final(corridor, home):
+    lodged = corridor.prepare()
+    await home.upload(lodged)
+    assert problem(await home.get(DECLARANT, CONTENT)) == (404, "not_found")
+    corridor.commit(lodged)
+    await home.gateway.pool.finality.beyond(len(corridor.ledger.entries) - 1)
+    assert (await home.get(DECLARANT, CONTENT)).status_code == 200
