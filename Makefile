@@ -4,7 +4,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
 SOURCES := comity
-# Containers like to forbid Python to keep what it has compiled. Then each of the many processes of a demo, a test or a
+# Containers often disable Python's bytecode cache. Then each of the many processes of a demo, a test or a
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
@@ -15,7 +15,7 @@ setup: $(STAMP)
 $(STAMP): requirements/dev.txt pyproject.toml
 	@$(PYTHON) -c 'import sys; sys.exit(0 if sys.version_info >= (3, 11) else "comity needs Python 3.11 or later, got " + sys.version.split()[0])'
 	$(PYTHON) -m venv $(VENV)
-# Not compiled ahead: that would take as long as all the rest, mostly for modules that nobody imports.
+# No precompilation: it would double the setup time, mostly for modules that are never imported.
 	$(BIN)/pip install --quiet --disable-pip-version-check --no-compile --require-hashes -r requirements/dev.txt
 	$(BIN)/pip install --quiet --disable-pip-version-check --no-compile --no-deps --no-build-isolation --editable .
 	@touch $@
@@ -26,7 +26,7 @@ auditor:
 	.venv-auditor/bin/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/auditor.txt -r requirements/build.txt
 	.venv-auditor/bin/pip install --quiet --disable-pip-version-check --no-deps --no-build-isolation .
 
-# The picture of the console in the README, made anew.
+# Regenerate the screenshot of the console.
 picture: setup
 	$(BIN)/python -m tests.browser.picture
 
@@ -66,15 +66,15 @@ docs: setup
 bench: setup
 	$(BIN)/python -m tests.benchmarks $(BENCH)
 
-# The whole validator over a simulated machine. make simulate SEEDS=300, or SEED=7 for one run again (TRACE=file: its events);
-# with WITHIN=1 no more seeds are begun after a minute; SEASON=renewals: one sort of trouble in all of them;
-# ALLOW=1 BASE=HEAD~1: one may fail, and what fails there too does not count
+# Simulate complete validators. make simulate SEEDS=300, or SEED=7 to repeat one run (TRACE=file saves its events).
+# WITHIN=1 starts no more seeds after one minute. SEASON=renewals uses one kind of fault in every run.
+# ALLOW=1 tolerates one failure. BASE=HEAD~1 ignores seeds that also fail at that commit.
 simulate: setup
 	$(BIN)/python -m tests.simulation $(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(SEEDS) $(if $(FIRST),--first $(FIRST)) $(if $(WITHIN),--minutes $(WITHIN)) $(if $(ALLOW),--allow $(ALLOW)) $(if $(BASE),--base $(BASE))) $(if $(SHORT),--short) $(if $(SEASON),--season $(SEASON))
 
-# A night of it: make soak SOAK_MINUTES=600. Fresh seeds of the simulator from one that it prints (FIRST=... goes on from
-# there), their tally in TALLY (and in the docs with WRITE=docs/test-results.md); then all that takes long, with SEEDS
-# of the core alone. What fails is kept, the rest goes on. MORE=1 adds a night to the tally of those before it.
+# Overnight tests: make soak SOAK_MINUTES=600. Simulates new seeds from a printed start (or FIRST=...), and writes the
+# totals to TALLY (and to the docs with WRITE=docs/test-results.md). Then runs the long tests, with SEEDS seeds for the
+# Raft core. Failures are saved and the run continues. MORE=1 adds to the earlier totals.
 SOAK_MINUTES ?= 10
 TALLY ?= build/soak.json
 SEEDS ?= 2000
@@ -95,12 +95,12 @@ MINUTES ?= 5
 chaos: setup
 	$(BIN)/python -m tests.chaos --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(CHAOS)
 
-# The specification in docs/model: every state within its bounds, its invariants against mutations, traces of the core.
+# Model-check docs/model within its bounds, test its invariants with mutations, and validate traces of the Raft core.
 # make model MODEL=small (what CI runs), MODEL=full
 model: setup
 	$(BIN)/python -m tests.model $(if $(filter small full,$(MODEL)),--$(MODEL))
 
-# Every parser under libFuzzer, for so many minutes together; what it learned stays in build/fuzz. make fuzz MINUTES=60 ONLY=note
+# Fuzz every parser with libFuzzer for MINUTES in total; the corpus is kept in build/fuzz. make fuzz MINUTES=60 ONLY=note
 fuzz: setup
 	@$(BIN)/python -c 'import atheris' 2>/dev/null || $(BIN)/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/fuzz.txt
 	$(BIN)/python -m tests.fuzz --minutes $(MINUTES) $(if $(ONLY),--only $(ONLY))
@@ -111,7 +111,7 @@ clean:
 generate: setup
 	$(BIN)/python -m tests.generated --write
 
-# One version of each package in all files: who installs two of them together would be refused otherwise.
+# Pin the same version of each package in all lock files, so that they can be installed together.
 LOCK = $(BIN)/uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-annotate --no-header
 AS_TESTED := --constraint requirements/dev.txt
 lock: setup

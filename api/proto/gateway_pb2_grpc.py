@@ -73,7 +73,7 @@ class GatewayServicer:
         raise NotImplementedError('Method not implemented!')
 
     def Events(self, request, context):
-        """Final entries that the caller may see, from an index on; goes on as they come. Resume with the last index + 1.
+        """Final entries that the caller may see, from an index onwards, then live. Resume with the last index + 1.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

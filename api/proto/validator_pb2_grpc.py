@@ -150,7 +150,7 @@ class ValidatorServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Submit(self, request_iterator, context):
-        """Statements in, what became of each out, in any order: match by tag. The stream lives as long as the gateway does.
+        """Streams statements in and their results out, in any order: match by tag. The stream lives as long as the gateway does.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -176,7 +176,7 @@ class ValidatorServicer:
         raise NotImplementedError('Method not implemented!')
 
     def GetProofs(self, request, context):
-        """The same for up to 32 statements at once, in the order in which they are asked for.
+        """Proofs for up to 32 statements at once, in request order.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -190,7 +190,7 @@ class ValidatorServicer:
         raise NotImplementedError('Method not implemented!')
 
     def GetStatusProof(self, request, context):
-        """A record as it stands, or that there is none, proven against the newest final checkpoint.
+        """Proof of a record's current value, or of its absence, against the newest final checkpoint.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -204,7 +204,7 @@ class ValidatorServicer:
         raise NotImplementedError('Method not implemented!')
 
     def GetFurther(self, request, context):
-        """The newest checkpoint that satisfies the policy of further cosignatures, and how each of those cosigners is.
+        """The newest checkpoint that satisfies the extra cosignature policy, and each extra cosigner's status.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -225,21 +225,21 @@ class ValidatorServicer:
         raise NotImplementedError('Method not implemented!')
 
     def Find(self, request, context):
-        """Records whose statements mention an identifier, in the order in which they came to be, a page at a time.
+        """Records whose statements mention an identifier, in creation order, a page at a time.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def List(self, request, context):
-        """Records of a list that the state is kept in: by status, by whom they wait for; in its order, a page at a time.
+        """Records from an index of the state (by status, or by who must act next), in index order, a page at a time.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetTrade(self, request, context):
-        """What was declared and what of it was recognised, by month and heading of the Harmonized System.
+        """Declared and recognised trade, by month and heading of the Harmonized System.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -280,21 +280,21 @@ class ValidatorServicer:
         raise NotImplementedError('Method not implemented!')
 
     def GetMembership(self, request, context):
-        """Who belongs to the order now, and how far each is.
+        """The current members of the Raft cluster, and the progress of each.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetEvidence(self, request, context):
-        """The bundles of evidence that this validator has made: what somebody signed that cannot be true.
+        """This validator's evidence bundles: signed messages that prove misbehaviour.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ChangeMembership(self, request, context):
-        """Have a change of the membership ordered that all authorities' registrars have signed.
+        """Propose a membership change that all authorities' registrars have signed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -50,8 +50,8 @@ class PeerServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Exchange(self, request_iterator, context):
-        """One long-lived stream from each validator to each other one; envelopes are batched as they queue up. The answer is one
-        Welcome at once, and then nothing until the stream ends: what must be answered is answered on the stream of the other
+        """One long-lived stream from each validator to each other one; envelopes are batched as they queue up. The response is one
+        Welcome at once, and then nothing until the stream ends: replies travel on the stream of the other
         direction.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
@@ -59,8 +59,8 @@ class PeerServicer:
         raise NotImplementedError('Method not implemented!')
 
     def Fetch(self, request, context):
-        """A snapshot of the ledger, for a validator that fell behind what the others keep of the order; or, where the request
-        names a position, a single answer about that.
+        """A snapshot of the ledger, for a validator that fell behind the others' retained Raft logs; or, if the request
+        names a position, a single response about that position.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
