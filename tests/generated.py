@@ -1,6 +1,6 @@
-"""Is everything that is generated up to date? `python -m tests.generated` compares, `--write` writes.
+"""Checks that generated files are up to date. `python -m tests.generated` compares; `--write` regenerates.
 
-What is generated is committed, so that a user needs no generator and a reviewer sees what changed.
+Generated files are committed, so that users need no generator and reviewers see what changed.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""The product as its users have it: a wheel, installed in an empty environment outside the checkout.
+"""Installs the wheel in an empty environment outside the checkout, as a user would.
 
-What Comity itself needs is not fetched: it is linked from the environment that runs the tests, and only what the chosen
-extras ask for. A program that needs more than its extra fails here, as it would for a user.
+Dependencies are linked from the test environment instead of downloaded, and only those of the chosen extras. A program
+that needs more than its extra fails here, as it would for a user.
 """
 
 from __future__ import annotations

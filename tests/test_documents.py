@@ -1,4 +1,4 @@
-"""Links between documents lead somewhere: to a file or folder, and to a heading where they name one."""
+"""Links in the documentation point to existing files, folders and headings."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def test_every_relative_link_leads_to_a_file_or_folder(page: Path) -> None:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
-def test_every_link_to_a_heading_leads_to_one(page: Path) -> None:
+def test_every_linked_heading_exists(page: Path) -> None:
     lost = []
     for target in re.findall(r"\]\(([^)\s]+)\)", page.read_text()):
         name, _, anchor = target.partition("#")
@@ -31,7 +31,7 @@ def test_every_link_to_a_heading_leads_to_one(page: Path) -> None:
     assert lost == []
 
 
-def test_every_section_that_the_sources_name_is_there() -> None:
+def test_every_section_that_the_sources_cite_exists() -> None:
     named = {
         (page, anchor)
         for folder in ("api", "consensus", "contracts", "ledger", "nodes", "tests")
@@ -43,7 +43,7 @@ def test_every_section_that_the_sources_name_is_there() -> None:
     assert sorted((page, anchor) for page, anchor in named if anchor not in anchors(ROOT / page)) == []
 
 
-def test_the_tests_that_a_page_has_its_reader_run_are_there() -> None:
+def test_every_test_that_a_page_mentions_exists() -> None:
     """A name after -k that no test has any more would run none."""
     asked = {asked for page in PAGES for asked in re.findall(r'make test TESTS="?([^"`\n]+)', page.read_text())}
     assert asked

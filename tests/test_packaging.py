@@ -1,4 +1,4 @@
-"""What is made of the sources to be installed is whole, and runs outside the checkout."""
+"""The built packages are complete, and run outside the checkout."""
 
 from __future__ import annotations
 

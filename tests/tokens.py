@@ -1,4 +1,4 @@
-"""A token for tests: SoftHSM (Debian: softhsm2), in a folder of its own, which can be taken away and put back."""
+"""A PKCS #11 token for tests: SoftHSM (Debian: softhsm2) in its own folder, which can be removed and restored."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Takes a tar archive out: Python before 3.11.4 knows no filters, and Debian 12 has 3.11.2."""
+"""Extracts a tar archive. Python before 3.11.4 has no extraction filters, and Debian 12 has 3.11.2."""
 
 from __future__ import annotations
 

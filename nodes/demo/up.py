@@ -236,7 +236,7 @@ async def _enrol_visitors(
     async with httpx.AsyncClient(base_url=url, timeout=5.0, mounts=httpx_mounts(url)) as http:
 
         async def ask(path: str) -> dict[str, Any]:
-            """Return the pending enrolment requests, or none if the gateway is unreachable."""
+            """Fetch a JSON object as the registrar; an empty one if the request fails."""
             token = sign_token(
                 keys[registrar],
                 issuer=registrar,

@@ -1,14 +1,13 @@
-"""Coming back after an absence: ``python -m tests.benchmarks.absence [--entries N] [--records N] [--behind N]``.
+"""Catch-up after downtime: ``python -m tests.benchmarks.absence [--entries N] [--records N] [--behind N]``.
 
-A validator lacks the last `behind` entries of a ledger, and the others no longer have them in their Raft logs. It gets
-back once by an increment, once by a whole snapshot, in the same run:
+A validator lacks the last `behind` entries, which the others have compacted from their Raft logs. It catches up once by
+an incremental snapshot and once by a full one, in the same run:
 
-- `one_process`: fetched from the other ledger in this process, verified, written, and put in the place of the old one.
-  Turn about, `--rounds` times; the median of each.
-- `network`: real processes, while two validators take statements one after another. Seconds from the start of the
-  process until it runs on the new ledger, then until it is ready, and what accepting a statement takes meanwhile.
+- `one_process`: fetch, verify, write and install in this process; alternating, the median of `--rounds`.
+- `network`: real processes, while two validators accept statements. Reports the seconds until the validator runs on
+  the new ledger and until it is ready, and the latency of submissions meanwhile.
 
-The programs are the real ones. The ledgers are made up (`long_ledger`), or with `--crossings` executed.
+The programs are real. The ledgers are synthetic (`long_ledger`), or executed with `--crossings`.
 """
 
 from __future__ import annotations

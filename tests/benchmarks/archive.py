@@ -1,7 +1,4 @@
-"""The auditor's part: a validator's ledger as an archive, audited as a stranger would, by the command line.
-
-The time of the audit is that of the whole command, start of the interpreter included, with two jobs.
-"""
+"""Exports a validator's ledger and times `comity audit` on it, with two jobs and including interpreter startup."""
 
 from __future__ import annotations
 

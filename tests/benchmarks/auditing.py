@@ -1,13 +1,11 @@
-"""The audit of archives of growing length: ``python -m tests.benchmarks.auditing --entries 100000 --entries 400000``.
+"""Audit speed by archive size: ``python -m tests.benchmarks.auditing --entries 100000 --entries 400000``.
 
-Archives of whole crossings, really executed and really signed, made in this process; then `comity audit --jobs 2` as a
-command. Entries a second by the clock; microseconds an entry of processor, of all its processes, and the same as a
-ratio to a bare signature check of the same minutes; the most memory, of the largest process and of all together. With
-two lengths it shows by how much memory grows for a million entries more.
+It builds archives of signed and executed crossings, then runs `comity audit --jobs 2`. It reports entries per second;
+CPU microseconds per entry over all processes, also as a ratio to a bare signature check; and peak memory, of the
+largest process and in total. With two sizes it also reports the memory growth per million entries.
 
-With ``--states`` the same archive is also audited in one process, and in parallel from kept states, turn about. On a
-machine that does other things the clock says little: then compare `on_free_cores`, from the processor time of the first
-process and of the busiest of the others, as if one had waited for the other.
+With ``--states`` the archive is also audited serially and in parallel from saved states, alternating. On a busy machine
+compare `on_free_cores`: the CPU time of the first process plus that of the busiest other one.
 """
 
 from __future__ import annotations

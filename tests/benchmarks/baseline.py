@@ -1,6 +1,6 @@
-"""Another commit, measured in the same run: its own benchmark on its own sources, taken from the history.
+"""Runs another commit's own benchmark in the same run, as a baseline.
 
-A shared machine's speed differs from hour to hour, so a figure of another day is no baseline.
+A shared machine's speed varies from hour to hour, so figures from another day are not comparable.
 """
 
 from __future__ import annotations

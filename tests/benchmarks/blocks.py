@@ -1,14 +1,12 @@
-"""Catching up by blocks, the order executed again as by a validator that was away: `python -m tests.benchmarks.blocks`.
+"""Catch-up by replaying blocks from the Raft log: `python -m tests.benchmarks.blocks`.
 
-A network's real keys and a real mix of crossings, signed beforehand; blocks of 200 as the order has them. Then the part
-of a validator that executes (`nodes.execution.executor`), over a checked LevelDB, with the thread that checks
-signatures running ahead of it, or the processes (``--processes``), exactly as in a validator; what is left out is the
-consensus that hands the blocks over. Every statement is parsed, its signature checked, executed, and written with tree,
-state, indexes and one synced batch a block.
+Pre-signed crossings, in blocks of 200, run through a validator's executor (`nodes.execution.executor`) on a checksummed
+LevelDB. Signatures are checked ahead by a thread, or by processes (``--processes``), as in a validator; only consensus
+is omitted. Every statement is parsed, verified, executed, and written with tree, state and indexes in one synced batch
+per block.
 
-Statements a second by the clock, and microseconds a statement of processor time: of the thread that executes, of the
-whole process, and of the processes that check. The bare cost of a signature check beside them, as a busy machine
-stretches all of them.
+It reports statements per second, and CPU microseconds per statement for the executing thread, the whole process and the
+checking processes. The bare cost of a signature check is included, because a busy machine slows all of them.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """`python -m tests.benchmarks.bridging`: a fleet's bridge with many trucks that report every second.
 
-Real processes on loopback: mosquitto, `comity bridge fleet`, and trucks that publish VDA 5050 states with QoS 1. The
-gateway is a stand-in that calls everything final at once: what is measured is the bridge. Processor time is that of the
-bridge's process, so that a busy machine does not decide; memory is looked at every second.
+Real processes on loopback: mosquitto, `comity bridge fleet`, and trucks that publish VDA 5050 states with QoS 1. A stub
+gateway reports everything as final at once, so only the bridge is measured: its CPU time, and its memory, sampled every
+second.
 """
 
 from __future__ import annotations

@@ -1,13 +1,11 @@
-"""Catching up and starting again: ``python -m tests.benchmarks.catching_up [--entries N] [--records N] [--only ...]``.
+"""Catch-up and restart: ``python -m tests.benchmarks.catching_up [--entries N] [--records N] [--only ...]``.
 
-- `snapshot`: a ledger read, sent through this process's memory, verified and written to another folder, by one thread:
-  entries and records a second, by the clock and by the processor (what one core would do with nothing else to do).
-- `start`: a validator process on that ledger: seconds until it says that it has started, its memory; and the same on
-  one a tenth as long.
-- `network`: three validators that hold the ledger and one with nothing. Statements go to the gateways' ports of two of
-  them one after another; p50 and p99 of being accepted, while nothing else happens and while the fourth catches up.
+- `snapshot`: one thread reads, verifies and writes a ledger; entries and records per second, by wall and CPU time.
+- `start`: a validator's startup time and memory on that ledger, and on one a tenth as long.
+- `network`: three validators with the ledger and an empty one; p50 and p99 latency of sequential submissions to two
+  of them, when idle and while the fourth catches up.
 
-The ledgers are made up (`long_ledger`), the programs are the real ones.
+The ledgers are synthetic (`long_ledger`); the programs are real.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""CometBFT's own key-value store beside our network: the same size of transaction, on the same machine, turn about.
+"""Compares our network with CometBFT's key-value store: same transaction size, same machine, alternating runs.
 
-Four validators of version 0.38 with their default configuration, built from the Go module proxy where Go is there. What
-each of the two systems does for one transaction differs much; docs/performance.md has it side by side.
+It runs four validators of version 0.38 with the default configuration, built from the Go module proxy if Go is
+installed. The two systems do very different work per transaction.
 """
 
 from __future__ import annotations

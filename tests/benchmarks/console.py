@@ -1,12 +1,11 @@
-"""`python -m tests.benchmarks.console`: how soon a click answers, with trucks on the road and events all the time.
+"""`python -m tests.benchmarks.console`: the console's response time under continuous traffic.
 
-Real nodes on loopback and a headless Chromium. Each click changes the screen; counted are the milliseconds until the
-new screen stands there, until it has rows (those of the last time, if there was one), and until these are new. `help`
-asks the gateway for nothing: it is the baseline, by which a busy machine is told from a slow page. Beside them the
-processor time that the gateway spends meanwhile, events included, and the most that the page itself spends on a click.
+Real nodes on loopback and a headless Chromium. For each click it measures the milliseconds until the new screen
+appears, until it has rows (possibly cached), and until these are fresh. `help` makes no request, so it is the baseline
+that separates a busy machine from a slow page. It also reports the gateway's CPU time, events included, and the page's
+longest time on a click.
 
-Last, how soon a seal that breaks on the road stands on the first screen of the officer who has to decide: from the
-moment when the truck signs it.
+Finally, it measures the time from a truck signing a broken seal until the officer's first screen shows it.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""A ledger of whole crossings in the folder of a validator: signed, checked and executed, with all its indexes.
+"""Builds a validator's ledger of complete crossings: signed, verified and executed, with all indexes.
 
-Slower to make than `long_ledger`, whose statements and records are made up.
+It is slower to build than `long_ledger`, whose statements and records are synthetic.
 """
 
 from __future__ import annotations

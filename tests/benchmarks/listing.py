@@ -1,12 +1,10 @@
-"""`python -m tests.benchmarks.listing`: what a page of each list costs, among as many records as are asked for.
+"""`python -m tests.benchmarks.listing`: the cost of one page of each list, for a given number of records.
 
-With `--beside 100`: while a hundred statements a second are executed in the same process, as in a validator; by the
-clock, too, and beside the same pages without them. Then a validator of the other authority executes the same blocks,
-and both have to give the same trade figures for the same size of the log.
+It measures the CPU time for a page of fifty, on checksummed LevelDB: the validator's part (finding and reading records)
+plus the gateway's (decoding, views, JSON).
 
-Processor time, so that a busy machine does not decide: the validator's part (finding the rows, reading the records)
-and the gateway's (decoding them, their views, JSON) together, of a page of fifty. On LevelDB, with checksums, as in
-service.
+With `--beside 100`, it also measures wall time while the process executes a hundred statements per second. A validator
+of the other authority then executes the same blocks, and both must give the same trade figures.
 """
 
 from __future__ import annotations

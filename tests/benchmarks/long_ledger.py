@@ -1,9 +1,8 @@
-"""A ledger of any length in the folder of a validator, made in minutes: as real on disk as one that grew for years.
+"""Builds a synthetic ledger of any length in a validator's folder, in minutes.
 
-Entries, tree, indexes, state and final checkpoint are those that a validator would have written, block by block through
-`ledger.chain.chain`, with the real keys of the network. Two things are not: nobody executed a contract, so the records
-of the state are made up, and the statements carry a signature that nobody checked. Opening, copying and serving a
-ledger look at neither.
+Entries, tree, indexes, state and final checkpoint are written block by block through `ledger.chain.chain`, with the
+network's real keys. No contract is executed, so the records are synthetic and the statements' signatures are unchecked.
+Opening, copying and serving a ledger depend on neither.
 """
 
 from __future__ import annotations

@@ -1,20 +1,16 @@
-"""How long each way back takes after a loss: ``python -m tests.benchmarks.losses --entries 50000``.
+"""Recovery time after each kind of loss: ``python -m tests.benchmarks.losses --entries 50000``.
 
-A ledger of whole crossings is made, really executed and really signed. Then what docs/repair.md says of each loss is
-done with its commands, on a network of four validators, and timed by the clock:
+It builds a ledger of signed and executed crossings, then times each procedure of docs/repair.md on four validators:
 
 - `audit`: both authorities have lost everything, and read the old ledger from an archive.
-- `restore`: an authority has lost all its validators, and a new one is filled from an archive.
-- `new_validator`: a validator is lost with its disk; one with nothing takes the ledger from the others.
-- `check`, `repair`: the ledger of one validator is damaged. Its disk is checked, the ledger is moved away and fetched
-  again.
+- `restore`: an authority has lost all its validators, and restores a new one from an archive.
+- `new_validator`: a validator is lost with its disk; an empty one fetches the ledger from the others.
+- `check`, `repair`: a validator's damaged ledger is checked, moved aside and fetched again.
 
-`prepare` is how long the ledger took to make. With ``--keep FOLDER`` it is made once, and taken from there after that.
+`prepare` is the time to build the ledger; ``--keep FOLDER`` caches it. `processor_s` is the CPU time of the command or
+the recovering validator, which is more reliable on a busy machine.
 
-`processor_s` has the seconds of processor of the command, or of the validator that comes back: on a machine that does
-other things the clock says little.
-
-The start of the processes is in each time. With a few thousand entries it is most of it: reckon nothing from them.
+Each time includes process startup, which dominates at a few thousand entries: do not extrapolate from such runs.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What was measured, and on what: without it a figure means nothing."""
+"""Describes the measured program and the machine, for the benchmark report."""
 
 from __future__ import annotations
 

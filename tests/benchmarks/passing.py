@@ -1,10 +1,10 @@
-"""`python -m tests.benchmarks.passing`: vehicles through the lanes of a gate, one after the other.
+"""`python -m tests.benchmarks.passing`: how long a vehicle takes to pass a gate's lane.
 
 Real processes on loopback: two authorities with two validators and a gateway each, and `comity bridge lane` for every
-lane. Its devices are played here: camera, seal reader, weighbridge and barrier. Measured is the time from the first
-reading of a vehicle until the barrier is told to open; in between the lane signs that the vehicle has reached the
-border and is offered, and verifies a proof of both authorities. Then the network goes, and the crossing pass decides:
-once with a gateway that refuses connections, and once with one that takes them and says nothing.
+lane. Camera, seal reader, weighbridge and barrier are simulated. It measures from the first reading until the command
+to open the barrier; meanwhile the lane signs the border arrival and the offer, and verifies a proof. It then measures
+the offline path with a crossing pass: once with a gateway that refuses connections, and once with one that never
+responds.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""A whole network as real processes: brought up, watched (CPU time, memory), and stopped by process id.
+"""Starts a network of real processes, monitors their CPU time and memory, and stops them by process id.
 
-Each node logs into its own file in the run's directory. A node that ends while it should run fails the benchmark with
-the end of its log: a figure of a network that lost a node is no figure.
+Each node logs to its own file in the run's directory. If a node exits early, the benchmark fails with the end of its
+log, because the figures would be invalid.
 """
 
 from __future__ import annotations

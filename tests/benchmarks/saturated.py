@@ -1,9 +1,8 @@
-"""Load over the gateways' gRPC streams: as much as they take, within a window of unanswered statements.
+"""Saturating load over the gateways' gRPC streams, within a window of pending statements.
 
-Closed loop, and as devices do it: a lane sends its next statement when the one before it was answered as final, and
-sends the same one again after a while when the answer says so. Anything else than *final* is counted by what was
-answered. The generator shares the machine with what it measures, so its work for a statement is one hash and one entry
-of a dictionary.
+The load is closed-loop, like real devices: a lane sends its next statement once the previous one is final, and retries
+when the response asks for it. Other results are counted by type. The generator shares the machine with the network, so
+it spends only one hash and one dictionary entry per statement.
 """
 
 from __future__ import annotations

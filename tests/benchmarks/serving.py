@@ -1,17 +1,15 @@
 """Proofs and tiles from one gateway: ``python -m tests.benchmarks.serving [--entries N] [--requests N]``.
 
-A ledger of whole tiles and more (`long_ledger`) in the folders of three real validators, one real gateway of one worker
-in front of them, and so many kept-alive connections on each of which one request follows the other:
+Three real validators hold a `long_ledger`, behind a one-worker gateway. Keep-alive connections request in sequence:
 
-- `proofs_first`: proofs of statements anywhere in the log, each asked for once;
-- `proofs_again`: the same, which the gateway has given before;
-- `tiles_full`, `tiles_partial`: tiles of hashes, the latter of every width and ever another one;
-- `bundles`: the entries of full tiles, plain, as a mirror or an auditor reads them.
+- `proofs_first`: proofs of statements throughout the log, each once;
+- `proofs_again`: the same proofs again;
+- `tiles_full`, `tiles_partial`: hash tiles, the partial ones in varying widths;
+- `bundles`: the uncompressed entries of full tiles, as a mirror or an auditor reads them.
 
-Every tile and bundle is compared with what the ledger has, every proof with the statement's index. By the clock,
-requests a second and the time of an answer; by the processor, microseconds a request of the gateway, of all validators
-and of this load generator. `gateway_bound_per_s` is what the gateway would answer had it a core of its own: on a
-machine that does other things meanwhile it says more than the clock. The bare cost of a signature check beside it.
+Every response is checked against the ledger. It reports requests per second, latency, and CPU microseconds per request
+for the gateway, the validators and the load generator, with the bare cost of a signature check. `gateway_bound_per_s`
+is the gateway's rate on a dedicated core, which is more reliable on a busy machine.
 """
 
 from __future__ import annotations

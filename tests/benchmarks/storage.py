@@ -1,8 +1,7 @@
-"""What the checksums of records, the numbering of writes and the promise beside the order cost, as ratios in one run.
+"""The cost of record checksums, write sequence numbers and the signing watermark, as ratios in one run.
 
-`python -m tests.benchmarks.storage`: the same records through LevelDB alone and through the checked store, interleaved,
-so that what else the machine does falls on both; then the rate of `comity storage check` and of the rewriting of a
-store of the release before.
+`python -m tests.benchmarks.storage` writes the same records through plain LevelDB and the checked store, interleaved so
+that machine load affects both. It then measures `comity storage check` and the migration of an older store.
 """
 
 from __future__ import annotations

@@ -1,9 +1,8 @@
-"""One proof, verified from a cold command line and in the library: ``python -m tests.benchmarks.verifying``.
+"""The time to verify one proof, by command and by library: ``python -m tests.benchmarks.verifying``.
 
-A ledger of so many entries is made (`long_ledger`), and a proof of one of them with its statement is written to files.
-Then `comity verify` as a command, again and again: seconds of processor and by the clock, and those of an interpreter
-that does nothing, which are in them; and the same check in this process, which has imported everything. The bare cost
-of a signature check beside them: a proof needs three, one for the log's key and one for each authority.
+It writes a proof from a `long_ledger` to a file and runs `comity verify` repeatedly, reporting CPU and wall time next
+to those of an empty interpreter. It then times the same check in this process. The bare cost of a signature check is
+included: a proof needs three, one for the log's key and one for each authority.
 """
 
 from __future__ import annotations

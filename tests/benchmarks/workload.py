@@ -1,12 +1,12 @@
-"""The load: unmanned trucks that cross, signed ahead of every measurement, the same from the same seed and keys.
+"""The benchmark workload: pre-signed crossings of unmanned trucks, deterministic for a given seed and keys.
 
-A *lane* is one truck with its container, passing again and again. A pass is a declaration's whole way (lodged,
-registered, accepted, released, recognised by the partner) and a crossing (planned, loaded, sealed, started, positions,
-the border reported by truck and gate, offered, accepted, positions, arrival, unloaded and discharged): `STEPS_PER_PASS`
-statements, all of them to be accepted. Half of the lanes go from KZ to CN, half back, in turn.
+A *lane* is one truck with its container, crossing repeatedly. A *pass* is a declaration's life (lodged, registered,
+accepted, released, recognised) and a crossing (planned, loaded, sealed, started, positions, border reports by truck and
+gate, offered, accepted, positions, arrived, unloaded): `STEPS_PER_PASS` statements, all of which must be accepted.
+Lanes alternate between the two directions.
 
-Within a lane order matters; between lanes it does not. A *round* is one statement of every lane. `to_their_places`
-first brings the lanes to different points of a pass, so that every round holds the mix of kinds that a busy post has.
+Order matters only within a lane. A *round* is one statement of every lane. `to_their_places` first advances the lanes
+to different points of a pass, so that every round has a busy post's mix of statement kinds.
 """
 
 from __future__ import annotations

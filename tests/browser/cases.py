@@ -1,4 +1,4 @@
-"""Files good and tampered, of every kind that the verifying page knows, and what `comity verify` finds of each."""
+"""Valid and tampered files of every kind that the verification page supports, with the results of `comity verify`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the tests of the pages share: two authorities that run, one browser, an officer who has come in, and Node."""
+"""Shared browser fixtures: two running authorities, a browser, a signed-in officer, and Node."""
 
 from __future__ import annotations
 

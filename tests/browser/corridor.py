@@ -1,4 +1,4 @@
-"""Two authorities that run, trucks whose story a test tells, and people who come in by the demonstration's way."""
+"""A running demo corridor for browser tests, with scripted trucks and automatically enrolled users."""
 
 from __future__ import annotations
 

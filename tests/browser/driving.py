@@ -1,7 +1,7 @@
-"""A headless Chromium, driven over a pipe: pages open as a person has them, clicked and typed into, and looked at.
+"""Drives a headless Chromium: opens pages, clicks, types and inspects them.
 
-Speaks the DevTools protocol through two file descriptors, so there is no port that anybody else could reach. Each page
-has a profile of its own, as two people at two computers have. What pages ask for, and what goes wrong in them, is kept.
+It speaks the DevTools protocol over two file descriptors, so no port is open. Each page has its own profile, like
+separate computers. Requests and page errors are recorded.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""`python -m tests.browser.picture`: the picture of the console in the README, made anew from a network that runs."""
+"""`python -m tests.browser.picture`: regenerates the manual's console screenshot from a running network."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The other side, or the gateway, is away: what was signed and typed is kept.
+"""Signed and typed input survives while the other side or the gateway is down.
 
 `pytest -m soak tests/browser/test_away.py`
 """
@@ -15,9 +15,7 @@ from tests.browser.driving import Page
 
 
 @pytest.mark.soak
-def test_a_decision_signed_while_the_other_side_is_away_is_final_once_when_it_is_back(
-    corridor: Corridor, officer: Page
-) -> None:
+def test_a_decision_signed_during_the_other_sides_outage_becomes_final_once(corridor: Corridor, officer: Page) -> None:
     trip = corridor.sealed_and_broken()
     fill_in(officer, trip.mrn, "escort.abort")
     officer.type("textarea[name=reason]", "Signed alone")

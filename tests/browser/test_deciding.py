@@ -44,7 +44,7 @@ def test_an_officer_sees_which_gate_needs_a_person_and_what_it_could_not_read(
         officer.until("!document.querySelector('.decide').innerText.includes('Gates that need a person')")
 
 
-def test_a_seal_that_broke_is_there_for_the_side_that_has_the_truck_and_an_officer_lets_it_go_on(
+def test_a_broken_seal_is_shown_to_the_side_with_custody_and_an_officer_resumes_the_movement(
     browser: Browser, corridor: Corridor, officer: Page
 ) -> None:
     other = come_in(browser, corridor, CN)
@@ -88,7 +88,7 @@ def test_a_seal_that_broke_is_there_for_the_side_that_has_the_truck_and_an_offic
     speak(officer, "en")
 
 
-def test_an_officer_in_the_place_of_a_gate_signs_only_what_was_read_and_the_mass_as_it_is_written(
+def test_an_officer_acting_for_a_gate_signs_only_the_readings_and_mass_entered(
     browser: Browser, corridor: Corridor
 ) -> None:
     officer, trip = come_in(browser, corridor, CN), corridor.offered()
@@ -202,7 +202,7 @@ _DRAFTS = """new Promise((done) => { const asked = indexedDB.open('comity'); ask
 _DRAFTS_ARE = f"({_DRAFTS}.then((all) => {{ window.drafts = all; }}), window.drafts === '%s')"  # by the last look
 
 
-def test_what_was_typed_and_not_signed_goes_with_cancel_with_the_key_and_with_an_erasure(
+def test_unsigned_input_is_cleared_by_cancel_by_removing_the_key_and_by_an_erasure(
     browser: Browser, corridor: Corridor
 ) -> None:
     officer, trip = come_in(browser, corridor), corridor.sealed_and_broken()
@@ -226,7 +226,7 @@ def test_what_was_typed_and_not_signed_goes_with_cancel_with_the_key_and_with_an
         go(officer, "#/decide")
 
 
-def test_two_officers_see_each_others_decision_and_the_truck_goes_on_after_the_second(
+def test_two_officers_see_each_others_decision_and_the_truck_continues_after_the_second(
     browser: Browser, corridor: Corridor, officer: Page
 ) -> None:
     trip = corridor.disputed()
@@ -257,7 +257,7 @@ def test_two_officers_see_each_others_decision_and_the_truck_goes_on_after_the_s
             page.until_text("Weighed again", f".sides tr:has(td p) td:nth-of-type({column})")
 
 
-def test_who_was_slower_is_told_so_and_leaves_no_second_entry(
+def test_the_slower_officer_is_notified_and_adds_no_second_entry(
     browser: Browser, corridor: Corridor, officer: Page
 ) -> None:
     trip = corridor.sealed_and_broken()
@@ -307,7 +307,7 @@ _SPELLED = """import('/console/forms.js').then(({ spelled }) =>
   %s.map(([pattern, text]) => spelled(text, { pattern })))"""
 
 
-def test_a_number_is_signed_as_the_ledger_spells_it_however_it_was_typed(officer: Page) -> None:
+def test_a_number_is_signed_in_canonical_form_however_it_was_typed(officer: Page) -> None:
     seal, container, plate, person = (
         IDENTIFIER_PATTERNS[each]["pattern"]
         for each in (parse_seal, parse_container, parse_vehicle, parse_participant_id)
@@ -352,7 +352,7 @@ _LAPSING = """Promise.all(['deciding', 'dom'].map((name) => import(`/console/${n
 })"""
 
 
-def test_what_ends_soon_says_where_the_truck_is_and_an_offer_can_be_refused(officer: Page) -> None:
+def test_an_expiring_item_shows_the_trucks_position_and_an_offer_can_be_refused(officer: Page) -> None:
     text, buttons, on_the_road = officer.run(_LAPSING)
     assert "ends in 9 min" in text
     assert buttons == ["#/sign/escort.refuse_handover/26KZ"]

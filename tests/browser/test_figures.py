@@ -1,4 +1,4 @@
-"""What the console counts and lists: each figure opens what it comes from."""
+"""The console's counts and lists: each figure links to the records behind it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from tests.browser.corridor import Corridor, go, speak
 from tests.browser.driving import Page
 
 
-def test_each_figure_opens_what_it_counts_and_that_its_entry(corridor: Corridor, officer: Page) -> None:
+def test_each_figure_links_to_its_records_and_each_record_to_its_entry(corridor: Corridor, officer: Page) -> None:
     trip = corridor.trip()
     corridor.crossed(trip)
     go(officer, "#/mirror")
@@ -58,7 +58,7 @@ _NETWORK = """Promise.all([import('/console/network.js'), import('/console/dom.j
   })).textContent)"""
 
 
-def test_what_nodes_say_and_evidence_is_read_in_the_persons_language(officer: Page) -> None:
+def test_node_status_and_evidence_are_translated(officer: Page) -> None:
     speak(officer, "ru")
     text = officer.run(_NETWORK)
     speak(officer, "en")
@@ -89,5 +89,5 @@ _DRAWN = """import('/console/dom.js').then(({ make, show }) => {
 })"""
 
 
-def test_of_a_long_list_only_what_has_changed_is_drawn_anew(officer: Page) -> None:
+def test_only_the_changed_rows_of_a_long_list_are_redrawn(officer: Page) -> None:
     assert officer.run(_DRAWN) == [[0, 1, 1], "new", "Go1b"]

@@ -1,4 +1,4 @@
-"""What is typed into a form is what is signed, and what cannot be signed is said."""
+"""A form signs exactly what was typed, and reports what cannot be signed."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_a_photo_is_signed_as_the_other_side_will_see_it_or_not_at_all(
     officer.until(f"{_WIDTHS}.includes(2560)")
 
 
-def test_a_choice_that_need_not_be_made_can_be_taken_back(officer: Page) -> None:
+def test_an_optional_choice_can_be_cleared(officer: Page) -> None:
     go(officer, "#/sign/escort.plan/new")
     officer.until("document.querySelector('[name=priority]')")
     assert officer.run("document.querySelector('select[name=priority] option').value") == ""
@@ -78,7 +78,7 @@ _FULL = """void (() => { const ask = window.fetch; const full = { type: 'urn:com
   window.mend = () => { window.fetch = ask; }; })()"""
 
 
-def test_who_signed_a_photo_that_the_gateway_did_not_take_is_told_to_keep_it(
+def test_the_user_is_told_to_keep_a_signed_photo_that_the_gateway_refused(
     corridor: Corridor, officer: Page, tmp_path: Path
 ) -> None:
     trip, photo = corridor.sealed_and_broken(), tmp_path / "seal.jpg"

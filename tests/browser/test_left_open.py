@@ -1,4 +1,4 @@
-"""A page that stays open for a whole shift: it goes on asking, and nothing is decided on old data without a word."""
+"""A page left open for a whole shift keeps polling, and warns before a decision on stale data."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _BREAKS_OFF = """void (() => { const ask = window.fetch; window.broken = []; win
   window.mend = () => { window.fetch = ask; }; })()"""
 
 
-def test_after_an_answer_that_broke_off_the_page_goes_on_asking(corridor: Corridor, officer: Page) -> None:
+def test_polling_continues_after_a_truncated_response(corridor: Corridor, officer: Page) -> None:
     go(officer, "#/decide")
     officer.run(_BREAKS_OFF)
     officer.until("window.whole.includes('/v1/work') && window.whole.includes('/v1/status')", 20)
@@ -37,7 +37,7 @@ _FAILS = """void (() => { const [ask, now] = [window.fetch, Date.now];
   window.mend = () => { window.fetch = ask; Date.now = now; }; })()"""
 
 
-def test_what_could_not_be_asked_anew_says_from_when_it_is(corridor: Corridor, officer: Page) -> None:
+def test_data_that_could_not_be_refreshed_shows_its_age(corridor: Corridor, officer: Page) -> None:
     trip = corridor.sealed_and_broken()
     go(officer, f"#/movement/{trip.mrn}")
     officer.until_text("Seal broken", ".movement")
@@ -52,7 +52,7 @@ def test_what_could_not_be_asked_anew_says_from_when_it_is(corridor: Corridor, o
     officer.until("document.querySelector('#notice').hidden")
 
 
-def test_a_record_that_changed_under_an_open_form_is_looked_at_again_before_anything_is_signed(
+def test_a_record_that_changed_under_an_open_form_must_be_reviewed_before_signing(
     corridor: Corridor, officer: Page
 ) -> None:
     trip = corridor.disputed()
@@ -102,7 +102,7 @@ def test_the_days_that_a_registrar_typed_stay_when_somebody_else_asks(officer: P
     assert officer.run(_ASKED) == ["7", "90"]
 
 
-def test_the_keys_of_the_page_are_where_they_stand_on_a_russian_keyboard_too(corridor: Corridor, officer: Page) -> None:
+def test_keyboard_shortcuts_work_on_a_russian_layout(corridor: Corridor, officer: Page) -> None:
     trip = corridor.sealed_and_broken()
     go(officer, "#/decide")
     officer.until_text(trip.mrn, ".decide")
@@ -126,7 +126,7 @@ _PROXY = """void (() => { const ask = window.fetch; let first;
   window.mend = () => { window.fetch = ask; }; })()"""
 
 
-def test_a_decision_that_a_proxy_refused_is_sent_again_and_holds_up_no_other(corridor: Corridor, officer: Page) -> None:
+def test_a_decision_that_a_proxy_refused_is_retried_and_blocks_no_other(corridor: Corridor, officer: Page) -> None:
     trips = [corridor.sealed_and_broken() for _ in range(2)]
     officer.run(_PROXY)
     for trip, state in zip(trips, ("signed", "final"), strict=True):

@@ -1,4 +1,4 @@
-"""The page's modules find what `comity verify` finds, of good files and of tampered ones: under Node."""
+"""The verification page's modules, run under Node, agree with `comity verify` on valid and tampered files."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def run(node: str, cases: tuple[Case, ...], folder: Path) -> list[dict[str, Any]
     return reports
 
 
-def test_good_files_hold_with_the_same_checks_and_the_same_words(node: str, tmp_path: Path) -> None:
+def test_valid_files_pass_with_the_same_checks_and_wording(node: str, tmp_path: Path) -> None:
     for case, report in zip(good(), run(node, good(), tmp_path), strict=True):
         expected = case.expected()
         assert expected.holds, (case.name, expected.checks)
@@ -57,7 +57,7 @@ def test_the_page_says_of_abridged_certificates_what_the_command_line_says(node:
     assert [report["holds"] for report in run(node, cases, tmp_path)] == [False] * len(forged)
 
 
-def test_a_reader_gets_all_that_was_found_in_the_own_language(node: str, tmp_path: Path) -> None:
+def test_all_findings_are_translated(node: str, tmp_path: Path) -> None:
     named = {"comity", "verify", "tlog", "both", "from"}  # a command, a kind of file, names of groups in the policy
     for case, report in zip(good(), run(node, good(), tmp_path), strict=True):
         english = report["said"]["en"]
@@ -69,7 +69,7 @@ def test_a_reader_gets_all_that_was_found_in_the_own_language(node: str, tmp_pat
                 assert left == set(), (case.name, language, text, said)
 
 
-def test_tampered_files_do_not_hold_and_the_same_check_says_so_first(node: str, tmp_path: Path) -> None:
+def test_tampered_files_fail_at_the_same_check(node: str, tmp_path: Path) -> None:
     differs = []
     for case, report in zip(tampered(), run(node, tampered(), tmp_path), strict=True):
         expected = case.expected()
@@ -106,7 +106,7 @@ def test_of_receipts_the_page_says_word_for_word_what_the_command_line_says(node
         assert report["notChecked"] == list(expected.not_checked), case.name
 
 
-def test_a_movement_is_where_its_record_says_and_not_where_a_certificate_cut_at_its_end_says(
+def test_a_movements_state_comes_from_its_record_and_not_from_a_truncated_certificate(
     node: str, tmp_path: Path
 ) -> None:
     refused = 0
@@ -156,7 +156,7 @@ def test_a_certificate_without_a_record_says_in_one_sentence_that_more_may_have_
             assert "not proven" not in case.expected().summary, case.name
 
 
-def test_parts_of_another_type_are_a_fault_of_the_file_and_not_of_the_page(node: str, tmp_path: Path) -> None:
+def test_a_wrongly_typed_part_is_reported_as_a_file_error(node: str, tmp_path: Path) -> None:
     """Else it shows no report at all."""
     files = {case.name: case.file for case in good()}
     certificate = cbor.decode(files["a.crossing"], max_bytes=MAX_CERTIFICATE_BYTES)

@@ -1,4 +1,4 @@
-"""What a person types into a form means what the same page shows, in every language: under Node."""
+"""Forms parse numbers as the page formats them, in every language. Runs under Node."""
 
 from __future__ import annotations
 
@@ -88,7 +88,7 @@ def test_a_time_is_entered_by_the_official_time_of_the_country(node: str, tmp_pa
     assert call(node, tmp_path, calls) == ["2026-11-22T05:00", at_ms]
 
 
-def test_whoever_types_a_number_sees_what_was_understood_or_is_asked(node: str, tmp_path: Path) -> None:
+def test_a_typed_number_is_echoed_as_parsed_or_queried(node: str, tmp_path: Path) -> None:
     calls = [
         ["en", "numbers", "inFull", "mass_g", 33_400_000],
         ["en", "numbers", "inFull", "mass_g", 33_412],

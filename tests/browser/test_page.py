@@ -159,7 +159,7 @@ def test_the_browser_can_check_signatures(shown: dict[str, Any]) -> None:
     assert shown["before"] == ""
 
 
-def test_good_files_are_shown_to_hold_and_tampered_ones_are_not(shown: dict[str, Any]) -> None:
+def test_valid_files_are_shown_as_valid_and_tampered_ones_are_not(shown: dict[str, Any]) -> None:
     if "Ed25519" in shown["before"]:
         pytest.skip("this Chromium is older than 137")
     held = 0
@@ -180,7 +180,7 @@ def test_good_files_are_shown_to_hold_and_tampered_ones_are_not(shown: dict[str,
     assert held >= len(good())
 
 
-def test_a_policy_that_comes_along_with_the_file_it_is_to_judge_is_not_believed(shown: dict[str, Any]) -> None:
+def test_a_policy_dropped_together_with_the_file_is_not_trusted(shown: dict[str, Any]) -> None:
     if "Ed25519" in shown["before"]:
         pytest.skip("this Chromium is older than 137")
     found = shown["broughtAlong"]
@@ -195,13 +195,13 @@ def test_a_policy_that_comes_along_with_the_file_it_is_to_judge_is_not_believed(
     assert found["own"]["titles"] == ["DOES NOT HOLD"]
 
 
-def test_a_policy_that_an_editor_has_saved_in_its_own_way_is_told_so_and_what_to_do(shown: dict[str, Any]) -> None:
+def test_a_policy_reformatted_by_an_editor_is_reported_with_advice(shown: dict[str, Any]) -> None:
     for name, says in (("little", "UTF-16"), ("big", "UTF-16"), ("marked", "byte order mark")):
         reports, trouble = shown["refusals"][f"{name}.policy"]
         assert (reports, says in trouble, "use the original file" in trouble) == (0, True, True), trouble
 
 
-def test_evidence_is_said_to_be_some_and_which_command_checks_it(shown: dict[str, Any]) -> None:
+def test_evidence_is_recognised_and_the_command_to_check_it_is_named(shown: dict[str, Any]) -> None:
     reports, trouble = shown["refusals"]["a.evidence"]
     assert (reports, "comity evidence verify" in trouble) == (0, True), trouble
 
@@ -212,7 +212,7 @@ def test_a_pass_is_verified_from_its_code(shown: dict[str, Any]) -> None:
     assert (shown["fromCode"]["titles"], shown["fromCode"]["trouble"]) == (["HOLDS"], "")
 
 
-def test_no_character_that_turns_writing_around_is_shown(shown: dict[str, Any]) -> None:
+def test_direction_control_characters_are_not_rendered(shown: dict[str, Any]) -> None:
     if "Ed25519" in shown["before"]:
         pytest.skip("this Chromium is older than 137")
     assert [case.name for case in chosen()][-1] == "spoilt.crossing"

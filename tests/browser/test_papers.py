@@ -1,4 +1,4 @@
-"""What leaves the console on paper."""
+"""Printing from the console."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who comes to the console for the first time, who sees only what is their own, and where the page goes itself."""
+"""The console's first visit, access by role, and the hosts that the page contacts."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_a_registrar_compares_the_digits_and_a_new_colleague_decides_with_the_ke
     assert corridor.record(trip)["reason"] == "Goods are wet"
 
 
-def test_a_key_ends_and_the_registrar_adds_another_with_which_the_officer_signs_again(
+def test_after_a_key_expires_the_registrar_adds_another_and_the_officer_signs_again(
     browser: Browser, corridor: Corridor
 ) -> None:
     registrar, officer = come_in(browser, corridor, role="customs.registrar"), come_in(browser, corridor)
@@ -123,7 +123,7 @@ def test_a_carrier_sees_its_own_trucks_and_nothing_of_anothers(browser: Browser,
     assert "Waits for: Kazakhstan" in own.text(".trucks"), "an officer is no colleague of theirs"
 
 
-def test_a_declarant_begins_with_the_own_authority_and_the_goods_way(browser: Browser, corridor: Corridor) -> None:
+def test_a_declarants_form_defaults_to_their_own_authority_and_route(browser: Browser, corridor: Corridor) -> None:
     trip = corridor.trip()
     corridor.on_the_road(trip)
     declarant = corridor.do(corridor.running.traffic.record(KZ, "declarations", trip.ucr))["declarant"]
@@ -136,7 +136,9 @@ def test_a_declarant_begins_with_the_own_authority_and_the_goods_way(browser: Br
     assert own.run("['origin', 'destination'].map((n) => document.querySelector(`[name=${n}]`).value)") == ["KZ", "CN"]
 
 
-def test_no_page_has_asked_another_host_or_broken_its_policy(corridor: Corridor, officer: Page) -> None:
+def test_no_page_contacts_another_host_or_violates_its_content_security_policy(
+    corridor: Corridor, officer: Page
+) -> None:
     own = corridor.running.running.url(KZ)
     assert officer.requests
     assert [url for url in officer.requests if not url.startswith((own, "blob:", "data:"))] == []

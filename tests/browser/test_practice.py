@@ -1,4 +1,4 @@
-"""docs/client.md, followed by somebody who has no authority: with a truck of the demonstration that the tests share."""
+"""docs/client.md can be followed without an authority, using a truck of the shared demo network."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Short stories about the console's modules: answers that come late, two tabs, a store that refuses. Under Node."""
+"""The console's modules with late responses, two tabs and failing storage. Runs under Node."""
 
 from __future__ import annotations
 
@@ -21,22 +21,22 @@ def test_what_was_signed_about_one_movement_is_not_shown_with_another(node: str)
     assert played(node, "stories") == {"late": ["one"], "other": ["other"], "again": ["one"]}
 
 
-def test_two_tabs_go_on_with_the_next_key_whichever_took_it(node: str) -> None:
+def test_two_tabs_both_switch_to_the_next_key(node: str) -> None:
     assert played(node, "tabs") == [*["kz-kgd/new"] * 4, True]
 
 
-def test_a_draft_that_cannot_be_kept_holds_up_nothing_after_it(node: str) -> None:
+def test_a_draft_that_cannot_be_stored_blocks_nothing(node: str) -> None:
     told = {"failed": ["the file cannot be read"], "kept": [{"photo": "another"}], "left": 0}
     assert played(node, "drafts") == told
 
 
-def test_a_search_goes_on_until_there_is_something_for_this_person(node: str) -> None:
+def test_a_search_continues_until_it_finds_a_visible_result(node: str) -> None:
     assert played(node, "search") == [{"subject": "one"}]
 
 
-def test_a_decision_that_the_line_held_up_is_not_refused(node: str) -> None:
+def test_a_decision_delayed_in_transit_is_not_refused(node: str) -> None:
     assert played(node, "held") == [True, "signed"]
 
 
-def test_a_gateway_that_was_away_is_asked_again_where_a_post_stands(node: str) -> None:
+def test_a_posts_location_is_requested_again_after_a_gateway_outage(node: str) -> None:
     assert played(node, "posts") == [False, True, True]

@@ -1,4 +1,4 @@
-"""What the ledger, the gateway and the gates write themselves is said in the person's language: under Node."""
+"""Texts from the ledger, the gateway and the gates are translated into the user's language. Runs under Node."""
 
 from __future__ import annotations
 
@@ -57,7 +57,9 @@ def _differences(monkeypatch: pytest.MonkeyPatch) -> set[str]:
     return found
 
 
-def test_a_dispute_is_told_in_every_language(node: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_dispute_is_translated_into_every_language(
+    node: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     found = sorted(_differences(monkeypatch))
     assert len(found) >= 8
     told = call(node, tmp_path, [[each, "parts", "differencesOf", {"differences": found}] for each in LANGUAGES])
@@ -67,7 +69,7 @@ def test_a_dispute_is_told_in_every_language(node: str, tmp_path: Path, monkeypa
         assert [text for text in said if english(text)] == []
 
 
-def test_the_reasons_that_the_ledger_gives_itself_are_told_in_every_language(node: str, tmp_path: Path) -> None:
+def test_the_ledgers_own_reasons_are_translated_into_every_language(node: str, tmp_path: Path) -> None:
     shown = [each.deadlines for (name, _), each in CONTRACTS.items() if name in ("escort", "declaration")]
     rules = [rule for each in shown if each for rule in each.rules.values()]
     reasons = {rule.reason for rule in rules}
@@ -80,7 +82,7 @@ def test_the_reasons_that_the_ledger_gives_itself_are_told_in_every_language(nod
     assert call(node, tmp_path, [["ru", "parts", "movementSentence", written]]) == ["Goods are wet"]
 
 
-def test_every_problem_that_a_person_can_meet_is_told_in_every_language(node: str, tmp_path: Path) -> None:
+def test_every_user_facing_problem_is_translated_into_every_language(node: str, tmp_path: Path) -> None:
     outcomes = {each.name.lower() for each in Outcome}
     met = sorted(set(PROBLEMS) - OF_PROGRAMS - outcomes)
     assert set(PROBLEMS) >= OF_PROGRAMS
@@ -92,7 +94,7 @@ def test_every_problem_that_a_person_can_meet_is_told_in_every_language(node: st
     assert said.endswith("(movement 26KZ is held)")
 
 
-def test_a_gate_is_understood_in_every_language(node: str, tmp_path: Path) -> None:
+def test_gate_messages_are_translated_into_every_language(node: str, tmp_path: Path) -> None:
     seen = LaneReadings(
         vehicle="KZ/123ABC02",
         containers=("CSQU3054383",),

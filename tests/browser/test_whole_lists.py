@@ -1,4 +1,4 @@
-"""What a list leaves out, or what could not be asked for, is said: an officer takes what stands there for all."""
+"""The console marks incomplete lists and failed requests, because an officer assumes that a list is complete."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ _DECIDE = """Promise.all(['deciding', 'dom'].map((name) => import(`/console/${na
 })"""
 
 
-def test_a_list_of_the_first_screen_that_is_not_whole_says_so(officer: Page) -> None:
+def test_an_incomplete_list_on_the_first_screen_is_marked(officer: Page) -> None:
     assert officer.run(_DECIDE % ("'more'", 50))[:2] == ["50+", "50+"]
     assert officer.run(_DECIDE % ("null", 49))[:2] == ["50", "49"]
 
 
-def test_a_count_that_could_not_be_had_is_no_nought(officer: Page) -> None:
+def test_a_failed_count_is_not_shown_as_zero(officer: Page) -> None:
     assert "Crossed today —" in officer.run(_DECIDE % ("null", 1))[2]
 
 
@@ -48,7 +48,7 @@ def _answers(page: Page, path: str, status: int, body: dict[str, Any]) -> None:
     page.run(_ANSWERS % (json.dumps(path), json.dumps(json.dumps(body)), status))
 
 
-def test_a_search_goes_on_behind_its_first_page_and_a_failure_is_not_nothing_found(officer: Page) -> None:
+def test_a_search_continues_past_its_first_page_and_a_failure_is_not_shown_as_no_results(officer: Page) -> None:
     found = {"contract": "escort", "subject": "26KZ1", "state": "started", "identifiers": {"containers": []}}
     _answers(officer, "/v1/lookup", 200, {"found": [found], "next": "behind/it"})
     go(officer, "#/search/fleet%2FBKT-0001")
@@ -62,7 +62,7 @@ def test_a_search_goes_on_behind_its_first_page_and_a_failure_is_not_nothing_fou
     officer.until_text("Nothing found: nobody knows", ".search")
 
 
-def test_gates_that_could_not_be_asked_for_do_not_vanish_without_a_word(officer: Page) -> None:
+def test_a_failed_request_for_gates_is_reported(officer: Page) -> None:
     gate = {"terminal": "kz/bakhty/gate-1", "lane": "2", "since_ms": 1, "why": "incomplete", "detail": "", "there": []}
     _answers(officer, "/v1/gates", 200, {"gates": [{**gate, "movement": None, "missing": ["mass"]}]})
     go(officer, "#/decide")

@@ -1,4 +1,4 @@
-"""Every word of the console in every language, without a browser."""
+"""The console's translations are complete in every language. No browser is needed."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ SHOWN = {"escort": "movement", "declaration": "declaration", "registry": "regist
 ELSEWHERE = (range(1), range(400, 600))
 
 
-def test_the_words_are_there_in_every_language_and_name_the_same_values() -> None:
+def test_every_translation_exists_and_has_the_same_placeholders() -> None:
     for key, said in WORDS.items():
         assert len(said) == 4, key
         assert all(text.strip() for text in said), key
@@ -43,7 +43,7 @@ def _of_fields(schema: dict[str, Any]) -> Iterator[str]:
         yield from _of_fields(inner)
 
 
-def test_whatever_a_record_or_an_entry_can_say_has_a_word() -> None:
+def test_every_value_of_a_record_or_entry_has_a_translation() -> None:
     expected = {f"outcome.{each.name.lower()}" for each in Outcome if not any(each in codes for codes in ELSEWHERE)}
     for (name, _), contract in CONTRACTS.items():
         for event in contract.schemas if name in SHOWN else ():
@@ -68,12 +68,12 @@ def test_advice_calls_a_button_by_its_name() -> None:
     assert quoted >= 4
 
 
-def test_every_state_of_a_node_and_every_claim_of_evidence_has_a_word() -> None:
+def test_every_node_state_and_evidence_claim_has_a_translation() -> None:
     expected = [f"node.state.{code}" for code in get_args(StateCode)] + [f"claim.{claim.value}" for claim in Claim]
     assert [key for key in expected if key not in WORDS] == []
 
 
-def test_what_can_be_decided_and_where_things_stand_has_a_word_in_every_language() -> None:
+def test_every_decision_and_state_is_translated_into_every_language() -> None:
     """A contract that brings new events or states brings their words: one line each in api/verify/words.js."""
     prefixes = {"movement": "movement.state", "status": "declaration.state", "recognition": "recognition.state"}
     prefixes["import"] = "import.state"

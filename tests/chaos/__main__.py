@@ -1,7 +1,6 @@
-"""`python -m tests.chaos`: see the package. Exit status 0 only if every property held; 1 if one was violated; 2 misuse;
-3 if the network could not even be set up.
+"""`python -m tests.chaos`: runs the chaos test. It first prints the seed and commit, which determine the schedule.
 
-Seed and commit are printed first: together they are the schedule.
+Exit status: 0 if every property is satisfied, 1 for a violation, 2 for a usage error, 3 if setup failed.
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
-"""The archive of every validator, exported and audited with the commands that an auditor has, and read for the checker.
+"""Exports and audits every validator's archive with an auditor's commands, and reads it for the checker.
 
-A validator is asked through a gateway of its own that knows it alone: a gateway for several would answer with whichever
-it likes.
+Each validator is exported through a dedicated gateway, because a shared one could use any validator.
 """
 
 from __future__ import annotations

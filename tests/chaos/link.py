@@ -1,8 +1,8 @@
-"""One direction of the way between two nodes: what becomes of a packet. Pure, and random only by the seed handed in.
+"""Models one direction of a network link: the fate of each packet, deterministic for a given seed.
 
-The parameters mean what they mean for `tc netem`: each packet is lost or not; what is not lost is delayed by `delay_ms`
-give or take `jitter_ms`, which lets a later one overtake; a packet that is reordered goes at once; a duplicated one
-goes twice. A direction that is blocked loses everything and says nothing, as a cable that was cut would.
+The parameters are those of `tc netem`. A packet that is not lost is delayed by `delay_ms` plus or minus `jitter_ms`, so
+later ones can overtake it. A reordered packet is sent at once, and a duplicated one twice. A blocked direction silently
+drops everything.
 """
 
 from __future__ import annotations

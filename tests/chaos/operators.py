@@ -1,7 +1,7 @@
-"""The operators of both authorities: they make validators, and sign and hand in changes of the membership.
+"""Simulates both authorities' operators, who create validators and sign and submit membership changes.
 
-What they know is what they signed: the register after each change follows from the one before, so that a change that
-the network did not take as it was meant shows in the next one being refused.
+They derive each register from the changes that they signed. If the network applies a change wrongly, it refuses the
+next one.
 """
 
 from __future__ import annotations

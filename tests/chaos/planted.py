@@ -1,7 +1,7 @@
-"""Bugs planted into real validators, to prove that chaos finds what only it can find.
+"""Plants bugs in real validators, to show that the chaos test detects them.
 
 `python -m tests.chaos.planted no-sync validator run --config …` is `comity validator run …` with that bug. A run with
-`--plant` has to end with violations: one that does not means that the faults or the checker have become blunt.
+`--plant` must end with violations; otherwise the faults or the checker are too weak.
 """
 
 from __future__ import annotations

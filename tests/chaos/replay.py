@@ -1,6 +1,6 @@
-"""What the state said under each key at every size, by executing an archive again. The checker's oracle for reads.
+"""Replays an archive to get each key's value at every log size: the checker's oracle for reads.
 
-Signatures are not checked here: the audit of the same archive did.
+Signatures are not checked here, because the audit of the same archive has done that.
 """
 
 from __future__ import annotations

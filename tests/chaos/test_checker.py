@@ -1,4 +1,4 @@
-"""The checker finds what it is there to find: one planted violation for each property, in a history that was good."""
+"""The checker detects a planted violation of each property in an otherwise valid history."""
 
 from __future__ import annotations
 
@@ -202,7 +202,7 @@ def test_every_property_has_a_planted_violation() -> None:
     assert {name for name, _ in PLANTED.values()} == set(PROPERTIES)
 
 
-def test_another_gateway_may_lag_behind_and_a_gateway_started_anew_may_too() -> None:
+def test_another_gateway_or_a_restarted_one_may_lag_behind() -> None:
     later = [
         _read(READ_CHECKPOINT, "", 7.0, size=4, value=ROOT(4), gateway=OTHER),
         _read(READ_CHECKPOINT, "", 7.0, size=4, value=ROOT(4), gateway="kz-kgd-gateway-1#2"),
@@ -216,12 +216,12 @@ def test_reads_that_overlap_may_return_in_any_order() -> None:
     assert not check(_with(slow)(_good()))["checkpoints_grow"]
 
 
-def test_concurrent_submissions_may_stand_in_any_order() -> None:
+def test_concurrent_submissions_may_be_logged_in_any_order() -> None:
     operations = [_submit(C, 1.0, 3.0), _submit(A, 2.9, 4.0)]
     assert not check(replace(_good(), operations=operations))["real_time_order"]
 
 
-def test_an_unanswered_statement_may_stand_or_not_and_be_acknowledged_late() -> None:
+def test_an_unanswered_statement_may_be_logged_or_not_and_be_acknowledged_late() -> None:
     late = [_submit(A, 0.0, 0.5, UNKNOWN), _submit(A, 0.6, 9.0)]
     assert not any(check(_with(*late)(_good())).values())
 

@@ -1,4 +1,4 @@
-"""Damage done to files is damage, and chosen by the seed; which validator is the victim follows its role."""
+"""File faults really corrupt files and follow the seed; victims are chosen by role."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def test_a_victim_has_the_role_that_was_drawn(seed: int) -> None:
     assert resolve(cluster, ANY, rng, frozenset(VALIDATORS[:3])) == "kz-2"
 
 
-def test_without_a_leader_somebody_is_the_victim() -> None:
+def test_a_victim_is_chosen_even_without_a_leader() -> None:
     assert resolve(cast("Cluster", _Cluster(None)), LEADER, random.Random(1), frozenset()) in VALIDATORS
 
 
@@ -120,26 +120,28 @@ def late(repaired: int, monkeypatch: pytest.MonkeyPatch) -> tuple[_Damaged, str 
     return cluster, done, replaced
 
 
-def test_whose_ledger_is_met_damaged_late_is_repaired_and_started_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_validator_that_finds_ledger_corruption_late_is_repaired_and_restarted(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster, done, replaced = late(0, monkeypatch)
     assert (cluster.started, replaced) == (["kz-1"], [])
     assert done is not None
     assert done.endswith("comity storage repair: the verdict")
 
 
-def test_whose_order_is_met_damaged_late_is_replaced_and_never_started_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_validator_that_finds_raft_log_corruption_late_is_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, done, replaced = late(1, monkeypatch)
     assert (cluster.started, replaced) == ([], ["kz-1"])
     assert done is not None
     assert "kz-3 took its place" in done
 
 
-def test_whoever_ends_without_damage_done_to_it_is_not_mended(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_validator_that_exits_without_injected_damage_is_not_repaired(monkeypatch: pytest.MonkeyPatch) -> None:
     assert mend_late(Hands(cast("Cluster", _Damaged(0))), "kz-1") is None
 
 
 @pytest.mark.parametrize(("status", "starved", "is_started"), [(3, True, True), (3, False, False), (1, True, False)])
-def test_only_who_met_a_failed_write_late_is_started_again_and_once(
+def test_only_a_validator_with_a_late_write_failure_is_restarted_and_only_once(
     status: int, starved: bool, is_started: bool
 ) -> None:
     cluster = _Damaged(0)
@@ -151,7 +153,7 @@ def test_only_who_met_a_failed_write_late_is_started_again_and_once(
     assert hands.start_late("kz-1") is None
 
 
-def test_damage_that_the_scrub_is_too_slow_for_is_mended_before_the_next_fault(tmp_path: Path, monkeypatch) -> None:
+def test_damage_that_the_scrub_has_not_reached_is_repaired_before_the_next_fault(tmp_path: Path, monkeypatch) -> None:
     (tmp_path / "ledger").mkdir()
     (tmp_path / "ledger" / "000005.ldb").write_bytes(bytes(100))
     cluster = Mock(validators=["kz-1"], nodes={"kz-1": Mock(running=True)})
@@ -172,7 +174,7 @@ def test_a_check_that_misses_the_damage_which_ended_a_validator_is_a_violation(s
 
 
 @pytest.mark.parametrize(("minutes", "goes_on"), [(0, False), (60, True), (1440, True)])
-def test_a_longer_run_has_more_machines_and_knows_when_they_are_used_up(tmp_path: Path, minutes, goes_on) -> None:
+def test_a_longer_run_has_more_spare_machines_and_detects_when_they_run_out(tmp_path: Path, minutes, goes_on) -> None:
     nothing = {name: Ability(name, False, "a test") for name in (SWITCH, DISKS, CLOCK)}
     cluster = Cluster(tmp_path, nothing, seed=1, minutes=minutes)
     cluster.network = init_network(tmp_path / "network", origin="a.example/b", authorities=[("kz", "KZ"), ("cn", "CN")])
@@ -183,7 +185,7 @@ def test_a_longer_run_has_more_machines_and_knows_when_they_are_used_up(tmp_path
     assert cluster.has_machines_for_a_round is goes_on
 
 
-def test_a_successor_stands_where_the_lost_one_stood_and_the_gateway_asks_it(tmp_path: Path) -> None:
+def test_a_successor_replaces_the_lost_validator_at_the_gateway(tmp_path: Path) -> None:
     nothing = {name: Ability(name, False, "a test") for name in (SWITCH, DISKS, CLOCK)}
     cluster = Cluster(tmp_path, nothing, seed=1)
     cluster.network = init_network(tmp_path / "network", origin="a.example/b", authorities=[("kz", "KZ"), ("cn", "CN")])

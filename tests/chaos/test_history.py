@@ -1,4 +1,4 @@
-"""A history on disk is the history."""
+"""A history round-trips through its file."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def test_a_history_reads_back_as_it_was_written(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("line", ['{"kind": "submit", "colour": "red"}', '{"kind": "submit"}'])
-def test_a_line_that_is_no_operation_is_named(tmp_path: Path, line: str) -> None:
+def test_an_invalid_line_is_reported(tmp_path: Path, line: str) -> None:
     (tmp_path / "history.jsonl").write_text(line + "\n")
     with pytest.raises(ValueError, match="line 1"):
         read_history(tmp_path / "history.jsonl")

@@ -1,4 +1,4 @@
-"""A link does to packets what it says, in the shares that it says."""
+"""A link drops, delays, reorders and duplicates packets at the configured rates."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def _fates(link: Link, seed: int = 1) -> list[tuple[float, ...]]:
     return [fate(link, rng) for _ in range(PACKETS)]
 
 
-def test_a_perfect_link_passes_everything_at_once_and_takes_no_chances() -> None:
+def test_a_perfect_link_passes_everything_at_once_without_using_randomness() -> None:
     rng = random.Random(1)
     before = rng.getstate()
     assert fate(PERFECT, rng) == (0.0,)
@@ -27,12 +27,12 @@ def test_a_blocked_link_passes_nothing() -> None:
     assert set(_fates(Link(blocked=True, duplicate_percent=100))) == {()}
 
 
-def test_loss_is_the_share_that_it_says() -> None:
+def test_loss_matches_the_configured_rate() -> None:
     lost = sum(not copies for copies in _fates(Link(loss_percent=15)))
     assert 0.13 < lost / PACKETS < 0.17
 
 
-def test_duplicates_are_the_share_that_they_say() -> None:
+def test_duplication_matches_the_configured_rate() -> None:
     doubled = sum(len(copies) == 2 for copies in _fates(Link(duplicate_percent=10)))
     assert 0.08 < doubled / PACKETS < 0.12
 
@@ -57,6 +57,6 @@ def test_the_same_seed_gives_the_same_fates() -> None:
 @pytest.mark.parametrize(
     "bad", [{"delay_ms": -1}, {"delay_ms": MAX_DELAY_MS + 1}, {"jitter_ms": -1}, {"loss_percent": 101}]
 )
-def test_a_link_that_cannot_be_is_refused(bad: dict[str, float]) -> None:
+def test_invalid_link_parameters_are_refused(bad: dict[str, float]) -> None:
     with pytest.raises(ValueError, match="out of range"):
         Link(**bad)  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""The report says what happened, including what must not have."""
+"""The chaos report describes the run, including any violations."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def test_a_violation_is_in_the_title_and_in_full() -> None:
     assert "aa stands at 1 and at 2" in text
 
 
-def test_a_run_without_verdicts_does_not_hold() -> None:
+def test_a_run_without_verdicts_does_not_pass() -> None:
     assert not Outcome(seed=1, minutes=1).holds
 
 
@@ -81,7 +81,7 @@ def test_a_run_with_a_violation_does_not_say_that_nothing_was_lost() -> None:
     assert "Violated: at_most_once." in as_section(outcome, ABOUT)
 
 
-def test_a_document_without_the_place_is_left_alone(tmp_path: Path) -> None:
+def test_a_document_without_the_marker_is_unchanged(tmp_path: Path) -> None:
     document = tmp_path / "page.md"
     document.write_text("nothing marked\n")
     with pytest.raises(ValueError, match="no place"):

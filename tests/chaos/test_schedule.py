@@ -1,4 +1,4 @@
-"""The schedule follows from the seed, shows every kind, and never takes away more than the network can give back."""
+"""The schedule is determined by the seed, covers every kind of fault, and always allows recovery."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_every_kind_has_its_turn_before_any_has_its_second(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_faults_that_meet_leave_what_the_other_needs(seed: int) -> None:
+def test_concurrent_faults_are_compatible(seed: int) -> None:
     for planned in islice(rounds(seed, KINDS), 200):
         kinds = [BY_NAME[injection.kind] for injection in planned.injections]
         if len(kinds) > 1:

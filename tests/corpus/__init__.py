@@ -1,1 +1,1 @@
-"""A corpus of damaged files: each format of `formats` changed in every way of `mutations`, and what becomes of it."""
+"""A corpus of corrupted files: every mutation in `mutations` applied to every format in `formats`."""

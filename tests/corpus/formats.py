@@ -1,7 +1,6 @@
-"""The formats whose damaged files are tried, each with a good file: a row in `FORMATS` is all that a new one needs.
+"""The formats in the corpus, each with a valid sample. A new format needs only a row in `FORMATS`.
 
-`read` is everything that is done with such a file before it is believed; what it returns is what the file says. It may
-raise nothing but `Malformed` and `Untrue`.
+`read` parses and verifies a file and returns its content. It may raise only `Malformed` and `Untrue`.
 """
 
 from __future__ import annotations

@@ -1,11 +1,10 @@
-"""Damage, made by rule: the same list of named changes for the same bytes, whenever it is made.
+"""Generates a deterministic list of named mutations of a file.
 
-Promises: every bit position class, every length, every line, every field, every base64 text, every number and every
-head of CBOR is changed in each of the ways listed here. Nothing is random, so that a change that gets through has a
-name, and is found again. Where a file is long, positions are taken at even distances.
+Every class of bit position, length, line, field, base64 text, number and CBOR head is changed in each way listed here.
+Nothing is random, so a mutation that goes undetected can be reproduced by name. In a long file, positions are sampled
+evenly.
 
-Does not: know any format, nor repair signatures after a change. What a *signer* could do wrong is for the tests of
-each format.
+It knows no format and does not re-sign. Each format's own tests cover mistakes by a *signer*.
 """
 
 from __future__ import annotations

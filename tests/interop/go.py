@@ -1,4 +1,4 @@
-"""Programs in Go, over libraries that others wrote, built where there is a Go; skipped, with the reason, where not."""
+"""Builds Go programs that use third-party libraries, or skips the test with a reason if Go is missing."""
 
 from __future__ import annotations
 

@@ -46,7 +46,7 @@ def check_proof(program: Path, folder: Path, policy: bytes, proof: bytes, statem
 
 
 @pytest.mark.parametrize("country", ["kz", "cn"])
-def test_a_proof_holds_for_the_other_program_under_either_authoritys_policy(
+def test_the_other_program_verifies_a_proof_under_either_authoritys_policy(
     program: Path, tmp_path: Path, country: str
 ) -> None:
     policy = corridor.policy_text(country)
@@ -57,7 +57,7 @@ def test_a_proof_holds_for_the_other_program_under_either_authoritys_policy(
     assert f"cn-gacc-2 cosigned at {corridor.TIME_S + 1}\n" in output
 
 
-def test_extra_data_and_a_tree_of_one_leaf_hold_too(program: Path, tmp_path: Path) -> None:
+def test_extra_data_and_a_tree_of_one_leaf_verify_too(program: Path, tmp_path: Path) -> None:
     raw = corridor.STATEMENT.raw
     alone = Checkpoint(corridor.ORIGIN, 1, corridor.STATEMENT.id)
     note = corridor.cosigned(alone, *corridor.VALIDATORS)
@@ -66,7 +66,7 @@ def test_extra_data_and_a_tree_of_one_leaf_hold_too(program: Path, tmp_path: Pat
         assert status == 0, output
 
 
-def test_a_policy_that_demands_ml_dsa_as_well_holds_for_it_and_does_not_without(program: Path, tmp_path: Path) -> None:
+def test_a_policy_that_requires_ml_dsa_passes_only_with_that_signature(program: Path, tmp_path: Path) -> None:
     raw = corridor.STATEMENT.raw
     for signers, expected in ((("kz-kgd-1", "cn-gacc-1"), 0), (("kz-kgd-1",), 1), ((), 1)):
         proof = format_proof(replace(corridor.PROOF, checkpoint_note=note_with(*signers)))

@@ -48,7 +48,7 @@ def valid_names(note: bytes) -> list[tuple[str, int]]:
     return sorted((key.name, key.sig_type) for key, _ in known.verify(checkpoint.signatures, checkpoint))
 
 
-def test_every_line_of_a_checkpoint_holds_for_the_other_library_ml_dsa_too() -> None:
+def test_the_other_library_verifies_every_checkpoint_signature_including_ml_dsa() -> None:
     assert valid_names(note_with("kz-kgd-1", "cn-gacc-1")) == [
         ("cn-gacc-1", 4),
         ("cn-gacc-1", 6),
@@ -58,7 +58,7 @@ def test_every_line_of_a_checkpoint_holds_for_the_other_library_ml_dsa_too() -> 
     ]
 
 
-def test_it_writes_keys_and_ml_dsa_lines_that_hold_here() -> None:
+def test_we_verify_its_keys_and_ml_dsa_signatures() -> None:
     name, seed = "witness.example/w1", corridor.seed("w1")
     signer = signing.MLDSA44CosignatureSigner(name, seed)
     ours = MlDsaCosigner(seed).verifier(name)
@@ -70,7 +70,7 @@ def test_it_writes_keys_and_ml_dsa_lines_that_hold_here() -> None:
 
 
 @pytest.mark.parametrize("part", ["origin", "size", "root"])
-def test_it_takes_no_line_of_a_checkpoint_that_was_changed(part: str) -> None:
+def test_it_refuses_every_signature_of_an_altered_checkpoint(part: str) -> None:
     checkpoint = corridor.CHECKPOINT
     changed = {
         "origin": replace(checkpoint, origin="comity.example/other"),
@@ -83,7 +83,7 @@ def test_it_takes_no_line_of_a_checkpoint_that_was_changed(part: str) -> None:
     assert valid_names(text.encode()) == []
 
 
-def test_it_takes_no_line_that_was_changed() -> None:
+def test_it_refuses_an_altered_signature() -> None:
     good = note_with("kz-kgd-1", "cn-gacc-1")
     note = parse_note(good)
     whole = valid_names(good)
@@ -103,7 +103,7 @@ def of_strangers(lines: tuple[NoteSignature, ...]) -> list[NoteSignature]:
 
 
 @pytest.mark.parametrize("changed", [False, True])
-def test_a_proof_of_inclusion_is_one_for_the_other_library(changed: bool) -> None:
+def test_the_other_library_verifies_an_inclusion_proof(changed: bool) -> None:
     proof = corridor.PROOF
     hashes = list(proof.hashes)
     if changed:
@@ -178,7 +178,7 @@ def pem_of(validator: str) -> bytes:
 
 
 @pytest.mark.parametrize("validator", corridor.VALIDATORS)
-def test_a_receipt_holds_for_the_other_library(validator: str) -> None:
+def test_the_other_library_verifies_a_receipt(validator: str) -> None:
     raw = receipt(validator)
     assert parse_receipt(raw).encode() == raw
     result = scitt.verify_receipt(
@@ -187,7 +187,7 @@ def test_a_receipt_holds_for_the_other_library(validator: str) -> None:
     assert result.ok, result.errors
 
 
-def test_a_receipt_of_another_statement_key_or_with_one_flipped_bit_does_not() -> None:
+def test_a_receipt_fails_with_another_statement_or_key_or_a_flipped_bit() -> None:
     raw, pem = receipt("kz-kgd-1"), pem_of("kz-kgd-1")
     entry = corridor.STATEMENT.raw.hex()
     assert not scitt.verify_receipt(raw, leaf_entry_hex=entry[:-2] + "01", log_public_key_pem=pem).ok

@@ -77,7 +77,7 @@ def test_it_cosigns_a_log_that_grows_and_our_policy_accepts_its_line(world: Worl
         verify_checkpoint(world.note(), collected._policy)
 
 
-def test_a_feeder_that_lost_its_memory_hears_from_the_witness_where_to_go_on(world: World, url: str) -> None:
+def test_a_feeder_that_lost_its_state_learns_from_the_witness_where_to_resume(world: World, url: str) -> None:
     collected = further(world, url)
     WitnessClient(url, world.chain).ask(grown(world, collected, 0.0))
     draft = grown(world, collected, 100.0)

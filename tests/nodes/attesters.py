@@ -1,4 +1,4 @@
-"""Four validators that attest to each other: each its own ledger in memory, messages handed over in the loop."""
+"""Four validators that attest to each other, with in-memory ledgers and messages passed in the event loop."""
 
 from __future__ import annotations
 

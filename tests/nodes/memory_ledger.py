@@ -1,4 +1,4 @@
-"""A ledger in memory that runs the real contracts, one statement a block: what the demo's stories are tried on."""
+"""An in-memory ledger that runs the real contracts, one statement per block, for testing the demo's stories."""
 
 from __future__ import annotations
 

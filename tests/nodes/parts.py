@@ -1,4 +1,4 @@
-"""Parts of authorities made in memory, and one whose keys are no secret: it stands in a golden file."""
+"""In-memory founding parts of authorities, including one with public test keys for a golden file."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The data folder of a validator that has run: a ledger with tiles, state and notes, and the order it came from."""
+"""Builds a used validator's data folder: a ledger with tiles, state and notes, and its Raft log."""
 
 from __future__ import annotations
 

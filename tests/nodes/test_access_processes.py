@@ -1,4 +1,4 @@
-"""Who reads what on a running network is what docs/access.md says: real validators, gateways and sockets.
+"""Read access on a running network matches docs/access.md, with real validators, gateways and sockets.
 
 `pytest -m soak tests/nodes/test_access_processes.py`
 """

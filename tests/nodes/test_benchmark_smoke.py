@@ -1,4 +1,4 @@
-"""The benchmark runs, and its report holds every figure. How good the figures are is not for a test to say."""
+"""The benchmarks run and report every figure. The values are not asserted."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def report_of(benchmark: str, *arguments: str) -> Any:
 
 @pytest.mark.soak
 @pytest.mark.processes
-def test_every_way_back_after_a_loss_is_gone_and_timed(tmp_path: Path) -> None:
+def test_every_recovery_procedure_is_run_and_timed(tmp_path: Path) -> None:
     kept = ("--entries", "1000", "--keep", str(tmp_path / "kept"))
     first, again = report_of("losses", *kept), report_of("losses", *kept)
     for report in (first, again):
@@ -141,7 +141,7 @@ def test_a_mixed_load_has_the_same_statements_and_a_whole_round_between_two_of_a
 
 @pytest.mark.soak
 @pytest.mark.processes
-def test_a_validator_that_missed_whole_crossings_comes_back_both_ways() -> None:
+def test_a_validator_that_missed_crossings_catches_up_by_both_methods() -> None:
     network = report_of("absence", "--crossings", "--entries", "4000", "--behind", "1500", "--rounds", "1")["network"]
     for way in ("increment", "whole"):
         assert 0 < network[way]["fetching_s"] < network[way]["seconds"]
@@ -153,7 +153,7 @@ def test_a_short_run_of_verifying_one_proof_reports_every_figure() -> None:
         assert report[figure] > 0, figure
 
 
-def test_a_target_is_met_only_by_a_figure_on_its_right_side() -> None:
+def test_a_target_is_met_only_on_the_correct_side_of_its_threshold() -> None:
     figures = {"final_per_s": 999.9, "submit_to_final_ms": {"p50": 60.0, "p99": 300.1}, "validator_rss_mb": 120.0}
     verdicts = targets_met(figures | {"half_saturated_ms": {"p99": 300.0, "p99.9": 250.0}})
     assert {name: verdict["met"] for name, verdict in verdicts.items()} == {

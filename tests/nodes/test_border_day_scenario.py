@@ -1,4 +1,4 @@
-"""The scenario `border-day`: played in memory, every story comes to the end that it says, and nothing is left out."""
+"""The scenario `border-day`, played in memory: it covers every event, and each story reaches its expected state."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_every_event_of_movements_and_declarations_happens_on_that_day(script: S
     assert happens >= NEW_IN_REGISTRY
 
 
-def test_every_story_of_the_day_ends_as_it_says(script: Script) -> None:
+def test_every_story_reaches_its_expected_state(script: Script) -> None:
     playing = Playing(load_scenario(shipped_scenario("border-day")))
     for story in script.stories():
         playing.play(story)

@@ -1,4 +1,4 @@
-"""The commands for certificates in docs/proofs.md run as they are; what asks a gateway asks a stand-in for one."""
+"""The certificate commands in docs/proofs.md run as written, against a stub gateway."""
 
 from __future__ import annotations
 

@@ -1,5 +1,6 @@
-"""A follower's order and its register together, while a leader brings it up to date: what it lacks it asks for, what it
-has it takes again, and neither is held against the leader.
+"""A follower's Raft log and membership register during catch-up.
+
+It requests missing changes and accepts repeated ones, without blaming the leader for either.
 """
 
 from __future__ import annotations
@@ -95,7 +96,7 @@ async def following() -> AsyncIterator[Follower]:
         await asyncio.gather(task, return_exceptions=True)
 
 
-async def test_a_change_after_what_a_follower_lacks_is_answered_with_what_it_lacks() -> None:
+async def test_a_follower_requests_the_changes_missing_before_a_new_one() -> None:
     async with following() as follower:
         entries = follower.changes()
         assert await follower.append(4, entries[4:]) == ("lacks", 0)
@@ -104,7 +105,7 @@ async def test_a_change_after_what_a_follower_lacks_is_answered_with_what_it_lac
         assert follower.roster.register.number == 3
 
 
-async def test_a_new_change_is_taken_in_one_append_with_those_that_are_committed_here() -> None:
+async def test_a_new_change_is_accepted_in_one_append_with_committed_ones() -> None:
     async with following() as follower:
         entries = follower.changes()
         await follower.append(0, entries[:6], commit=6)
@@ -121,7 +122,7 @@ async def test_a_new_change_is_taken_in_one_append_with_those_that_are_committed
         assert not follower.refused
 
 
-async def test_a_change_that_is_not_for_its_place_is_refused_where_the_order_goes_on_from_there() -> None:
+async def test_a_change_at_the_wrong_position_is_refused_if_the_raft_log_continues_from_there() -> None:
     async with following() as follower:
         entries = follower.changes()
         await follower.append(0, entries[:4])

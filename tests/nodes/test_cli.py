@@ -25,14 +25,14 @@ def proof(tmp_path: Path) -> Path:
     return tmp_path / "a.tlog-proof"
 
 
-def test_a_proof_that_holds_ends_with_0_and_says_what_was_not_checked(proof: Path) -> None:
+def test_a_valid_proof_exits_with_0_and_says_what_was_not_checked(proof: Path) -> None:
     result = run("verify", proof, "--policy", proof.with_suffix(".policy"))
     assert result.exit_code == EXIT_OK
     assert "holds" in result.output
     assert "not checked:" in result.output
 
 
-def test_a_proof_that_does_not_hold_ends_with_1_and_names_the_check(proof: Path) -> None:
+def test_an_invalid_proof_exits_with_1_and_names_the_check(proof: Path) -> None:
     proof.write_bytes(proof_of(STATEMENT, ("kz-kgd-1", "kz-kgd-2")))
     result = run("verify", proof, "--policy", proof.with_suffix(".policy"), "--json")
     assert result.exit_code == EXIT_FAILED
@@ -41,7 +41,7 @@ def test_a_proof_that_does_not_hold_ends_with_1_and_names_the_check(proof: Path)
     assert "missing cn" in next(check["detail"] for check in checks if check["name"] == "quorum")
 
 
-def test_one_bad_proof_among_good_ones_ends_with_1(proof: Path, tmp_path: Path) -> None:
+def test_one_bad_proof_among_good_ones_exits_with_1(proof: Path, tmp_path: Path) -> None:
     bad = tmp_path / "b.tlog-proof"
     bad.write_bytes(proof.read_bytes()[:-10])
     bad.with_suffix(".cose").write_bytes(STATEMENT)
@@ -99,7 +99,7 @@ def test_each_wrong_call_has_its_status_and_says_what_is_wrong(
     assert (result.exit_code, says in result.output) == (status, True), result.output
 
 
-def test_a_gateway_that_is_not_there_ends_with_3() -> None:
+def test_an_unreachable_gateway_exits_with_3() -> None:
     result = run("status", "--gateway", "http://127.0.0.1:1")
     assert result.exit_code == EXIT_UNAVAILABLE
     assert "http://127.0.0.1:1" in result.output

@@ -73,7 +73,7 @@ def follow(url: str, network: Network, directory: Path) -> tuple[list[str], list
 
 
 @pytest.mark.processes
-async def test_the_page_for_those_who_write_programs_can_be_followed_with_the_installed_wheel(tmp_path: Path) -> None:
+async def test_the_client_page_can_be_followed_with_the_installed_wheel(tmp_path: Path) -> None:
     async with (
         running(tmp_path / "border", validators_per_authority=1) as processes,
         gateway_of(processes, "kz-kgd") as url,

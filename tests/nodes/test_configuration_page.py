@@ -1,4 +1,4 @@
-"""The page of keys: every key that the loaders take is there, with the default and the limits that the code has."""
+"""docs/configuration.md lists every key that the loaders accept, with the code's defaults and limits."""
 
 from __future__ import annotations
 
@@ -141,7 +141,7 @@ def test_the_page_has_the_other_defaults() -> None:
 
 
 @pytest.mark.parametrize("name", ["validator.toml", "gateway.toml"])
-def test_what_the_page_calls_required_is_missed(tmp_path: Path, name: str) -> None:
+def test_omitting_a_required_key_is_an_error(tmp_path: Path, name: str) -> None:
     """Of the keys outside tables, for which a line can be taken out of a file."""
     path, load = made(tmp_path, name)
     text, tried = path.read_text(), 0

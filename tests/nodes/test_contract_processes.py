@@ -1,4 +1,4 @@
-"""A contract of one's own on a real network: named in the genesis, executed by both sides, read, exported, audited."""
+"""A custom contract on a real network: named in the genesis, executed by both sides, read, exported and audited."""
 
 from __future__ import annotations
 
@@ -148,6 +148,6 @@ def test_contracts_are_named_by_name_or_with_a_version() -> None:
 @pytest.mark.parametrize(
     "text", ["weather", "phytosanitary:3", "phytosanitary:", "phytosanitary:one", ":1", "escort:٣"]
 )
-def test_a_contract_that_this_program_has_not_is_refused_with_those_that_it_has(text: str) -> None:
+def test_an_unknown_contract_is_refused_with_a_list_of_the_known_ones(text: str) -> None:
     with pytest.raises(ConfigError, match=r"expected one of registry:1, .*phytosanitary:1, phytosanitary:2, got "):
         contracts_of([text])

@@ -1,4 +1,4 @@
-"""The page about another corridor is followed command by command, beside the corridor that there is."""
+"""docs/corridors.md is followed command by command, next to an existing corridor."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The commands in docs/wco.md and docs/epcis.md run as they stand there, on the example beside them."""
+"""The commands in docs/wco.md and docs/epcis.md run as written, on their example file."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_the_page_can_be_followed_command_by_command(
         assert (tmp_path / "signed" / "wheat.cose").exists()
 
 
-def test_the_example_is_the_declaration_that_the_tests_take_apart() -> None:
+def test_the_example_is_the_declaration_that_the_tests_use() -> None:
     given = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
     ours, tested = import_declaration(EXAMPLE.read_bytes(), given), import_declaration(lodged(), given)
     assert (ours.ready, ours.subject, ours.payload, ours.counts) == (

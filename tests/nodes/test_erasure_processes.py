@@ -1,8 +1,8 @@
-"""A person is erased from a declaration that was amended twice, corrected by customs and mirrored; no disk names her.
+"""After erasure, no disk names a person whose declaration was amended twice, corrected by customs and mirrored.
 
-Only what stands openly in a statement is left, as the command says. Searched are all files of both sides, over real
-processes: ledgers, Raft logs, snapshots, attachments and their indexes, logs, and what an auditor had fetched, mirrored
-and kept before the erasure. `pytest -m soak tests/nodes/test_erasure_processes.py`.
+Only plain text in signed statements remains, as the command warns. The test runs real processes and searches all files
+of both sides: ledgers, Raft logs, snapshots, attachments and their indexes, logs, and what an auditor had fetched
+before the erasure. `pytest -m soak tests/nodes/test_erasure_processes.py`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Movements that are under way when version 3 of `escort` comes into force, and an audit of the archive across it.
+"""Movements in progress when version 3 of `escort` comes into force, and an audit across the upgrade.
 
-Each movement stands in another state at the height. What version 2 decided is executed under version 2 for ever; from
-the height on people have the words of version 3 for it, also for what began before.
+Each movement is in a different state at the activation height. Earlier blocks always execute under version 2. From that
+height on, version 3's events apply, also to movements that began earlier.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ def _with_box(payload: dict[str, Any], box: str, ucr: str) -> dict[Any, Any]:
     return changed
 
 
-def test_what_is_under_way_goes_on_under_the_new_version_and_the_archive_holds_across_it(tmp_path: Path) -> None:
+def test_movements_continue_under_the_new_version_and_the_archive_passes_the_audit(tmp_path: Path) -> None:
     border = Border()
     at = {state: border.crossing_at(number, state) for number, state in enumerate(STATES, 1)}
     seen: dict[str | int, Any] = {"control": "scan", "result": "satisfactory"}

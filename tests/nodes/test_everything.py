@@ -1,4 +1,4 @@
-"""The scenario `everything`: played in memory, it uses every row of every table; and the same count as after a run."""
+"""The scenario `everything` covers every row of every transition table, in memory and in a real run."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def test_the_report_counts_what_was_used_and_names_what_was_not(played: tuple[Sc
     assert "escort: offered --(time passes)--> at_border" in empty["contracts"]["escort"]["not_used"]
 
 
-def test_a_log_that_is_followed_afterwards_tells_the_same_rows(played: tuple[Scenario, Script, Playing]) -> None:
+def test_replaying_the_log_reports_the_same_rows(played: tuple[Scenario, Script, Playing]) -> None:
     playing = played[2]
     again = TransitionCoverage.from_genesis(playing.genesis)
     again.follow(playing.log)
@@ -78,7 +78,7 @@ def test_a_log_that_is_followed_afterwards_tells_the_same_rows(played: tuple[Sce
     assert again.state == playing.rows.state
 
 
-def test_stories_told_step_by_step_are_not_copied() -> None:
+def test_custom_stories_are_not_copied() -> None:
     scenario = load_scenario(shipped_scenario("everything"))
     grown = with_crossings(scenario, len(scenario.crossings) + 3)
     assert not any(item.steps for item in grown.crossings[len(scenario.crossings) :])
@@ -90,7 +90,7 @@ def test_stories_told_step_by_step_are_not_copied() -> None:
 
 @pytest.mark.processes
 @pytest.mark.soak
-def test_a_run_of_it_over_real_processes_uses_every_row_and_holds(tmp_path: Path) -> None:
+def test_a_run_with_real_processes_covers_every_row_and_passes(tmp_path: Path) -> None:
     command = comity_command("demo", "--scenario", "everything", "--json", "--out", str(tmp_path / "out"))
     done = subprocess.run(command, capture_output=True, timeout=400, check=False)
     assert done.returncode == 0, done.stderr.decode()
@@ -101,7 +101,7 @@ def test_a_run_of_it_over_real_processes_uses_every_row_and_holds(tmp_path: Path
 
 
 @pytest.mark.parametrize("name", SHIPPED)
-def test_every_scenario_that_is_installed_can_be_written(name: str) -> None:
+def test_every_installed_scenario_converts_to_a_script(name: str) -> None:
     assert any(True for _ in write_script(load_scenario(shipped_scenario(name))).steps())
 
 
@@ -154,7 +154,7 @@ def _faults(tmp_path: Path, old: str, new: str) -> Iterator[str]:
         ("every_row = true", 'every_row = "yes"', "scenario.every_row", "expected true or false"),
     ],
 )
-def test_what_is_wrong_with_a_told_story_is_said_with_its_place(
+def test_an_error_in_a_custom_story_is_reported_with_its_location(
     tmp_path: Path, old: str, new: str, field: str, message: str
 ) -> None:
     faults = list(_faults(tmp_path, old, new))

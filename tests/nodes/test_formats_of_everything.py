@@ -52,7 +52,7 @@ def tales() -> Tales:
     return Tales()
 
 
-def test_every_movement_is_told_to_where_the_contract_has_it(tales: Tales) -> None:
+def test_the_events_of_every_movement_end_in_the_contracts_state(tales: Tales) -> None:
     assert len(tales.subjects("escort")) > 10
     for mrn in tales.subjects("escort"):
         history, record = tales.history(mrn), tales.movement(mrn)
@@ -76,7 +76,7 @@ def test_every_movement_has_an_event_for_each_entry_each_with_an_id_of_its_own(t
     assert told == {s.kind for _, _, s in tales.playing.accepted if s.kind.startswith("escort.")}
 
 
-def test_every_movement_is_what_epcis_asks_for(tales: Tales) -> None:
+def test_every_movement_meets_the_epcis_requirements(tales: Tales) -> None:
     for mrn in tales.subjects("escort"):
         document = json.loads(movement_document(mrn, tales.history(mrn)))
         assert [error.message for error in OUR_SCHEMA.iter_errors(document)] == [], mrn
@@ -90,7 +90,7 @@ def test_every_movement_is_valid_by_the_schema_of_gs1(tales: Tales) -> None:
         assert [error.message for error in validator.iter_errors(document)] == [], mrn
 
 
-def test_every_decision_on_every_declaration_is_told_with_its_version(tales: Tales) -> None:
+def test_every_decision_on_every_declaration_is_exported_with_its_version(tales: Tales) -> None:
     told: set[str] = set()
     for ucr in tales.subjects("declaration"):
         record = load_declaration(tales.working, ucr)

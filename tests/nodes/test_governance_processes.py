@@ -1,8 +1,7 @@
-"""The pages on governance and on upgrading a contract, command by command, on a network of real processes.
+"""Follows the pages on governance and contract upgrades, command by command, on a network of real processes.
 
-Then what neither page shows: that the change of versions holds for statements. The archive that is audited on the way
-spans changes of parameters, of a contract, and of the legal basis. The nodes are processes; the commands run in this
-one, since most of what they cost is starting.
+It then checks that the new version applies to statements. The audited archive spans changes of parameters, of a
+contract and of the legal basis. The commands run in this process, because starting is most of their cost.
 """
 
 from __future__ import annotations
@@ -37,7 +36,7 @@ def comity(arguments: list[str]) -> Result:
 
 
 @pytest.mark.processes
-def test_the_page_can_be_followed_and_the_archive_that_spans_the_changes_holds(
+def test_the_page_can_be_followed_and_the_archive_across_the_changes_passes_the_audit(
     tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

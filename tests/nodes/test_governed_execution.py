@@ -1,7 +1,7 @@
-"""A validator through changes that both authorities signed: parameters, a registrar's key, a contract, a CA.
+"""A validator executes governed changes: parameters, a registrar's key, a contract and a CA.
 
-One node has the whole program. Another is of a release before: it lacks a version that the ledger brings into force,
-and must stop before that block with nothing written or signed. The archive is then audited, old part under old rules.
+One node has the current program. Another runs an earlier release that lacks a contract version, and must halt before
+the activation block without writing or signing anything. The archive is then audited under the rules of each height.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ def test_the_new_version_decides_from_its_height_on_and_not_before(governed: Gov
     assert before.height == 3
 
 
-def test_up_to_the_block_before_the_old_version_decides(governed: Governed) -> None:
+def test_the_old_version_applies_until_the_activation_block(governed: Governed) -> None:
     governed.must(KZ, "governance.propose", "kz-kgd/1", {"title": "t", "changes": [_lapse(1_800, 60)]})
     assert isinstance(governed.block(governed.rotation()).results[0][1], Accepted)
 
@@ -54,7 +54,7 @@ def earlier_program() -> Iterator[None]:
         CONTRACTS.update(catalogue)
 
 
-def test_a_program_without_the_version_halts_before_the_block_and_goes_on_once_it_has_it(
+def test_a_program_without_the_version_halts_before_the_block_and_resumes_after_an_upgrade(
     governed: Governed,
 ) -> None:
     governed.upgrade()
@@ -73,7 +73,7 @@ def test_a_program_without_the_version_halts_before_the_block_and_goes_on_once_i
     assert (again.chain.size, again.chain.root) == (governed.node.chain.size, governed.node.chain.root)
 
 
-def test_a_block_in_which_nothing_but_a_height_happened_is_on_the_log(governed: Governed) -> None:
+def test_a_block_with_only_an_activation_is_on_the_log(governed: Governed) -> None:
     governed.agree("kz-kgd/1", _lapse(1_800, 60))
     size = governed.node.chain.size
     executed = governed.block()

@@ -1,4 +1,4 @@
-"""A validator whose keys are in a token: it cosigns with them, waits while they are away, and says so."""
+"""A validator with keys in a hardware token cosigns with them, and waits and reports while the token is offline."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def readiness(processes: Processes) -> str:
 
 
 @pytest.mark.processes
-async def test_while_the_token_is_away_nothing_is_final_and_all_is_once_it_is_back(
+async def test_finality_stops_while_the_token_is_offline_and_then_resumes(
     soft_token: SoftToken, tmp_path: Path
 ) -> None:
     processes = make_network(tmp_path / "net", validators_per_authority=1)
@@ -157,9 +157,7 @@ def test_a_network_can_be_founded_without_a_signing_key_in_any_file(
     assert load_identity(load_validator_config(tmp_path / "new" / "validator.toml")).signs_with_hardware
 
 
-def test_a_wrong_pin_ends_the_start_for_a_second_try_could_lock_the_token(
-    soft_token: SoftToken, tmp_path: Path
-) -> None:
+def test_a_wrong_pin_aborts_startup_because_a_retry_could_lock_the_token(soft_token: SoftToken, tmp_path: Path) -> None:
     config = make_network(tmp_path / "net").validator(NAME).config
     into_token(soft_token, config)
     assert load_identity(load_validator_config(config)).cosigner_key is not None

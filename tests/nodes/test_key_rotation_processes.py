@@ -1,7 +1,6 @@
-"""An authority's log key and CA are replaced on a running network of real processes, and what is old ends.
+"""An authority's log key and CA are replaced on a running network of real processes, and the old ones expire.
 
-One validator of each authority, so that neither has a colleague that could stand in: what a validator cannot do, its
-authority cannot.
+Each authority has one validator, so no other validator can hide a failure.
 """
 
 from __future__ import annotations
@@ -229,7 +228,7 @@ async def refused_with_the_old_certificate(border: Border) -> None:
     await all_final(network, CN, [last.id])
 
 
-async def test_a_validator_that_was_away_for_the_whole_overlap_comes_back_by_a_snapshot_under_the_new_key(
+async def test_a_validator_offline_for_the_whole_overlap_recovers_by_a_snapshot_under_the_new_key(
     tmp_path: Path,
 ) -> None:
     """With the policy file of before, and the new log key beside the old one."""

@@ -1,4 +1,4 @@
-"""The policy file that goes with a log key of later: what it keeps of the file of before."""
+"""The policy file for a new log key preserves the requirements of the previous file."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def gateway() -> SimpleNamespace:
 
 
 @pytest.mark.parametrize(("before", "wanted"), [("any", 1), ("2", 2)])
-def test_the_new_file_wants_as_many_of_each_side_as_the_one_before(before: str, wanted: int) -> None:
+def test_the_new_file_requires_as_many_cosigners_per_side_as_the_old_one(before: str, wanted: int) -> None:
     known = policy_text(WORLD.genesis, KZ)
     for country in ("kz", "cn"):
         known = known.replace(f"group {country} any ", f"group {country} {before} ")
@@ -33,7 +33,7 @@ def test_the_new_file_wants_as_many_of_each_side_as_the_one_before(before: str, 
     assert thresholds == {"kz": wanted, "cn": wanted, "both": 2}
 
 
-def test_a_gateway_that_shows_no_approval_is_not_believed() -> None:
+def test_a_gateway_that_shows_no_approval_is_not_trusted() -> None:
     shown = gateway()
     (key,) = shown.governance()["keys"]
     changed = {**key, "value": "00" * 32, "proposal": "kz-kgd/1"}
@@ -49,12 +49,12 @@ def by_law() -> bytes:
     return format_policy(with_agreed(parse_policy(policy_text(WORLD.genesis, KZ).encode()), parse_agreed(DEMANDED)))
 
 
-def test_further_cosigners_do_not_make_more_validators_necessary() -> None:
+def test_extra_cosigners_do_not_raise_the_number_of_required_validators() -> None:
     text = policy_of_decisions(gateway(), WORLD.genesis.encode(), by_law(), KZ)
     assert text == policy_text(WORLD.genesis, KZ)
 
 
-def test_a_file_that_demands_further_cosigners_gets_proofs_that_have_them() -> None:
+def test_a_file_that_requires_extra_cosigners_gets_proofs_with_them() -> None:
     asked: list[bool] = []
 
     def proof(statement_id: str, *, wait_s: float, further: bool) -> bytes:
@@ -74,7 +74,7 @@ def test_a_file_that_demands_further_cosigners_gets_proofs_that_have_them() -> N
     assert asked == [True, False]
 
 
-def test_further_cosigners_that_do_not_count_yet_are_told_from_none_at_all() -> None:
+def test_pending_extra_cosigners_are_distinguished_from_none() -> None:
     shown = gateway()
     keys = shown.governance()["keys"]
     approved = {"id": "kz-kgd/1", "topics": ["further_cosigners"], "effect_height": 12}

@@ -1,8 +1,8 @@
-"""What one authority can do to the other when it lies with all its machines: found by the model, shown in the code.
+"""What a fully dishonest authority can do to the other: the model's findings, reproduced in the code.
 
-docs/model/README.md has the theorem. Two honest validators of one authority, each led by the liar down another road,
-come to two histories; each of them is consistent, neither ever contradicts itself. Whether both histories can become
-final is a matter of the policy: with *any* validator of a side they can, with a majority of each side they cannot.
+docs/model/README.md has the theorem. A dishonest leader gives two honest validators of one authority two different
+histories, each consistent in itself. Both can become final if the policy accepts *any* validator of a side, but not if
+it requires a majority of each side.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ def final_at(validator: str, root: bytes, policy: Policy, *cosigners: str) -> bo
     return finality.conclude() is not None
 
 
-def test_a_lying_leader_can_lead_two_honest_validators_down_two_roads() -> None:
+def test_a_dishonest_leader_can_give_two_honest_validators_different_histories() -> None:
     roads = [tell(follower(name), story) for name, story in zip(HONEST, (b"one", b"other"), strict=True)]
     assert [[entry.data for entry in road] for road in roads] == [[b"one"], [b"other"]]
 
@@ -97,14 +97,14 @@ def test_with_a_majority_of_each_side_neither_does() -> None:
 
 
 @pytest.mark.parametrize("last", [HONEST[1], LIAR, OTHER_LIAR])
-def test_where_a_majority_of_each_side_is_wanted_it_is_final_with_the_last_of_it_in_whatever_order(last: str) -> None:
+def test_under_a_majority_policy_the_last_needed_cosignature_finalises_in_any_order(last: str) -> None:
     before = [name for name in (HONEST[1], LIAR, OTHER_LIAR) if name != last]
     assert not final_at(HONEST[0], ROOTS[0], wanting("2"), *before)
     assert final_at(HONEST[0], ROOTS[0], wanting("2"), *before, last)
     assert final_at(HONEST[0], ROOTS[0], wanting("2"), *reversed(before), last)
 
 
-def test_no_more_cosignatures_of_a_side_are_verified_than_are_wanted_of_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_more_cosignatures_are_verified_than_the_policy_requires(monkeypatch: pytest.MonkeyPatch) -> None:
     verified: list[str] = []
     monkeypatch.setattr(
         "comity.nodes.finality.cosigning.verify_cosignature", lambda key, body, line: verified.append(line.name)
@@ -120,7 +120,7 @@ def test_no_more_cosignatures_of_a_side_are_verified_than_are_wanted_of_it(monke
         verified.clear()
 
 
-def test_the_two_validators_that_were_lied_to_find_out_as_soon_as_they_hear_each_other() -> None:
+def test_the_deceived_validators_detect_the_fork_as_soon_as_they_connect() -> None:
     finality = WORLD.finality()
     finality.executed(Checkpoint(ORIGIN, 5, ROOTS[0]))
     theirs = Checkpoint(ORIGIN, 5, ROOTS[1])
@@ -129,7 +129,7 @@ def test_the_two_validators_that_were_lied_to_find_out_as_soon_as_they_hear_each
     assert (found.our_root, found.their_root) == ROOTS
 
 
-def test_a_liar_with_two_validators_signs_each_history_with_another_and_is_not_named_by_the_evidence() -> None:
+def test_a_liar_that_signs_each_history_with_another_validator_is_not_named_by_the_evidence() -> None:
     """Each note has one validator of each side: nobody signed both, though one authority must have lied."""
     policy = wanting("any")
     signers = [{HONEST[0], LIAR}, {HONEST[1], OTHER_LIAR}]
@@ -137,7 +137,7 @@ def test_a_liar_with_two_validators_signs_each_history_with_another_and_is_not_n
     assert signers[0].isdisjoint(signers[1])
 
 
-def test_a_policy_of_majorities_has_no_two_sets_of_one_side_without_a_validator_in_both() -> None:
+def test_any_two_majorities_of_one_side_overlap() -> None:
     voters = MembershipRegister.of_genesis(WORLD.genesis).of(Role.VOTER)
     policy = parse_policy(policy_of_members(WORLD.genesis, "kz-kgd", voters, majority=True).encode())
     assert not policy.quorum_met_by({HONEST[0], LIAR, OTHER_LIAR})
@@ -146,7 +146,7 @@ def test_a_policy_of_majorities_has_no_two_sets_of_one_side_without_a_validator_
         assert 2 * group.threshold > len(group.members)
 
 
-def test_whether_one_of_a_side_is_enough_is_read_from_the_groups_of_validators_alone() -> None:
+def test_only_validator_groups_decide_whether_one_per_side_is_enough() -> None:
     # The group of both authorities always wants two: of them.
     assert not requires_several_cosigners(wanting("any"))
     assert requires_several_cosigners(wanting("2"))
@@ -157,12 +157,12 @@ def thresholds(policy: Policy) -> dict[str, tuple[int, int]]:
     return {group.name: (group.threshold, len(group.members)) for group in policy.groups}
 
 
-def test_who_wants_several_of_a_side_still_does_when_the_membership_has_changed() -> None:
+def test_a_threshold_per_side_survives_a_membership_change() -> None:
     assert thresholds(participation(wanting("2")).policy()) == {"kz": (2, 3), "cn": (2, 2), "both": (2, 2)}
     assert thresholds(participation(wanting("any")).policy()) == {"kz": (1, 3), "cn": (1, 2), "both": (2, 2)}
 
 
-def test_a_validator_starts_again_with_a_file_that_wants_more_than_made_its_last_note_final() -> None:
+def test_a_validator_restarts_with_a_stricter_policy_than_its_last_note_satisfies() -> None:
     checkpoint = Checkpoint(ORIGIN, 5, ROOTS[0])
     finality = FinalityTracker(WORLD.genesis, wanting("any"), None)
     finality.executed(checkpoint)

@@ -1,4 +1,4 @@
-"""Three validators a side, and more than half of each side have to cosign: what one missing costs, and two."""
+"""Three validators per side under a majority policy: the effect of losing one, and of losing two."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.nodes.network import Client, Signer, accepted, all_final, running, un
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
 
-async def test_with_one_of_three_away_all_goes_on_and_with_two_nothing_is_final_and_the_status_names_them(
+async def test_one_of_three_offline_is_tolerated_and_two_stop_finality_and_are_named(
     tmp_path: Path,
 ) -> None:
     async with running(tmp_path / "net", validators_per_authority=3, majority=True) as processes:

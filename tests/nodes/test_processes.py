@@ -1,4 +1,4 @@
-"""Four validators as real processes over real sockets, on bad days. One network for what does not break it."""
+"""Four real validator processes under failures. Tests that do not damage the network share one."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ async def leader_of(processes: Processes, name: str) -> str:
         return str(await until(leader, what="a leader"))
 
 
-async def test_the_main_job_and_the_ways_to_ask(tmp_path: Path) -> None:
+async def test_statements_become_final_and_can_be_queried(tmp_path: Path) -> None:
     async with running(tmp_path / "net") as processes:
         network = processes.network
         signer = Signer(network)
@@ -244,7 +244,7 @@ async def test_killed_at_any_moment_a_validator_starts_from_its_disk_and_signs_t
         assert set(processes.stop().values()) == {0}
 
 
-async def test_after_large_blocks_that_nobody_watched_the_first_list_has_every_record(tmp_path: Path) -> None:
+async def test_after_large_blocks_without_subscribers_the_first_list_has_every_record(tmp_path: Path) -> None:
     async with running(tmp_path / "net") as processes:
         network, signer = processes.network, Signer(processes.network)
         sent = [signer.enrol() for _ in range(2 * SLICE_RECORDS + 1)]
@@ -284,7 +284,7 @@ async def ended(processes: Processes, name: str) -> int:
         processes.kill(name)
 
 
-async def test_a_validator_whose_disk_contradicts_itself_says_so_and_stops(tmp_path: Path) -> None:
+async def test_a_validator_with_an_inconsistent_disk_reports_it_and_stops(tmp_path: Path) -> None:
     processes = make_network(tmp_path / "net")
     data = processes.validator("kz-kgd-1").config.parent / "data"
     (data / "first-start").unlink()

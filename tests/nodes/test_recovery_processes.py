@@ -37,7 +37,7 @@ def comity(arguments: list[str]) -> Result:
 
 @pytest.mark.soak
 @pytest.mark.processes
-def test_the_page_brings_the_ledger_back_with_all_that_was_on_it(
+def test_the_page_restores_the_complete_ledger(
     tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

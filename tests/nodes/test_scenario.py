@@ -1,4 +1,4 @@
-"""A scenario file: everything wrong with it is said, with line and field; what is read can be relied on."""
+"""Scenario files: every error is reported with its line and field, and a loaded scenario is consistent."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def _line_of(text: str, part: str) -> int:
     return text[: text.index(part)].count("\n") + 1
 
 
-def test_the_shipped_scenario_has_what_the_main_job_needs(shipped: Scenario) -> None:
+def test_the_shipped_scenario_has_what_the_demo_needs(shipped: Scenario) -> None:
     assert len(shipped.declarations) == 12
     assert sum(item.decision == "refuse" for item in shipped.declarations.values()) == 1
     assert {crossing.route for crossing in shipped.crossings} == {"eastbound", "westbound"}
@@ -130,7 +130,7 @@ def test_a_mistake_in_the_tenth_of_many_tables_is_found_on_its_own_line(tmp_path
     assert fault.startswith(f"line {_line_of(text, '26KZBKT000000010J4')}: crossings[9].mrn: ")
 
 
-def test_all_mistakes_are_said_at_once_in_the_order_of_their_lines(tmp_path: Path) -> None:
+def test_all_errors_are_reported_together_in_line_order(tmp_path: Path) -> None:
     text = SHIPPED.replace("at_percent = 50", "at_percent = 0").replace('hs = "120600"', 'hs = "1206"')
     text = text.replace('place = "CNBKT"', 'place = "bakhty"')
     faults = _faults(tmp_path, text)
@@ -154,7 +154,7 @@ def test_a_crossing_needs_a_released_declaration_of_its_own_side(tmp_path: Path)
     assert any("there is no declaration 'NONE'" in fault for fault in _faults(tmp_path, unknown))
 
 
-def test_what_is_not_toml_is_named_with_its_line(tmp_path: Path) -> None:
+def test_invalid_toml_is_reported_with_its_line(tmp_path: Path) -> None:
     (fault,) = _faults(tmp_path, "[scenario]\nname = \n")
     assert fault.startswith("line 2: (file): is not TOML: ")
 
@@ -227,7 +227,7 @@ def test_growing_a_scenario_leaves_the_original_and_its_first_crossings_alone(sh
     assert with_crossings(shipped, 30) == grown
 
 
-def test_fewer_trucks_keep_the_branches_and_both_directions(shipped: Scenario) -> None:
+def test_fewer_trucks_keep_the_special_cases_and_both_directions(shipped: Scenario) -> None:
     for crossings in (3, 4, 7):
         fewer = with_crossings(shipped, crossings)
         assert len(fewer.crossings) == crossings

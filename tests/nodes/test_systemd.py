@@ -1,4 +1,4 @@
-"""The units run what the commands make, where they make it, and systemd takes them as they are."""
+"""The systemd units match the files that the commands create, and systemd accepts them."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_a_unit_runs_a_node_where_the_commands_put_it(kind: str, network: Networ
     assert (home / Path(writable.lstrip("-").replace("%i", node.name)).relative_to(HOME)).is_dir()
 
 
-def test_a_validator_that_people_have_to_look_at_is_not_started_again() -> None:
+def test_a_validator_that_needs_an_operator_is_not_restarted() -> None:
     (never,) = values(unit("validator"), "RestartPreventExitStatus")
     assert {int(each) for each in never.split()} == {EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_HALTED, EXIT_REMOVED}
 
@@ -66,7 +66,7 @@ def test_the_page_names_the_places_of_the_units() -> None:
         assert f"`{place}`" in page
 
 
-def test_an_upgrade_waits_at_the_address_where_the_validator_says_how_it_is(network: Network) -> None:
+def test_an_upgrade_polls_the_validators_health_address(network: Network) -> None:
     """On a real site it listens at the address of that site."""
     (find,) = re.findall(r"(?m)^ *http=\$\((.*)\)$", PAGE.with_name("upgrade.md").read_text())
     node = network.validators[0]
@@ -81,7 +81,7 @@ def test_an_upgrade_waits_at_the_address_where_the_validator_says_how_it_is(netw
 
 @pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="systemd is not installed")
 @pytest.mark.parametrize("kind", KINDS)
-def test_systemd_takes_the_unit_and_finds_little_that_it_may_do(kind: str, tmp_path: Path) -> None:
+def test_systemd_accepts_the_unit_and_rates_its_exposure_low(kind: str, tmp_path: Path) -> None:
     path = tmp_path / f"comity-{kind}@.service"
     path.write_text(unit(kind).replace(PROGRAM, sys.executable))
     security = ["security", "--offline=true", f"--threshold={EXPOSURE_MAX_TENTHS}"]

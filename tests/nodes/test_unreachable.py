@@ -1,4 +1,4 @@
-"""Why a node cannot be reached, said of what gRPC really says: its texts are nobody's promise."""
+"""Reasons for an unreachable node, derived from real gRPC errors, whose texts are not a stable interface."""
 
 from __future__ import annotations
 
@@ -54,14 +54,14 @@ async def answering(ca: CertificateAuthority, name: str, since: datetime.datetim
     await server.stop(None)
 
 
-async def test_nobody_listens_there_and_a_name_that_is_none(ca: CertificateAuthority) -> None:
+async def test_a_closed_port_and_an_unknown_host_name_are_reported(ca: CertificateAuthority) -> None:
     with socket.create_server(("127.0.0.1", 0)) as closed:
         target = f"127.0.0.1:{closed.getsockname()[1]}"
     assert "nothing listens" in await why(target, ca)
     assert await why("peer.x.invalid:7000", ca) == "its host name does not resolve"
 
 
-async def test_who_answers_is_not_who_is_meant(ca: CertificateAuthority) -> None:
+async def test_a_peer_with_the_wrong_identity_is_reported(ca: CertificateAuthority) -> None:
     other = create_authority("kz-kgd", "KZ", NOW)
     async with answering(ca, "kz-kgd-2", NOW) as target:
         assert "a different name" in await why(target, ca)
@@ -76,7 +76,7 @@ async def test_who_answers_is_not_who_is_meant(ca: CertificateAuthority) -> None
     await plain.stop(None)
 
 
-async def test_who_does_not_believe_us_is_named_as_that(ca: CertificateAuthority) -> None:
+async def test_a_peer_that_does_not_trust_us_is_reported(ca: CertificateAuthority) -> None:
     other = create_authority("cn-gacc", "CN", NOW)
     certificate, key = issue(ca, "kz-kgd-1", NOW)
     server = grpc.aio.server()
@@ -88,7 +88,7 @@ async def test_who_does_not_believe_us_is_named_as_that(ca: CertificateAuthority
     await server.stop(None)
 
 
-def test_a_reason_is_told_at_first_when_it_is_new_and_once_a_minute() -> None:
+def test_a_reason_is_logged_when_it_is_new_and_then_once_a_minute() -> None:
     with structlog.testing.capture_logs() as lines:
         unreachable = ReachabilityTracker(structlog.get_logger())
         for second in range(int(LOG_INTERVAL_S) + 1):
@@ -110,5 +110,5 @@ def test_whatever_a_peer_says_is_bounded_and_does_not_fill_the_log() -> None:
     assert len(lines) < 10
 
 
-def test_a_refusal_of_ours_is_said_in_its_own_words() -> None:
+def test_our_own_refusal_keeps_its_message() -> None:
     assert explain_connection_error("UNAUTHENTICATED: g2 is no gateway here") == "it refuses: g2 is no gateway here"

@@ -1,7 +1,7 @@
-"""A network is upgraded one validator at a time, under load, and one is put back: real processes of two releases.
+"""A rolling upgrade under load, with one validator rolled back, using real processes of two releases.
 
-The earlier release is not imitated: its sources are taken from the history of this repository and run beside the
-present ones. It made the network, its folders and its configuration, so that what a new release must read is there too.
+The earlier release's sources come from this repository's history. It creates the network, folders and configuration, so
+the new release has to read real old data.
 """
 
 from __future__ import annotations
@@ -309,7 +309,7 @@ async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way(
 
 
 @pytest.mark.processes
-async def test_a_network_is_upgraded_one_validator_at_a_time_under_load_and_one_goes_back(
+async def test_a_network_is_upgraded_one_validator_at_a_time_under_load_and_one_is_rolled_back(
     released: Release, tmp_path: Path
 ) -> None:
     await upgraded_and_one_put_back(released, tmp_path / "net")
@@ -328,7 +328,7 @@ for path in sys.argv[1:]:
 """
 
 
-def test_the_page_names_what_of_a_configuration_the_release_before_does_not_know(
+def test_the_page_names_the_configuration_keys_that_the_previous_release_does_not_know(
     released: Release, tmp_path: Path
 ) -> None:
     """Who goes back has to take it out first."""
@@ -383,7 +383,7 @@ async def in_this_process(network: Network, spoken: dict[str, VersionRange]) -> 
             await validator.stop()
 
 
-async def test_one_that_is_held_to_an_older_version_holds_everybody_to_it(tmp_path: Path) -> None:
+async def test_one_validator_pinned_to_an_older_version_keeps_everybody_on_it(tmp_path: Path) -> None:
     network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1)
     new, old = VersionRange(1, 2), VersionRange(1, 1)
     async with in_this_process(network, {"kz-kgd-1": new, "cn-gacc-1": old}) as made:
@@ -411,7 +411,7 @@ async def test_one_that_is_held_to_an_older_version_holds_everybody_to_it(tmp_pa
         assert made["kz-kgd-1"].report.status().protocol_effective == 2
 
 
-async def test_two_releases_too_far_apart_do_not_take_part_together_and_say_whom_to_upgrade(tmp_path: Path) -> None:
+async def test_incompatible_releases_refuse_each_other_and_say_which_to_upgrade(tmp_path: Path) -> None:
     network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1)
     spoken = {"kz-kgd-1": VersionRange(1, 2), "cn-gacc-1": VersionRange(3, 4)}
     async with in_this_process(network, spoken) as made:

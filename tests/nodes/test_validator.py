@@ -183,7 +183,7 @@ async def test_a_validator_that_lost_what_it_voted_for_or_signed_does_not_start(
     assert ("is its disk mounted?" in str(refused.value)) == (lost == ".")
 
 
-async def test_a_first_start_that_was_interrupted_is_made_again(tmp_path: Path) -> None:
+async def test_an_interrupted_first_start_is_repeated(tmp_path: Path) -> None:
     make_network(tmp_path / "n")
     data = tmp_path / "n" / "validators" / "kz-kgd-1" / "data"
     marker = (data / "first-start").read_bytes()

@@ -1,7 +1,7 @@
-"""All contracts change their versions at one height, on a network with work under way: it goes on to a good end.
+"""All contracts change version at one height, and work in progress still completes.
 
-Both authorities agree in one proposal. In memory everything that can be under way is; on real processes a few of each,
-with the commands of the manual. The archive across the change is audited in both.
+Both authorities agree in one proposal. The in-memory test covers every possible state; the test with real processes
+covers a few of each, with the manual's commands. Both audit the archive across the change.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ def changes() -> list[dict[str, Any]]:
     ]
 
 
-def test_all_that_is_under_way_goes_on_to_a_good_end_and_the_archive_across_the_change_holds(tmp_path: Path) -> None:
+def test_all_work_in_progress_completes_and_the_archive_passes_the_audit(tmp_path: Path) -> None:
     border = Border()
     stories = [*under_way.movements(), *under_way.declarations(), under_way.certificate(31, border.world.time_ms)]
     for story in stories:

@@ -1,4 +1,4 @@
-"""What operators get to watch with: the metrics and sections that it names are there, and it rings when it should."""
+"""The alert rules and dashboard refer to existing metrics and sections, and the alerts fire when they should."""
 
 from __future__ import annotations
 
@@ -48,14 +48,14 @@ def exposed() -> set[str]:
     return names
 
 
-def test_every_metric_of_the_alarms_is_one_that_a_node_has() -> None:
+def test_every_metric_in_the_alerts_exists() -> None:
     named = {name for rule in alerts() for name in METRIC.findall(rule["expr"])}
     assert len(named) > 25
     assert named - exposed() == set()
 
 
 @pytest.mark.parametrize("rule", alerts(), ids=lambda rule: rule["alert"])
-def test_an_alarm_says_what_is_what_to_do_and_where_more_is_said(rule: dict[str, Any]) -> None:
+def test_an_alert_has_a_description_an_action_and_a_link(rule: dict[str, Any]) -> None:
     assert rule["labels"]["severity"] in ("page", "ticket")
     assert rule["annotations"]["summary"]
     assert rule["annotations"]["description"].endswith(".")
@@ -63,18 +63,18 @@ def test_an_alarm_says_what_is_what_to_do_and_where_more_is_said(rule: dict[str,
     assert section in anchors(ROOT / page)
 
 
-def test_the_page_has_every_alarm_and_no_other() -> None:
+def test_the_page_lists_exactly_the_alerts() -> None:
     listed = re.findall(r"(?m)^\| `(Comity\w+)` \|", PAGE.read_text())
     assert listed == [rule["alert"] for rule in alerts()]
 
 
-def test_every_alarm_is_made_to_ring() -> None:
+def test_every_alert_is_tested_to_fire() -> None:
     text = (WATCH / "alerts.test.yaml").read_text()
     rung = re.findall(r'labels: \'{alertname="(\w+)"}', text)
     assert rung == [rule["alert"] for rule in alerts()]
 
 
-async def test_a_validator_that_is_started_while_its_token_is_away_rings(
+async def test_starting_a_validator_with_its_token_offline_fires_an_alert(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """alerts.test.yaml has the alarm ring by what is served here."""
@@ -118,13 +118,13 @@ def questions() -> list[str]:
     return [target["expr"] for panel in board() for target in panel["targets"]]
 
 
-def test_every_metric_of_the_board_is_one_that_a_node_has() -> None:
+def test_every_metric_on_the_dashboard_exists() -> None:
     named = {name for question in questions() for name in METRIC.findall(question)}
     assert len(named) > 15
     assert named - exposed() == set()
 
 
-def test_every_panel_says_what_its_figures_mean_and_covers_no_other() -> None:
+def test_every_panel_has_a_description_and_overlaps_no_other() -> None:
     covered: set[tuple[int, int]] = set()
     for panel in board():
         assert panel["description"].endswith("."), panel["title"]
@@ -135,7 +135,7 @@ def test_every_panel_says_what_its_figures_mean_and_covers_no_other() -> None:
         covered |= places
 
 
-def test_grafanas_own_library_reads_the_whole_board() -> None:
+def test_grafanas_own_library_parses_the_dashboard() -> None:
     """It keeps what its schema has, and drops the rest: a misspelled or misplaced option would be missing."""
     register_default_plugins()
     written = json.loads((WATCH / "board.json").read_text())
@@ -154,7 +154,7 @@ def lost(written: Any, understood: Any, at: str = "") -> list[str]:
 
 
 @pytest.mark.skipif(shutil.which("promtool") is None, reason="Prometheus is not installed")
-def test_prometheus_understands_what_the_board_asks(tmp_path: Path) -> None:
+def test_prometheus_accepts_the_dashboards_queries(tmp_path: Path) -> None:
     asked = [question.replace("$__rate_interval", "1m") for question in questions()]
     rules = [{"record": f"board:{number}", "expr": question} for number, question in enumerate(asked)]
     path = tmp_path / "board.yaml"

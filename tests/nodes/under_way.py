@@ -1,7 +1,7 @@
-"""What is under way at the height at which every contract changes its version: stories cut in two there.
+"""Stories that are in progress when every contract changes version, each split in two at that height.
 
-Each is told under the old versions up to its cut, and has to come to a good end under the new ones. Whoever plays them
-says the lines in order, each story for itself.
+The first part runs under the old versions, and the second must complete under the new ones. Callers submit each story's
+statements in order.
 """
 
 from __future__ import annotations

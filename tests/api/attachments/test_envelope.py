@@ -1,4 +1,4 @@
-"""Envelopes: both authorities read the same, nobody else reads anything, and no copy passes for another."""
+"""Envelopes: both authorities decrypt the same fields, nobody else can, and a box cannot be substituted."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_both_authorities_open_the_same_fields_from_the_bytes_that_were_sent() -
     assert open_envelope(envelope, KZ) == open_envelope(envelope, CN) == OPENINGS
 
 
-def test_nobody_else_opens_it_and_the_refusal_says_whom_it_is_for() -> None:
+def test_another_key_cannot_open_it_and_the_error_names_the_recipients() -> None:
     envelope = seal_envelope(UCR, OPENINGS, KEYS)
     with pytest.raises(Untrue, match=r"not_for_this_key: no copy is for key .* kz-kgd"):
         open_envelope(envelope, STRANGER)
@@ -48,7 +48,7 @@ def test_nobody_else_opens_it_and_the_refusal_says_whom_it_is_for() -> None:
         open_envelope(disguised, STRANGER)
 
 
-def test_nothing_of_the_fields_shows_and_the_length_of_a_name_does_not_either() -> None:
+def test_an_envelope_reveals_neither_the_fields_nor_the_length_of_a_name() -> None:
     short = seal_envelope(UCR, (Opening("consignee", bytes(16), "A"),), KEYS)
     long = seal_envelope(UCR, (Opening("consignee", bytes(16), "A" * 200),), KEYS)
     assert len(short.encode()) == len(long.encode())
@@ -60,14 +60,14 @@ def test_two_envelopes_of_the_same_fields_are_not_alike() -> None:
     assert seal_envelope(UCR, OPENINGS, KEYS).sha256 != seal_envelope(UCR, OPENINGS, KEYS).sha256
 
 
-def test_a_copy_moved_under_another_subject_is_found_out() -> None:
+def test_a_box_moved_to_another_subject_is_detected() -> None:
     envelope = seal_envelope(UCR, OPENINGS, KEYS)
     with pytest.raises(Untrue, match="box_of_other_subject"):
         open_envelope(Envelope("KZ26-000002", envelope.boxes), KZ)
 
 
 @given(st.data())
-def test_a_bit_turned_anywhere_is_refused_or_at_least_never_opens_to_anything_else(data: st.DataObject) -> None:
+def test_a_flipped_bit_never_opens_to_different_content(data: st.DataObject) -> None:
     raw = bytearray(seal_envelope(UCR, OPENINGS, KEYS).encode())
     raw[data.draw(st.integers(0, len(raw) - 1))] ^= 1 << data.draw(st.integers(0, 7))
     for key in (KZ, CN):
@@ -101,7 +101,7 @@ BAD: list[tuple[str, Any]] = [
 
 
 @pytest.mark.parametrize(("what", "value"), BAD, ids=[row[0] for row in BAD])
-def test_what_is_no_envelope_is_malformed(what: str, value: Any) -> None:
+def test_other_bytes_are_malformed(what: str, value: Any) -> None:
     with pytest.raises(Malformed):
         parse_envelope(encode(value))
 
@@ -122,12 +122,12 @@ def test_a_box_of_rubbish_sealed_by_a_stranger_is_refused(plaintext: bytes) -> N
 
 
 @pytest.mark.parametrize("point", [bytes(32), b"\1" + bytes(31)])
-def test_nothing_is_sealed_to_a_point_that_everybody_can_open(point: bytes) -> None:
+def test_a_small_order_key_is_refused(point: bytes) -> None:
     with pytest.raises(Misuse, match="cannot be used for encryption"):
         seal_envelope(UCR, OPENINGS, {"kz-kgd": point})
 
 
-def test_a_key_comes_back_from_its_files_and_other_keys_are_refused() -> None:
+def test_a_key_round_trips_through_pem_and_other_key_types_are_refused() -> None:
     again = EnvelopePrivateKey.from_pem(KZ.to_pem())
     assert (again.public, again.kid) == (KZ.public, KZ.kid)
     assert public_key_of_pem(KZ.public_pem()) == KZ.public

@@ -1,4 +1,4 @@
-"""Sealing: keys are believed with a proof and not from a gateway, and a sealed content belongs together."""
+"""Sealing: envelope keys are trusted only with a proof, and the parts of a sealed content match."""
 
 from __future__ import annotations
 
@@ -58,11 +58,11 @@ class FakeGateway:
         return proof_of(self.statement(statement_id).raw, self.cosigners)
 
 
-def test_what_both_authorities_published_is_what_is_sealed_to() -> None:
+def test_the_published_keys_of_both_authorities_are_used() -> None:
     assert proven_envelope_keys(FakeGateway.honest(), POLICY) == {name: key.public for name, key in KEYS.items()}
 
 
-def test_a_gateway_cannot_put_a_key_of_its_own_in_the_place_of_the_other_sides() -> None:
+def test_a_gateway_cannot_substitute_its_own_key_for_the_other_sides() -> None:
     mine = EnvelopePrivateKey.generate().public
     liar = FakeGateway.honest()
     liar.shown["cn-gacc"] = mine
@@ -93,7 +93,7 @@ def test_an_authority_without_a_key_is_named() -> None:
         proven_envelope_keys(gateway, POLICY)
 
 
-def test_a_key_of_another_length_is_none() -> None:
+def test_a_key_of_the_wrong_length_is_refused() -> None:
     statement = published("kz-kgd", bytes(31))
     with pytest.raises(Untrue, match="names no authority and key"):
         envelope_key_of(POLICY, proof_of(statement.raw, BOTH), statement.raw)

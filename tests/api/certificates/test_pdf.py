@@ -1,4 +1,4 @@
-"""The printed certificate: what stands on it, in every script, and that it is printed only of what holds."""
+"""The printed certificate: its content in every script, and that only valid certificates are printed."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ def printed() -> bytes:
     return certificate_pdf(POLICY, certificate(), [disclosure()])
 
 
-def test_the_page_tells_the_crossing() -> None:
+def test_the_page_describes_the_crossing() -> None:
     page = words(printed())
     for said in (
         c.MRN,
@@ -116,14 +116,14 @@ def test_the_page_tells_the_crossing() -> None:
         assert said in page, said
 
 
-def test_kazakh_russian_and_chinese_stand_on_the_page_as_they_are_written() -> None:
+def test_kazakh_russian_and_chinese_text_is_printed_unchanged() -> None:
     page = words(printed())
     for said in (KAZAKH, CHINESE, "жаңа пломба / 新封志", "称重无误", "Тасымалдау растамасы", "跨境运输证明"):
         assert said.replace(" ", "") in page.replace(" ", ""), said
 
 
 @pytest.mark.parametrize("language", LANGUAGES[1:])
-def test_the_page_speaks_the_language_of_its_reader_with_the_words_of_the_console(language: str) -> None:
+def test_the_page_uses_the_readers_language_and_the_consoles_translations(language: str) -> None:
     page = words(certificate_pdf(POLICY, certificate(), language=language)).replace(" ", "")
     keys = ("paper.certificate", "paper.custody", "event.escort.seal", "incident.01", "post.bakhty", "paper.alone")
     for key in (*keys, "seal.state.broken", "declaration.state.released", "role.carrier"):
@@ -134,7 +134,7 @@ def test_the_page_speaks_the_language_of_its_reader_with_the_words_of_the_consol
 
 
 @pytest.mark.parametrize("language", LANGUAGES[1:])
-def test_what_was_checked_and_what_was_not_is_told_in_the_language_of_the_reader(language: str) -> None:
+def test_checks_and_their_limits_are_translated(language: str) -> None:
     report = check_certificate(POLICY, certificate())
     told = [
         *check_findings(report, parse_policy(POLICY), language),
@@ -148,14 +148,14 @@ def test_what_was_checked_and_what_was_not_is_told_in_the_language_of_the_reader
         assert "".join(line).replace(" ", "").replace("\u00a0", "") in page
 
 
-def test_in_english_the_paper_says_what_comity_verify_says() -> None:
+def test_the_english_findings_match_comity_verify() -> None:
     for raw in (certificate(), crossed("offer").certificate(ucrs=())):
         report = check_certificate(POLICY, raw)
         assert tuple(not_checked(report)) == report.not_checked
         assert check_findings(report, parse_policy(POLICY)) == [(c.name, c.detail) for c in report.checks]
 
 
-def test_two_languages_stand_beside_each_other_and_what_is_the_same_in_both_stands_once() -> None:
+def test_a_bilingual_page_prints_identical_text_once() -> None:
     page = words(certificate_pdf(POLICY, certificate(), language="ru", second="zh"))
     for key in ("paper.certificate", "paper.custody", "event.escort.seal", "field.legal_basis", "paper.told"):
         both = f"{translate('ru', key)} / {translate('zh', key)}"
@@ -180,7 +180,7 @@ def test_no_words_are_drawn_over_each_other(language: str) -> None:
         assert hidden == []
 
 
-def test_a_language_that_there_is_not_is_refused() -> None:
+def test_an_unknown_language_is_refused() -> None:
     with pytest.raises(Misuse, match="en, ru, kk, zh"):
         certificate_pdf(POLICY, certificate(), language="de")
 
@@ -194,12 +194,12 @@ def test_spaces_of_any_width_are_spaces() -> None:
     assert "塔城 面粉厂" in page
 
 
-def test_what_would_turn_the_page_around_is_shown_as_its_code_point() -> None:
+def test_a_direction_control_character_is_shown_as_its_code_point() -> None:
     page = words(printed())
     assert "<b>&amp; [U+202E]gnp.exe [U+0627][U+E000]" in page
 
 
-def test_private_fields_stay_closed_unless_they_are_disclosed() -> None:
+def test_private_fields_stay_hidden_unless_disclosed() -> None:
     closed = words(certificate_pdf(POLICY, certificate()))
     assert CHINESE not in closed
     assert "committed to, not shown" in closed
@@ -207,7 +207,7 @@ def test_private_fields_stay_closed_unless_they_are_disclosed() -> None:
 
 
 @pytest.mark.parametrize("listed", [False, True])
-def test_disclosed_values_are_printed_as_people_count_them_and_those_of_items_too(listed: bool) -> None:
+def test_disclosed_values_are_formatted_including_those_of_items(listed: bool) -> None:
     content = c.content(value={"amount": 720_050, "currency": "USD"})
     content["goods"][0]["value"] = {"amount": 3_000_000, "currency": "JPY"}
     names = ("value", "goods/0/value", "goods/0/description")
@@ -247,13 +247,13 @@ def test_a_disclosure_of_another_declaration_or_that_was_altered_is_refused() ->
         certificate_pdf(POLICY, certificate(), [disclosure().replace(CHINESE.encode(), "塔城面粉店".encode())])
 
 
-def test_the_same_files_are_the_same_bytes_whatever_was_printed_before() -> None:
+def test_the_output_does_not_depend_on_earlier_printing() -> None:
     first = printed()
     certificate_pdf(POLICY, crossed("offer").certificate(ucrs=()))  # other characters
     assert certificate_pdf(POLICY, certificate(), [disclosure()]) == first
 
 
-def test_what_does_not_hold_is_not_printed() -> None:
+def test_an_invalid_certificate_is_not_printed() -> None:
     with pytest.raises(Untrue, match="5 inclusion"):
         certificate_pdf(POLICY, certificate().replace(b"HS00000099", b"HS00000098"))
     with pytest.raises(Untrue, match="4 quorum"):
@@ -277,7 +277,7 @@ def test_the_code_names_the_file_and_the_checkpoint() -> None:
     assert int(lines[4]) == told()[0].size
 
 
-def test_every_statement_that_a_certificate_holds_has_words() -> None:
+def test_every_statement_kind_has_a_translated_title() -> None:
     kinds = {f"{name}.{event}" for (name, _), contract in CONTRACTS.items() for event in contract.schemas}
     assert set(EVENTS) == {kind for kind in kinds if is_certificate_kind(kind)}
     for _, statement in parse_certificate(certificate()).statements:
@@ -304,7 +304,7 @@ def test_times_and_masses_are_written_as_people_read_them() -> None:
     assert [duration(ms) for ms in (59_999, 60_000, 90_060_000)] == ["under a minute", "1 min", "1 d 1 h 1 min"]
 
 
-def test_what_is_longer_than_a_page_goes_on_over_the_next_one() -> None:
+def test_a_row_longer_than_a_page_continues_on_the_next() -> None:
     """Fifty goods of a groupage consignment, and as many findings, as long as they may be."""
     content = c.content()
     content["goods"] = [
@@ -325,7 +325,7 @@ def test_what_is_longer_than_a_page_goes_on_over_the_next_one() -> None:
     assert all(f"айырма {n}:" in page for n in range(1, 21))
 
 
-def test_the_longest_names_there_are_stay_in_their_part_of_the_custody_bar() -> None:
+def test_the_longest_names_fit_their_segment_of_the_custody_bar() -> None:
     """No character stands on another one, nor in the margin."""
     liable = {side: f"{side}/carrier/".ljust(MAX_PARTICIPANT_ID_CHARS, "m") for side in ("kz", "cn")}
     enrolments = [
@@ -350,7 +350,7 @@ def test_the_longest_names_there_are_stay_in_their_part_of_the_custody_bar() -> 
     assert covered == []
 
 
-def test_whoever_writes_every_character_there_is_does_not_make_the_names_of_others_unreadable(
+def test_a_text_with_every_character_does_not_make_other_names_unreadable(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The font of one document has a limit; what is beyond it is shown as its code point, and not as an empty box."""

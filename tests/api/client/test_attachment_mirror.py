@@ -1,4 +1,4 @@
-"""Copies from one gateway to the other: all that is referred to, once, and again only what was not there."""
+"""The attachment mirror copies every referenced file once, and retries only the missing ones."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ def test_the_other_authority_copies_goods_list_and_envelope_of_a_large_declarati
     assert own.kept == attached
 
 
-def test_photos_come_to_the_other_side_and_one_that_stays_where_it_was_taken_is_no_fault(
+def test_photos_are_copied_and_a_missing_photo_is_not_an_error(
     source: FakeGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     own, (seal, scan, late) = FakeGateway(), (b"\xff\xd8\xff seal", b"\xff\xd8\xff scan", b"\xff\xd8\xff late")
@@ -119,7 +119,7 @@ def test_photos_come_to_the_other_side_and_one_that_stays_where_it_was_taken_is_
     assert len(mirror(source, own).waiting) == len(BATCHES), "nobody waits for photos for ever"
 
 
-def test_what_is_not_there_yet_is_asked_for_again_and_nothing_else_is(source: FakeGateway) -> None:
+def test_only_missing_files_are_retried(source: FakeGateway) -> None:
     own, late = FakeGateway(), sha(BATCHES[1])
     data = source.kept.pop(late)
     done = mirror(source, own)
@@ -133,9 +133,7 @@ def test_what_is_not_there_yet_is_asked_for_again_and_nothing_else_is(source: Fa
     assert (done.waiting, own.kept) == ([], source.kept)
 
 
-def test_of_much_that_never_comes_each_run_asks_for_some_and_all_get_their_turn(
-    source: FakeGateway, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_many_missing_files_are_retried_in_turn(source: FakeGateway, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(attachment_mirror, "RETRIES_PER_RUN", 2)
     own = FakeGateway()
     source.kept = {}
@@ -151,9 +149,7 @@ def test_of_much_that_never_comes_each_run_asks_for_some_and_all_get_their_turn(
     assert mirror(source, own).waiting == [3, 5, 7]
 
 
-def test_no_file_is_forgotten_while_the_destination_has_no_room(
-    source: FakeGateway, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_no_file_is_skipped_while_the_destination_is_full(source: FakeGateway, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(attachment_mirror, "WAITING_MAX", 2)
     own = FakeGateway()
     missing = source.kept.pop(sha(BATCHES[0]))
@@ -171,21 +167,21 @@ def test_no_file_is_forgotten_while_the_destination_has_no_room(
 
 
 @pytest.mark.parametrize("status", [502, 503, 504])
-def test_a_destination_that_is_not_there_ends_the_run(source: FakeGateway, status: int) -> None:
+def test_an_unreachable_destination_ends_the_run(source: FakeGateway, status: int) -> None:
     own = FakeGateway()
     own.full = error_of({"type": "about:blank", "status": status})
     with pytest.raises(ProblemError):
         mirror(source, own)
 
 
-def test_a_gateway_that_fails_over_one_file_is_asked_for_the_others(source: FakeGateway) -> None:
+def test_a_server_error_for_one_file_does_not_stop_the_others(source: FakeGateway) -> None:
     own = FakeGateway()
     own.full = error_of(Problem("internal").document())
     done = mirror(source, own)
     assert (done.refused, done.waiting, done.next) == (4, [1, 3, 5, 7], len(source.entries))
 
 
-def test_a_log_of_many_bundles_is_read_from_where_it_was_left() -> None:
+def test_a_log_of_many_bundles_resumes_at_the_last_position() -> None:
     source, own = FakeGateway(), FakeGateway()
     batches = [encode_telemetry([Fix(number, 1, 0, 0)]) for number in range(1, 301)]
     source.refer(*batches)
@@ -194,7 +190,7 @@ def test_a_log_of_many_bundles_is_read_from_where_it_was_left() -> None:
     assert mirror(source, own).copied == 200
 
 
-def test_what_the_own_side_deleted_is_neither_brought_back_nor_waited_for(source: FakeGateway) -> None:
+def test_a_file_deleted_at_the_destination_is_neither_restored_nor_awaited(source: FakeGateway) -> None:
     class Erased(FakeGateway):
         def attachments_about(self, subject: str) -> list[dict[str, Any]]:
             return [{"sha256": sha(batch), "state": "deleted"} for batch in BATCHES[:2]]

@@ -1,4 +1,4 @@
-"""The gRPC client of devices without a gateway: what it makes of answers and of streams that end."""
+"""The gRPC device client without a gateway: handling of responses and of broken streams."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def ended(code: grpc.StatusCode, *trailing: tuple[str, str]) -> grpc.aio.AioRpcE
     return grpc.aio.AioRpcError(code, grpc.aio.Metadata(), grpc.aio.Metadata(*trailing), "the stream ended")
 
 
-async def test_what_is_committed_is_asked_about_until_it_is_final() -> None:
+async def test_a_committed_statement_is_resent_until_it_is_final() -> None:
     """The stream broke after the statement was committed; sent anew, it is answered "not now"."""
     client = DeviceClient([GATEWAY], until_final=False)
     submission = await client.submit(signed_statement().raw)
@@ -58,7 +58,7 @@ async def test_the_same_statement_again_is_the_same_submission_until_it_is_final
     await client.close()
 
 
-async def test_whoever_waits_for_a_client_that_is_closed_is_told() -> None:
+async def test_closing_the_client_fails_its_waiters() -> None:
     client = DeviceClient([GATEWAY], unanswered_max=1)
     first = await client.submit(signed_statement().raw)
     waiting = [asyncio.create_task(client.submit(signed_statement().raw)), asyncio.create_task(client.drain())]
@@ -83,7 +83,7 @@ def streams(*ends: grpc.aio.AioRpcError) -> tuple[Callable[..., AsyncIterator[wi
     return events, began
 
 
-async def test_events_go_on_whatever_ended_the_stream(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_events_resume_after_any_stream_failure(monkeypatch: pytest.MonkeyPatch) -> None:
     """A consumer that was busy for long has its stream ended: what it has not seen is still to come."""
     monkeypatch.setattr(grpc_client, "BACKOFF_MAX_S", 0.0)
     busy, reset = ended(grpc.StatusCode.DEADLINE_EXCEEDED), ended(grpc.StatusCode.INTERNAL)
@@ -100,7 +100,7 @@ async def test_events_go_on_whatever_ended_the_stream(monkeypatch: pytest.Monkey
     await client.close()
 
 
-async def test_who_is_told_to_come_again_is_told_when() -> None:
+async def test_a_temporary_error_carries_the_retry_delay() -> None:
     async def asked(request: wire.StatusRequest, **_: Any) -> wire.StatementStatus:
         said = ("comity-problem", "overloaded"), ("retry-after-ms", "1500")
         raise ended(grpc.StatusCode.RESOURCE_EXHAUSTED, *said)

@@ -107,7 +107,7 @@ def submit(retry: Retry = Retry()) -> Conversation[Receipt]:  # noqa: B008 - fro
     return exchange.submit(b"raw", "final", 500, retry, random.Random(1))
 
 
-def test_a_statement_is_sent_again_after_every_failure_that_may_pass() -> None:
+def test_a_statement_is_retried_after_every_temporary_failure() -> None:
     failures: list[Reply | NoReply] = [
         NoReply(httpx.ConnectError("refused")),
         bad("authority_unreachable", retry_after_ms=3_000, missing_authorities=("cn-gacc",)),
@@ -123,7 +123,7 @@ def test_a_statement_is_sent_again_after_every_failure_that_may_pass() -> None:
     assert pauses[2] >= 1
 
 
-def test_what_will_not_pass_is_raised_at_once_as_its_type() -> None:
+def test_a_permanent_error_is_raised_at_once_with_its_type() -> None:
     cases: list[tuple[Reply, type[ProblemError]]] = [
         (bad("wrong_tag"), MalformedStatement),
         (bad("too_large"), MalformedStatement),
@@ -144,7 +144,7 @@ def test_what_will_not_pass_is_raised_at_once_as_its_type() -> None:
 
 
 @pytest.mark.parametrize("status", [500, 502, 503, 504, 520])
-def test_a_failure_behind_a_proxy_is_for_later_and_never_a_no(status: int) -> None:
+def test_a_proxy_failure_is_temporary_and_never_a_rejection(status: int) -> None:
     proxy = Reply(status, {"content-type": "text/html"}, b"<h1>no gateway</h1>")
     error, _, pauses = converse(submit(Retry(attempts=2)), [proxy] * 2)
     assert isinstance(error, Unavailable)
@@ -153,7 +153,7 @@ def test_a_failure_behind_a_proxy_is_for_later_and_never_a_no(status: int) -> No
 
 
 @pytest.mark.parametrize("told", [{}, {"title": "upstream"}, {"type": "about:blank", "status": 400}, {"status": "503"}])
-def test_a_proxy_that_speaks_in_problems_of_its_own_is_known_by_its_http_status(told: dict[str, Any]) -> None:
+def test_a_proxys_own_problem_document_is_classified_by_status(told: dict[str, Any]) -> None:
     """RFC 9457: every member is optional, and the status in the document is advice."""
     proxy = Reply(503, PROBLEM_TYPE, json.dumps(told).encode())
     error, requests, _ = converse(submit(Retry(attempts=2)), [proxy] * 2)
@@ -161,7 +161,7 @@ def test_a_proxy_that_speaks_in_problems_of_its_own_is_known_by_its_http_status(
     assert (error.status, len(requests)) == (503, 2)
 
 
-def test_nothing_in_a_problem_breaks_who_reads_it() -> None:
+def test_a_malformed_problem_document_does_not_crash_the_client() -> None:
     """A device that sends for ever would stop with any other exception."""
     odd: list[Any] = [None, "x", 3, -1.5, 1e999, [1], {"a": 1}]
     for value in odd:
@@ -176,7 +176,7 @@ def test_nothing_in_a_problem_breaks_who_reads_it() -> None:
     assert exchange.problem_of(Reply(503, PROBLEM_TYPE, b"[" * 100_000)).status == 503
 
 
-def test_events_go_on_after_a_proxy_had_no_gateway_behind_it() -> None:
+def test_events_resume_after_a_proxy_reports_the_gateway_down() -> None:
     raw = signed_statement().raw
     event = {"index": 4, "height": 1, "block_time_ms": 1, "statement": base64.b64encode(raw).decode()}
     stream = f"id: 4\nevent: statement\ndata: {json.dumps(event | {'id': leaf_hash(raw).hex()})}\n\n"
@@ -206,7 +206,7 @@ class Balanced:
 
 
 @pytest.mark.parametrize("turns", [(1,), (1, 2), (1, 1, 2), (1, 1, 2, 2, 1, 1)])
-async def test_a_list_that_another_gateway_goes_on_with_has_each_item_once(turns: tuple[int, ...]) -> None:
+async def test_a_list_continued_by_another_gateway_has_each_item_once(turns: tuple[int, ...]) -> None:
     url = "http://gateway.x.invalid"
     with Client(url, transport=httpx.MockTransport(Balanced(*turns))) as client:
         assert [each["mrn"] for each in client.movements()] == list("0123456")
@@ -214,7 +214,7 @@ async def test_a_list_that_another_gateway_goes_on_with_has_each_item_once(turns
         assert [each["mrn"] async for each in asynchronous.movements()] == list("0123456")
 
 
-def test_what_a_look_up_finds_in_two_ways_is_given_once() -> None:
+def test_a_lookup_returns_an_item_matched_twice_only_once() -> None:
     """A truck's computer may be called by its plate: kz/123abc02 in KZ/123ABC02."""
     pages = exchange.Paginator(1)
     one, other = {"key": "escort/1"}, {"key": "escort/2"}
@@ -222,7 +222,7 @@ def test_what_a_look_up_finds_in_two_ways_is_given_once() -> None:
     assert pages.take(([{**one, "found_by": "vehicle"}], None)) == []
 
 
-def test_a_list_that_never_gets_further_ends_with_the_reason() -> None:
+def test_a_list_that_makes_no_progress_raises_the_error() -> None:
     gateways = Balanced(*[1, 2] * 20)
     with (
         Client("http://gateway.x.invalid", transport=httpx.MockTransport(gateways), retry=Retry(3)) as client,
@@ -232,7 +232,7 @@ def test_a_list_that_never_gets_further_ends_with_the_reason() -> None:
     assert gateways.asked < 12
 
 
-def test_patience_ends_with_the_last_failure() -> None:
+def test_exhausted_retries_raise_the_last_failure() -> None:
     error, requests, _ = converse(submit(Retry(attempts=3)), [bad("overloaded")] * 3)
     assert isinstance(error, Overloaded)
     assert len(requests) == 3
@@ -252,11 +252,11 @@ def test_an_absent_authority_is_named_in_the_exception() -> None:
 
 
 @pytest.mark.parametrize("document", [[], {}, {"id": 1}, RECEIPT | {"index": True}, RECEIPT | {"duplicate": 1}, None])
-def test_answers_of_the_wrong_shape_are_not_believed(document: Any) -> None:
+def test_malformed_responses_are_refused(document: Any) -> None:
     assert isinstance(converse(submit(), [good(document)])[0], UnexpectedAnswer)
 
 
-def test_of_many_only_those_told_to_come_again_are_sent_again() -> None:
+def test_submit_many_retries_only_temporary_failures() -> None:
     raws = [b"a", b"bb", b"ccc"]
     rejected = Problem("rejected", outcome_code=300, outcome="movement_unknown").document()
     waiting = Problem("authority_unreachable", retry_after_ms=2_000).document()
@@ -268,7 +268,7 @@ def test_of_many_only_those_told_to_come_again_are_sent_again() -> None:
     assert pauses[0] >= 2
 
 
-def test_of_many_one_that_is_no_statement_keeps_no_other_back() -> None:
+def test_a_malformed_item_does_not_block_the_rest_of_a_sequence() -> None:
     """As a gateway does: it takes a sequence of so many, of statements alone."""
     raws = [b"a", b"b", b"!", b"c", b"", b"d"]
     conversation = exchange.submit_many(raws, "committed", None, Retry(), random.Random(1))
@@ -290,7 +290,7 @@ def test_of_many_one_that_is_no_statement_keeps_no_other_back() -> None:
     assert sorted(each for each in sent if len(each) <= 1) == sorted(raws)
 
 
-def test_a_statement_that_was_held_up_on_the_way_is_sent_again_and_a_long_file_is_not() -> None:
+def test_a_request_timeout_is_retried_for_a_statement_but_not_for_a_large_file() -> None:
     assert converse(submit(), [bad("body_too_slow"), good()])[0].final
     long = exchange.put_attachment("00", "image/jpeg", bytes(1_000_000), Retry(), random.Random(1))
     result, requests, _ = converse(long, [bad("body_too_slow")])
@@ -350,7 +350,7 @@ def test_an_event_shown_before_is_not_shown_again() -> None:
     assert [event.index for event in EventParser(5).feed(_stream())] == [9]
 
 
-def test_nonsense_in_the_stream_is_refused_after_what_came_before_it() -> None:
+def test_invalid_stream_data_raises_after_the_preceding_events() -> None:
     parser = EventParser(0)
     events: list[Any] = []
     with pytest.raises(UnexpectedAnswer):
@@ -388,12 +388,12 @@ def test_an_event_about_something_else_than_was_asked_for_is_refused() -> None:
         list(EventParser(0, MRNS[1]).feed(data))
 
 
-def test_signed_bytes_that_are_no_statement_are_no_event() -> None:
+def test_an_event_with_a_malformed_statement_is_refused() -> None:
     with pytest.raises(UnexpectedAnswer, match="not a statement"):
         exchange.event_of(shown(statement="AAAA"))
 
 
-def test_an_event_stream_that_lies_is_left_at_once() -> None:
+def test_an_untrue_event_stream_is_not_retried() -> None:
     def lie(request: httpx.Request) -> httpx.Response:
         text = f": from 0\n\nevent: statement\ndata: {json.dumps(shown(kind='escort.accept'))}\n\n"
         return httpx.Response(200, headers={"content-type": "text/event-stream"}, text=text)
@@ -447,7 +447,7 @@ def test_an_answer_about_another_statement_or_record_is_refused() -> None:
     assert _asked(lambda c: c.status_proof("participants", "kz/truck/t-001"), httpx.Response(200, content=proof))
 
 
-def test_an_address_or_a_certificate_that_is_wrong_is_said_at_once() -> None:
+def test_a_bad_url_or_tls_certificate_fails_at_once() -> None:
     def untrusted(request: httpx.Request) -> httpx.Response:
         try:
             raise ssl.SSLCertVerificationError(1, "certificate verify failed")
@@ -473,7 +473,7 @@ def test_importing_the_client_needs_neither_grpc_nor_fastapi() -> None:
     assert done.stdout.strip() == "[]"
 
 
-def test_a_token_is_used_until_shortly_before_it_ends(running: Running) -> None:
+def test_a_token_is_cached_until_shortly_before_it_expires(running: Running) -> None:
     now_s = 1_000.0
     tokens = signer(running, "kz/truck/t-001", lambda: now_s)
     first = tokens.token()
@@ -483,7 +483,7 @@ def test_a_token_is_used_until_shortly_before_it_ends(running: Running) -> None:
     assert tokens.token() != first
 
 
-def test_a_token_of_a_clock_that_was_ahead_is_signed_anew_once_the_clock_is_right(running: Running) -> None:
+def test_a_token_is_renewed_after_the_clock_is_set_back(running: Running) -> None:
     now_s = 1_000_000.0
     tokens = signer(running, "kz/truck/t-001", lambda: now_s)
     first = tokens.token()
@@ -546,7 +546,7 @@ async def test_every_operation_through_the_blocking_client(running: Running) -> 
     await asyncio.to_thread(work)
 
 
-async def test_an_absence_only_delays_the_client(running: Running, client: AsyncClient) -> None:
+async def test_an_outage_only_delays_the_client(running: Running, client: AsyncClient) -> None:
     running.ledger.missing = ("cn-gacc",)
     submitting = asyncio.create_task(client.submit(signed_statement().raw))
     await asyncio.sleep(0.2)
@@ -590,7 +590,7 @@ def test_every_problem_has_an_exception_that_carries_its_code() -> None:
         assert (error.code, error.status) == (code, row.status)
 
 
-async def test_a_refusal_of_the_event_stream_that_never_ends_is_not_read_for_ever(
+async def test_an_endless_error_body_of_the_event_stream_is_cut_off(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(exchange, "ANSWER_MAX_BYTES", 1000)

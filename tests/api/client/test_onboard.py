@@ -1,4 +1,4 @@
-"""A device on an adversarial link: lost, doubled, late, refused, without power at any sync. Nothing signed is lost."""
+"""A device loses nothing that it signed, despite lost, duplicated, late and refused messages, and power cuts."""
 
 from __future__ import annotations
 
@@ -241,7 +241,7 @@ def test_every_signed_statement_is_on_the_log_once_or_refused_and_every_kept_fix
     assert len(gateway.attachments) == len(batches), "no batch without its statement"
 
 
-def test_what_is_in_a_batch_that_was_sent_is_not_in_another_one_after_a_power_cut(tmp_path: Path) -> None:
+def test_positions_of_a_sent_batch_are_not_batched_again_after_a_power_cut(tmp_path: Path) -> None:
     world, gateway = World(tmp_path), always("there")
     for action in (("record", 3), ("batch",), ("send",), ("power",), ("batch",), ("send",)):
         world.act(action, gateway)
@@ -261,9 +261,7 @@ def always(fate: str) -> Gateway:
     return Gateway(itertools.repeat(fate))
 
 
-def test_a_refusal_is_noted_where_somebody_finds_it_and_the_next_one_goes_on(
-    device: OnboardDevice, tmp_path: Path
-) -> None:
+def test_a_refusal_is_recorded_and_the_next_statement_is_sent(device: OnboardDevice, tmp_path: Path) -> None:
     refused = device.sign(REFUSED_KIND, MRNS[0], {})
     device.sign("escort.position", MRNS[0], HERE)
     sent = device.send(always("there"))
@@ -282,7 +280,7 @@ def test_a_refusal_is_noted_where_somebody_finds_it_and_the_next_one_goes_on(
     assert (refusal.statement, refusal.error.outcome) == (refused, "movement_transition_not_allowed")
 
 
-def test_what_no_contract_would_ever_take_is_not_signed_and_the_field_is_named(device: OnboardDevice) -> None:
+def test_an_invalid_payload_is_not_signed_and_the_field_is_named(device: OnboardDevice) -> None:
     with pytest.raises(PayloadError, match=r"fix\.latitude_udeg"):
         device.sign("escort.position", MRNS[0], {"fix": {"lat_udeg": 1, "at_ms": 1, "longitude_udeg": 1}})
     with pytest.raises(PayloadError, match="check"):
@@ -308,7 +306,7 @@ class Counting(Gateway):
         return super().put_attachment(media_type, data)
 
 
-def test_a_round_ends_where_nobody_answers_and_the_next_begins_behind_it(device: OnboardDevice) -> None:
+def test_a_round_stops_at_an_unreachable_gateway_and_the_next_starts_after_that_subject(device: OnboardDevice) -> None:
     for mrn in MRNS:
         device.sign("escort.position", mrn, HERE)
     device.record(MRNS[1], Fix(1, 2, 3))
@@ -320,7 +318,7 @@ def test_a_round_ends_where_nobody_answers_and_the_next_begins_behind_it(device:
     assert away.tried == [*MRNS, "batch", MRNS[0]]
 
 
-def test_while_the_other_authority_is_away_batches_go_and_statements_wait(device: OnboardDevice) -> None:
+def test_while_the_other_authority_is_down_batches_are_sent_and_statements_wait(device: OnboardDevice) -> None:
     for mrn in MRNS:
         device.sign("escort.position", mrn, HERE)
     device.record(MRNS[1], Fix(1, 2, 3))
@@ -330,7 +328,7 @@ def test_while_the_other_authority_is_away_batches_go_and_statements_wait(device
     assert (gateway.tried, sent.batches, sent.waiting) == ([MRNS[0], "batch"], 1, 3)
 
 
-def test_where_one_statement_is_waited_for_in_vain_the_others_only_come_onto_the_log(device: OnboardDevice) -> None:
+def test_after_one_finality_timeout_the_others_wait_only_for_commitment(device: OnboardDevice) -> None:
     """Or a round would take as long for each movement as finality may take."""
     waits: list[str] = []
 
@@ -347,7 +345,7 @@ def test_where_one_statement_is_waited_for_in_vain_the_others_only_come_onto_the
 
 
 @pytest.mark.parametrize("code", ["issuer_unknown", "key_unknown", "key_not_yet_valid", "key_suspended"])
-def test_what_was_signed_before_the_key_counts_is_kept_until_it_does(tmp_path: Path, code: str) -> None:
+def test_a_statement_is_kept_until_its_key_becomes_valid(tmp_path: Path, code: str) -> None:
     class Unenrolled(Gateway):
         def submit(self, raw: bytes, *, wait: str = "committed") -> Answer:
             raise error_of(Problem(code, outcome_code=101, outcome=code).document())
@@ -367,7 +365,7 @@ def test_what_was_signed_before_the_key_counts_is_kept_until_it_does(tmp_path: P
     renewed.close()
 
 
-def test_a_patient_client_is_asked_once_and_no_time_is_slept_away(device: OnboardDevice) -> None:
+def test_a_retrying_client_is_used_without_retries_or_sleeps(device: OnboardDevice) -> None:
     asked: list[str] = []
 
     def away(request: httpx.Request) -> httpx.Response:
@@ -386,7 +384,7 @@ def test_a_patient_client_is_asked_once_and_no_time_is_slept_away(device: Onboar
     assert len(pauses) == 7, "the client itself is as patient as before"
 
 
-def test_with_a_policy_a_statement_is_forgotten_only_once_its_proof_holds(tmp_path: Path) -> None:
+def test_with_a_policy_a_statement_is_removed_only_after_its_proof_verifies(tmp_path: Path) -> None:
     class Proving(Gateway):
         given = b""
 
@@ -413,7 +411,9 @@ def test_with_a_policy_a_statement_is_forgotten_only_once_its_proof_holds(tmp_pa
 
 @pytest.mark.parametrize("asynchronous", [False, True])
 @pytest.mark.parametrize("fate", ["lost", "unavailable", "overloaded", "token", "committed"])
-def test_what_is_not_now_is_kept_and_nothing_overtakes_it(device: OnboardDevice, fate: str, asynchronous: bool) -> None:
+def test_a_deferred_statement_is_kept_and_nothing_overtakes_it(
+    device: OnboardDevice, fate: str, asynchronous: bool
+) -> None:
     device.sign("escort.position", MRNS[0], HERE)
     device.sign("escort.position", MRNS[0], HERE)
     sent = asyncio.run(device.send_async(InBetween(always(fate)))) if asynchronous else device.send(always(fate))
@@ -421,7 +421,7 @@ def test_what_is_not_now_is_kept_and_nothing_overtakes_it(device: OnboardDevice,
     assert (sent.last_error is None) == (fate == "committed")
 
 
-def test_what_is_about_one_thing_can_be_sent_without_the_rest_and_batches_without_statements(
+def test_one_subject_or_only_the_batches_can_be_sent_alone(
     device: OnboardDevice,
 ) -> None:
     gateway = always("there")
@@ -451,7 +451,7 @@ def test_a_batch_that_no_gateway_will_ever_take_is_set_aside_and_not_deleted(
     assert len(list((tmp_path / "kz~truck~t-001.batches").glob("*.refused"))) == 1
 
 
-def test_a_track_is_about_one_movement_and_goes_forward(device: OnboardDevice) -> None:
+def test_a_track_has_one_movement_and_increasing_times(device: OnboardDevice) -> None:
     assert device.close_batch() is None
     device.record(MRNS[0], Fix(5, 2, 3))
     refusals: list[Callable[[], None]] = [
@@ -470,9 +470,7 @@ def test_a_track_is_about_one_movement_and_goes_forward(device: OnboardDevice) -
     assert (first.sub, second.sub) == MRNS
 
 
-def test_a_full_disk_is_emptied_by_sending_and_what_was_refused_is_noted_then(
-    device: OnboardDevice, tmp_path: Path
-) -> None:
+def test_sending_frees_a_full_disk_and_the_refusal_is_then_recorded(device: OnboardDevice, tmp_path: Path) -> None:
     device.sign(REFUSED_KIND, MRNS[0], {})
     device.sign("escort.position", MRNS[1], HERE)
     device.record(MRNS[1], Fix(1, 2, 3))
@@ -486,7 +484,7 @@ def test_a_full_disk_is_emptied_by_sending_and_what_was_refused_is_noted_then(
     assert (sent.refused, sent.waiting, len(refused.read_text().splitlines())) == (1, 0, 1)
 
 
-def test_a_batch_that_a_full_disk_has_no_room_for_leaves_nothing_there_and_its_fixes_are_in_the_next(
+def test_a_batch_that_does_not_fit_on_disk_leaves_no_file_and_its_positions_go_in_the_next(
     device: OnboardDevice, tmp_path: Path
 ) -> None:
     device.sign("escort.position", MRNS[0], HERE)
@@ -505,7 +503,7 @@ def test_a_batch_that_a_full_disk_has_no_room_for_leaves_nothing_there_and_its_f
 
 
 @pytest.mark.parametrize("kept", [0, 1, 5, 19, 20, 39, 40])
-def test_a_track_that_a_power_cut_left_with_zeros_ends_before_them(tmp_path: Path, kept: int) -> None:
+def test_a_zeroed_track_tail_is_dropped_after_a_power_cut(tmp_path: Path, kept: int) -> None:
     world = World(tmp_path)
     world.act(("record", 3), always("there"))
     world.act(("flush",), always("there"))

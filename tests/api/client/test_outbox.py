@@ -46,7 +46,7 @@ def _after_power_cut(directory: Path) -> Outbox:
     raise AssertionError
 
 
-def test_what_was_put_is_there_again_after_a_power_cut_with_the_same_bytes_in_order(tmp_path: Path) -> None:
+def test_stored_statements_survive_a_power_cut_unchanged_and_in_order(tmp_path: Path) -> None:
     statements = [_statement(number) for number in range(5)]
     outbox = Outbox(tmp_path, NAME)
     for statement in statements:
@@ -91,7 +91,7 @@ def test_a_tail_torn_at_any_byte_loses_only_what_was_never_sent(tmp_path: Path) 
         assert len(Outbox(directory, NAME)) == 2
 
 
-def test_a_torn_note_that_something_is_final_only_means_sending_it_once_more(tmp_path: Path) -> None:
+def test_a_torn_final_marker_only_causes_a_resend(tmp_path: Path) -> None:
     outbox = Outbox(tmp_path, NAME)
     statement = _statement(1)
     outbox.put(statement)
@@ -120,13 +120,13 @@ def test_a_flipped_byte_stops_the_device_instead_of_sending_something_else(tmp_p
         assert len(again) == 0 or again.oldest(_statement(1).sub) != _statement(1)
 
 
-def test_a_note_about_a_statement_that_was_never_signed_is_damage(tmp_path: Path) -> None:
+def test_a_final_marker_for_an_unknown_statement_is_corruption(tmp_path: Path) -> None:
     (tmp_path / "kz~truck~t-001.final").write_bytes(b"x" * 32)
     with pytest.raises(OutboxDamaged, match="never signed here"):
         Outbox(tmp_path, NAME)
 
 
-def test_nothing_is_kept_twice_and_nothing_unknown_is_final(tmp_path: Path) -> None:
+def test_duplicates_and_unknown_ids_are_refused(tmp_path: Path) -> None:
     outbox = Outbox(tmp_path, NAME)
     statement = _statement(1)
     outbox.put(statement)
@@ -148,7 +148,7 @@ def test_a_second_process_is_refused_and_takes_nothing_from_the_first(tmp_path: 
 
 
 @pytest.mark.parametrize("free_bytes", [0, 3, 50])
-def test_what_a_full_disk_did_not_take_is_never_sent_and_harms_nothing_that_follows(
+def test_a_statement_that_did_not_fit_on_disk_is_never_sent_and_later_ones_are_intact(
     tmp_path: Path, free_bytes: int
 ) -> None:
     outbox = Outbox(tmp_path, NAME)
@@ -160,7 +160,7 @@ def test_what_a_full_disk_did_not_take_is_never_sent_and_harms_nothing_that_foll
     assert outbox.waiting() == _after_power_cut(tmp_path).waiting() == [first, later]
 
 
-def test_a_full_disk_keeps_nothing_from_being_sent_and_the_outbox_opens_again(tmp_path: Path) -> None:
+def test_a_full_disk_does_not_prevent_sending_or_reopening(tmp_path: Path) -> None:
     outbox = Outbox(tmp_path, NAME)
     first, second = _statement(1), _statement(2)
     outbox.put(first)
@@ -173,9 +173,7 @@ def test_a_full_disk_keeps_nothing_from_being_sent_and_the_outbox_opens_again(tm
 
 
 @pytest.mark.parametrize("came_bytes", [0, 2, 4, 30, 150])
-def test_a_power_cut_that_leaves_zeros_where_bytes_were_to_come_loses_only_what_was_never_sent(
-    tmp_path: Path, came_bytes: int
-) -> None:
+def test_a_zeroed_tail_loses_only_unsent_statements(tmp_path: Path, came_bytes: int) -> None:
     outbox = Outbox(tmp_path, NAME)
     first, cut = _statement(1), _statement(2)
     outbox.put(first)
@@ -193,9 +191,7 @@ def test_a_power_cut_that_leaves_zeros_where_bytes_were_to_come_loses_only_what_
     assert len(Outbox(tmp_path, NAME)) == 0
 
 
-def test_an_outbox_that_has_no_room_to_be_written_anew_goes_on_as_it_is(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_compaction_is_skipped_when_the_disk_is_full(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     outbox = Outbox(tmp_path, NAME)
     statements = [_statement(number) for number in range(4)]
     for statement in statements:

@@ -1,4 +1,4 @@
-"""api/client/static_archive.py against web servers that break off."""
+"""api/client/static_archive.py against web servers that close the connection early."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 from comity.api.client.static_archive import ArchiveSite, ArchiveUnreachable
 
 
-def test_a_file_that_breaks_off_on_the_way_is_no_damaged_archive() -> None:
+def test_a_truncated_download_is_not_reported_as_a_corrupt_archive() -> None:
     """A script reads the two apart by the exit status: the one passes, the other is a matter for both authorities."""
 
     class BreaksOff(BaseHTTPRequestHandler):

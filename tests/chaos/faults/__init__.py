@@ -1,6 +1,6 @@
-"""The table of faults: how each is done, what it needs of the machine, and what it takes away meanwhile.
+"""The table of faults: how each is injected, what it requires of the machine, and what it makes unavailable.
 
-What the machine cannot do is skipped, with the reason. Each module says how its faults are injected and healed.
+Faults that the machine does not support are skipped, with the reason.
 """
 
 from __future__ import annotations

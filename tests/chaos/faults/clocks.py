@@ -1,4 +1,4 @@
-"""Wall clocks that are set. `tests/chaos/clock_step.c` says how."""
+"""Faults that step a node's wall clock, through `tests/chaos/clock_step.c`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Files of a stopped validator, damaged. What is damaged must be noticed, or not be needed."""
+"""Faults that corrupt a stopped validator's files. The corruption must be detected, unless the data is unused."""
 
 from __future__ import annotations
 

@@ -1,10 +1,10 @@
-"""What a fault works with, and what it leaves in place until it is healed.
+"""The context that a fault uses, and the handle with which it is healed.
 
-A fault is a function of the hands, the resolved victim and a seeded generator. It injects, and returns a `Held`: what
-was done, in words, who was touched, and how to heal it. Healing brings the machine back to order and starts what is
-down; whether the network then comes back is the matter of the runner and the checker.
+A fault is a function of the context, the resolved victim and a seeded generator. It injects the fault and returns a
+`Held`: a description, the affected nodes, and a heal function. Healing restores the machine and restarts stopped nodes;
+the runner and the checker decide whether the network recovered.
 
-Blocking, and run in a thread: the load goes on meanwhile.
+Faults block and run in a thread, so that the load continues.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Changes of the membership, under load and whatever else goes wrong at the time."""
+"""Membership changes under load and concurrent faults."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who can be told, during the outage of the demo, whose absence it is; and what is waited for."""
+"""The demo's outage: which devices can learn which authority is missing, and which ones the check waits for."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def scenario() -> Scenario:
     return with_crossings(load_scenario(shipped_scenario()), 4)
 
 
-async def test_only_who_stands_where_somebody_answers_and_asks_over_http_can_be_told(
+async def test_only_http_devices_on_the_running_side_learn_the_missing_authority(
     scenario: Scenario, tmp_path: Path
 ) -> None:
     stage, _, _ = make_stage(scenario, tmp_path)
@@ -35,7 +35,7 @@ async def test_only_who_stands_where_somebody_answers_and_asks_over_http_can_be_
         assert _can_be_told(stage, truck.id, AWAY) is told, (link, ground)
 
 
-async def test_nobody_is_waited_for_who_can_never_be_told(scenario: Scenario, tmp_path: Path) -> None:
+async def test_the_check_does_not_wait_for_devices_that_cannot_learn_it(scenario: Scenario, tmp_path: Path) -> None:
     stage, ledger, _ = make_stage(scenario, tmp_path)
     truck = next(truck for truck in scenario.trucks.values() if truck.link == "http")
     device, mrn = stage.devices[truck.id], scenario.crossings[0].mrn

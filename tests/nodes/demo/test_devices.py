@@ -58,7 +58,7 @@ def _device(tmp_path: Path, *offices: Office) -> tuple[Device, DeliveryLog]:
     return device, records
 
 
-async def test_what_is_put_off_is_sent_again_with_the_same_bytes_until_it_is_final(tmp_path: Path) -> None:
+async def test_a_deferred_statement_is_resent_unchanged_until_it_is_final(tmp_path: Path) -> None:
     office = Office(TemporaryFailure("waiting for cn-gacc", 0.0, ("cn-gacc",)), TemporaryFailure("overloaded", 0.0))
     device, records = _device(tmp_path, office)
     delivery = await device.until_final(device.sign("escort.position", MRN, HERE))
@@ -89,7 +89,7 @@ async def test_statements_about_different_things_do_not_wait_for_each_other(tmp_
     device.close()
 
 
-async def test_a_no_ends_the_sending_and_is_raised_to_whoever_waits_before_or_after(tmp_path: Path) -> None:
+async def test_a_rejection_ends_sending_and_is_raised_to_every_waiter(tmp_path: Path) -> None:
     office = Office(PermanentFailure("declaration_not_released", ""))
     device, records = _device(tmp_path, office)
     delivery = device.sign("escort.arrive", MRN, {})
@@ -118,7 +118,7 @@ async def test_lost_power_in_mid_sending_sends_the_same_bytes_again(tmp_path: Pa
     assert records.signed == 1
 
 
-async def test_a_track_survives_a_loss_of_power_and_is_left_at_the_gateway_of_the_side_it_stands_on(
+async def test_a_track_survives_a_power_cut_and_is_uploaded_to_the_current_sides_gateway(
     tmp_path: Path,
 ) -> None:
     left: list[tuple[str, bytes]] = []
@@ -147,7 +147,7 @@ async def test_a_track_survives_a_loss_of_power_and_is_left_at_the_gateway_of_th
     assert check_batch(raw, signed).fixes == 4
 
 
-async def test_a_batch_that_cannot_be_left_now_is_left_later(tmp_path: Path) -> None:
+async def test_a_failed_batch_upload_is_retried(tmp_path: Path) -> None:
     tries: list[str] = []
 
     async def leave(authority: str, media_type: str, data: bytes) -> bool:
@@ -164,7 +164,7 @@ async def test_a_batch_that_cannot_be_left_now_is_left_later(tmp_path: Path) -> 
     assert (len(tries), device.waiting, records.failure) == (3, 0, None)
 
 
-async def test_a_clock_that_is_wrong_signs_its_own_time_and_what_is_sent_again_is_known(tmp_path: Path) -> None:
+async def test_a_wrong_clock_is_signed_as_it_is_and_a_resend_is_a_duplicate(tmp_path: Path) -> None:
     device, _ = _device(tmp_path, Office())
     device.clock_ahead_s = -400
     before_s = int(time.time())
@@ -183,7 +183,7 @@ async def test_after_the_handover_a_truck_talks_to_the_other_side(tmp_path: Path
     assert (len(home.sent), len(away.sent), delivery.authority) == (1, 1, "cn-gacc")
 
 
-async def test_a_failure_nobody_foresaw_reaches_everybody_who_waits(tmp_path: Path) -> None:
+async def test_an_unexpected_error_reaches_every_waiter(tmp_path: Path) -> None:
     office = Office(ZeroDivisionError("a bug"))
     device, records = _device(tmp_path, office)
     delivery = device.sign("escort.position", MRN, HERE)
@@ -210,7 +210,7 @@ async def test_percentiles_are_of_the_nearest_rank_and_an_outage_can_be_left_out
     assert unanswered.overlaps(0.0, 0.0)
 
 
-def test_what_a_refusal_means_to_a_device_follows_from_its_problem() -> None:
+def test_the_problem_type_decides_whether_a_failure_is_temporary() -> None:
     from comity.api.client.exchange import Unreachable, error_of
 
     rejected = error_of(
@@ -241,7 +241,7 @@ def test_what_a_refusal_means_to_a_device_follows_from_its_problem() -> None:
     assert _meaning_of(malformed) is malformed
 
 
-async def test_what_is_committed_and_not_final_is_put_off_in_the_name_of_who_is_missing() -> None:
+async def test_a_committed_statement_is_deferred_and_names_the_missing_authority() -> None:
     class Gateway:
         async def submit(self, raw: bytes, **_: Any) -> Any:
             return GatewaysReceipt("", "committed", 1, 1, 1, False, ("cn-gacc",))

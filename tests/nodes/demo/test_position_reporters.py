@@ -1,4 +1,4 @@
-"""Trucks of a run that only report: the parts of the real bridge sign for them, before contracts that decide."""
+"""Trucks that only report positions: the real bridge code signs for them, against the real contracts."""
 
 from __future__ import annotations
 
@@ -123,7 +123,7 @@ def played(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Played]:
         device.close()
 
 
-async def test_trucks_that_only_report_come_to_the_same_ends(played: Played) -> None:
+async def test_bridged_trucks_reach_the_same_final_states(played: Played) -> None:
     stage, ledger = played.stage, played.ledger
     await stage.enrol(played.keys)
     await stage.play_declarations()
@@ -143,7 +143,7 @@ async def test_trucks_that_only_report_come_to_the_same_ends(played: Played) -> 
         stage.device(next(iter(played.trucks)))
 
 
-async def test_a_killed_bridge_has_on_its_disk_what_waited(played: Played) -> None:
+async def test_a_killed_bridge_keeps_its_pending_statements_on_disk(played: Played) -> None:
     truck = next(iter(played.trucks.values()))
     played.ledger.missing = ("cn-gacc",)
     truck.report(played.stage.scenario.crossings[0].mrn, Position(46_680_000, 82_760_000), at_border=True)

@@ -55,7 +55,7 @@ def test_leaving_the_block_leaves_no_process_behind_whatever_happened(tmp_path: 
     assert not is_alive(process.pid)
 
 
-def test_a_node_that_is_told_to_end_ends_in_order_and_a_deaf_one_is_killed(
+def test_a_node_stops_cleanly_and_an_unresponsive_one_is_killed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(processes_module, "STOP_GRACE_S", 1.0)
@@ -87,7 +87,7 @@ def _runs(pid: int) -> bool:
         return False
 
 
-def test_a_node_that_ended_by_itself_is_named_with_its_status_and_its_last_words(tmp_path: Path) -> None:
+def test_a_crashed_node_is_reported_with_its_status_and_log_tail(tmp_path: Path) -> None:
     process = _process(tmp_path, CRASHES, "kz-kgd-1")
     with NodeProcesses([process]) as nodes:
         _started(process)

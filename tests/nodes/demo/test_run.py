@@ -1,4 +1,4 @@
-"""The run as a whole: what it refuses, what it leaves behind, how it ends when it is told to."""
+"""A complete demo run: invalid options, the files that it leaves, and interruption."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def test_a_directory_that_is_not_empty_is_never_written_to(tmp_path: Path, capsy
     assert run_demo(DemoOptions(out=tmp_path / "mine.txt")) == 2
 
 
-def test_a_scenario_with_faults_is_misuse_and_its_faults_are_listed(
+def test_an_invalid_scenario_is_a_usage_error_that_lists_its_errors(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     path = tmp_path / "mine.toml"
@@ -42,12 +42,12 @@ def test_a_scenario_with_faults_is_misuse_and_its_faults_are_listed(
 
 
 @pytest.mark.parametrize("trucks", [0, -1, 100_000])
-def test_a_number_of_trucks_out_of_reach_is_misuse(trucks: int, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_truck_count_out_of_range_is_a_usage_error(trucks: int, capsys: pytest.CaptureFixture[str]) -> None:
     assert run_demo(DemoOptions(trucks=trucks)) == 2
     assert "--trucks: expected 1 to" in capsys.readouterr().err
 
 
-def test_a_step_that_does_not_hold_is_named_and_makes_the_run_fail(
+def test_a_failed_step_is_named_and_fails_the_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def fail(*_: object, **__: object) -> None:
@@ -90,7 +90,7 @@ def test_nothing_but_the_report_goes_to_standard_output_with_json(
     assert shown.err == ""
 
 
-def test_the_way_of_showing_follows_from_where_it_is_shown() -> None:
+def test_the_display_depends_on_the_output_device() -> None:
     from rich.console import Console
 
     from comity.nodes.demo.dashboard import Dashboard
@@ -101,7 +101,7 @@ def test_the_way_of_showing_follows_from_where_it_is_shown() -> None:
     assert isinstance(choose_display(board, Console(force_terminal=True), silent=True), SilentDisplay)
 
 
-def test_steps_are_timed_told_and_stop_at_the_first_that_fails() -> None:
+def test_steps_are_timed_reported_and_stop_at_the_first_failure() -> None:
     told: list[tuple[str, bool, str]] = []
     ticks = iter(range(10))
     steps = StepRecorder(lambda step: told.append((step.name, step.ok, step.detail)), clock=lambda: float(next(ticks)))
@@ -154,7 +154,7 @@ def test_live_and_plain_displays_draw_a_run_in_full(capsys: pytest.CaptureFixtur
 
 
 @pytest.mark.processes
-def test_a_run_that_is_told_to_end_stops_every_process_and_says_where_the_logs_are(tmp_path: Path) -> None:
+def test_a_terminated_run_stops_every_process_and_says_where_the_logs_are(tmp_path: Path) -> None:
     out = tmp_path / "out"
     demo = subprocess.Popen(
         comity_command("demo", "--short", "--out", str(out)),

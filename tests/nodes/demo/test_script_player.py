@@ -69,7 +69,7 @@ async def test_every_truck_signs_its_whole_track_and_leaves_it_at_a_gateway(ship
         assert check_batch(ledger.attachments[batch["sha256"]], batch).fixes > 1
 
 
-async def test_the_branches_leave_their_traces_in_the_records(shipped: Scenario, tmp_path: Path) -> None:
+async def test_the_special_cases_appear_in_the_records(shipped: Scenario, tmp_path: Path) -> None:
     _, ledger = await _play_all(shipped, tmp_path)
     broken = next(item for item in shipped.crossings if item.seal_broken)
     movement = decode_movement(ledger.state[f"escort/{broken.mrn}"])
@@ -108,7 +108,7 @@ async def test_a_scenario_grown_to_many_trucks_plays_to_its_end(shipped: Scenari
     assert [state for state, _ in _movement_states(ledger, script).values()] == ["discharged"] * 32
 
 
-async def test_lost_answers_make_devices_send_again_and_nothing_is_doubled(shipped: Scenario, tmp_path: Path) -> None:
+async def test_lost_responses_cause_resends_but_no_duplicates(shipped: Scenario, tmp_path: Path) -> None:
     scenario = with_crossings(shipped, 4)
     stage, ledger, keys = make_stage(scenario, tmp_path)
     ledger.lost_answers_percent = 20
@@ -119,9 +119,7 @@ async def test_lost_answers_make_devices_send_again_and_nothing_is_doubled(shipp
     assert len({item.id for item in ledger.accepted}) == len(ledger.accepted) == stage.records.final
 
 
-async def test_trucks_go_on_signing_while_an_authority_is_away_and_lose_nothing_with_their_power(
-    shipped: Scenario, tmp_path: Path
-) -> None:
+async def test_trucks_keep_signing_during_an_outage_and_survive_a_power_cut(shipped: Scenario, tmp_path: Path) -> None:
     scenario = replace(with_crossings(shipped, 4), pace=ScenarioTiming(0, 30))
     stage, ledger, keys = make_stage(scenario, tmp_path)
     await stage.enrol(keys)
@@ -183,7 +181,7 @@ def test_truck_and_gate_report_the_border_in_either_order(shipped: Scenario) -> 
     assert set(first) > {"truck"}
 
 
-async def test_the_scenario_in_the_documentation_is_whole_and_plays_to_its_end(tmp_path: Path) -> None:
+async def test_the_documented_scenario_is_complete_and_plays_to_its_end(tmp_path: Path) -> None:
     page = (Path(__file__).parents[3] / "docs" / "demo.md").read_text()
     text = page.split("<!-- scenario: begin -->\n```toml\n")[1].split("```\n<!-- scenario: end -->")[0]
     path = tmp_path / "small.toml"
@@ -192,7 +190,7 @@ async def test_the_scenario_in_the_documentation_is_whole_and_plays_to_its_end(t
     assert [state for state, _ in _movement_states(ledger, script).values()] == ["returned"]
 
 
-async def test_the_told_story_in_the_documentation_plays_to_its_end(tmp_path: Path) -> None:
+async def test_the_documented_custom_story_plays_to_its_end(tmp_path: Path) -> None:
     page = (Path(__file__).parents[3] / "docs" / "demo.md").read_text()
     whole = page.split("<!-- scenario: begin -->\n```toml\n")[1].split("```\n<!-- scenario: end -->")[0]
     told = page.split("<!-- steps: begin -->\n```toml\n")[1].split("```\n<!-- steps: end -->")[0]

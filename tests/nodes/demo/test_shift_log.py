@@ -25,7 +25,7 @@ def answered(step: ScriptStep, number: int) -> Delivery:
     return delivery
 
 
-def test_each_story_with_a_title_is_told_with_what_was_refused_and_how_it_ended() -> None:
+def test_each_titled_story_is_logged_with_its_rejections_and_its_result() -> None:
     scenario = load_scenario(shipped_scenario("border-day"))
     script = write_script(scenario)
     played = {

@@ -1,4 +1,4 @@
-"""The traffic of `comity up`: who visits a console finds something to do there."""
+"""The traffic of `comity up` gives console visitors something to do."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ async def test_trucks_set_out_for_the_carrier_that_visits_and_each_is_in_one_pla
     assert len({trip.truck.id for trip in traffic.out}) == len(traffic.out)
 
 
-async def test_a_movement_that_a_visitor_has_planned_stops_no_later_start() -> None:
+async def test_a_movement_planned_by_a_visitor_does_not_prevent_a_restart() -> None:
     scenario = load_scenario(shipped_scenario())
     truck = next(iter(scenario.trucks))
 

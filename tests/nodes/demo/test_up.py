@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, cast
+from types import SimpleNamespace
+from typing import cast
 
 import pytest
 
@@ -14,7 +15,7 @@ from comity.nodes.demo.up import _enrol_visitors
 NOBODY = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}"
 
 
-async def test_a_proxy_is_not_asked_who_visits(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_registrar_bypasses_the_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in ("http_proxy", "https_proxy", "all_proxy"):
         monkeypatch.setenv(name, "http://127.0.0.1:1")
         monkeypatch.delenv(name.upper(), raising=False)
@@ -31,7 +32,7 @@ async def test_a_proxy_is_not_asked_who_visits(monkeypatch: pytest.MonkeyPatch) 
     server = await asyncio.start_server(answer, "127.0.0.1", 0)
     url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
     keys = {"kz-kgd/registrar": PrivateKey.generate(EDDSA)}
-    traffic = cast(TrafficGenerator, cast(Any, None))  # nobody visits
+    traffic = cast(TrafficGenerator, SimpleNamespace(genesis_sha256=None))  # nobody visits
     enrolling = asyncio.create_task(_enrol_visitors(url, "comity.example/x", "kz-kgd", keys, traffic))
     try:
         assert await asyncio.wait_for(asked.get(), 60) == "/v1/participants"

@@ -1,4 +1,4 @@
-"""What is said of an archive with nothing but its files: lost, doubled and foreign statements, and the flipped byte."""
+"""The demo's offline archive checks: lost, duplicated and unexpected statements, and the flipped byte."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_every_statement_is_found_with_its_index_over_several_bundles(tmp_path: 
     assert check_exactly_once(archive, [item.id for item in STATEMENTS]) == 300
 
 
-def test_lost_doubled_foreign_and_refused_statements_are_told_apart(tmp_path: Path) -> None:
+def test_lost_duplicated_unexpected_and_rejected_statements_are_distinguished(tmp_path: Path) -> None:
     ids = [item.id for item in STATEMENTS]
     archive = _archive(tmp_path / "archive", [item.raw for item in STATEMENTS])
     with pytest.raises(CheckFailed, match=f"1 of 301 signed statements are lost: {_statement(999).id_hex}"):

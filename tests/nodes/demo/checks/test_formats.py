@@ -1,4 +1,4 @@
-"""The WCO document that the demo brings with it: ready to sign, every value of it accounted for."""
+"""The demo's sample WCO document is ready to sign, and the report accounts for every value."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from comity.api.wco.importer import WcoImportOptions, import_declaration
 from comity.nodes.demo.checks.formats import SHIPPED_COUNTRY, SHIPPED_DOCUMENT
 
 
-def test_the_document_of_the_demo_is_ready_and_each_value_of_it_has_a_fate() -> None:
+def test_the_sample_document_is_ready_and_every_value_is_accounted_for() -> None:
     imported = import_declaration(SHIPPED_DOCUMENT.read_bytes(), WcoImportOptions(home="kz-kgd", partner="cn-gacc"))
     assert imported.ready, imported.problems
     assert imported.payload["content"]["origin"] == SHIPPED_COUNTRY
