@@ -86,6 +86,7 @@ class AsyncClient:
         return other
 
     async def close(self) -> None:
+        """Close the connections."""
         await self._http.aclose()
 
     async def _discover_ledger(self, request: Request) -> Reply | NoReply | None:

@@ -59,10 +59,12 @@ class RejectedStatement(ProblemError):
 
     @property
     def outcome_code(self) -> int:
+        """The number of the outcome, which never changes."""
         return _number(self.document.get("outcome_code"))
 
     @property
     def outcome(self) -> str:
+        """The name of the outcome."""
         return str(self.document.get("outcome", ""))
 
 
@@ -91,6 +93,7 @@ class Unavailable(ProblemError):
 
     @property
     def missing_authorities(self) -> tuple[str, ...]:
+        """The authorities that could not be reached; may be empty."""
         named = self.document.get("missing_authorities")
         return tuple(map(str, named)) if isinstance(named, list | tuple) else ()
 

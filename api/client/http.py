@@ -155,6 +155,7 @@ class Client:
         return once
 
     def close(self) -> None:
+        """Close the connections."""
         self._http.close()
 
     def _discover_ledger(self, request: Request) -> Reply | NoReply | None:

@@ -189,6 +189,7 @@ class OnboardDevice:
 
     @property
     def waiting(self) -> int:
+        """The number of statements and batches that are still to be sent."""
         return len(self._outbox) + len(self._batch_paths())
 
     @property
@@ -210,6 +211,7 @@ class OnboardDevice:
         return any(each.kind == kind and each.sub == subject for each in self._outbox.waiting())
 
     def close(self) -> None:
+        """Close the device's files and unlock its outbox."""
         self._track_file.close()
         self._outbox.close()
 

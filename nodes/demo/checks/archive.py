@@ -91,7 +91,7 @@ def archive_entries(archive: Path) -> Iterator[Genesis | Statement | BlockRecord
 
 
 def archive_statements(archive: Path) -> list[tuple[int, Statement]]:
-    """Yield every statement of the archive with its index."""
+    """Return every statement of the archive with its index."""
     found = []
     for first, _, entries in _bundles(archive):
         for offset, raw in enumerate(entries):
