@@ -20,7 +20,7 @@ from itertools import chain
 from typing import Any, Protocol
 
 from comity.api.attachments.kinds import PHOTO, AttachmentKind, references_of
-from comity.api.client.exchange import NotAuthenticated, NotFound, ProblemError, may_pass
+from comity.api.client.exchange import NotAuthenticated, NotFound, ProblemError, is_temporary_error
 from comity.ledger.errors import Malformed
 from comity.ledger.merkle import TILE_WIDTH
 from comity.ledger.statement import Statement, parse_statement
@@ -125,7 +125,7 @@ def _statements_at(source: AttachmentSource, indexes: Sequence[int], size: int) 
 
 def _is_fatal(error: ProblemError) -> bool:
     """Return whether the error would recur for every other file. An internal error may affect only one."""
-    return isinstance(error, NotAuthenticated) or (may_pass(error) and error.status != INTERNAL)
+    return isinstance(error, NotAuthenticated) or (is_temporary_error(error) and error.status != INTERNAL)
 
 
 def _was_deleted(destination: AttachmentDestination, name: str, subject: str) -> bool:

@@ -150,7 +150,7 @@ class Retry:
 # ---- the conversations
 
 
-def may_pass(error: ClientError) -> bool:
+def is_temporary_error(error: ClientError) -> bool:
     """Return whether the error is temporary, so that the same request may succeed later."""
     return isinstance(error, (Unreachable, Overloaded, Unavailable))
 
@@ -169,7 +169,7 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
             error = problem_of(reply)
             # A short body that timed out was delayed in transit; a long one would time out again.
             was_held_up = error.status == REQUEST_TIMEOUT and len(request.content) <= SHORT_BODY_BYTES
-            if not may_pass(error) and not was_held_up:
+            if not is_temporary_error(error) and not was_held_up:
                 raise error
             failure = error
             asked_s = error.retry_after_s or 0.0
@@ -274,7 +274,7 @@ def submit_many(
             )
             for position, result in zip(chunk, found, strict=True):
                 results[position] = result
-                if isinstance(result, ProblemError) and may_pass(result):
+                if isinstance(result, ProblemError) and is_temporary_error(result):
                     again.append(position)
                     retry_after_s = max(retry_after_s, result.retry_after_s or 0.0)
         if not again or attempt == retry.attempts:

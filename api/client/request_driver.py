@@ -267,7 +267,7 @@ class RequestDriver:
         """Return the delay before reconnecting an event stream. Raise `error` if it is permanent or retries are used
         up.
         """
-        if not exchange.may_pass(error) or failures >= self.retry.attempts:
+        if not exchange.is_temporary_error(error) or failures >= self.retry.attempts:
             raise error
         asked_s = error.retry_after_s if isinstance(error, ProblemError) and error.retry_after_s else 0.0
         bound_s = min(exchange.RETRY_MAX_S, exchange.RETRY_FIRST_S * 2.0**failures)

@@ -394,6 +394,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "GatewayAway": "GatewayDown",
         "Pages": "Paginator",
         "file_about": "fetch_checked_file",
+        "may_pass": "is_temporary_error",
         "queried": "fetch_query",
     },
     "api.client.http": {

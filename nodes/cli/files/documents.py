@@ -392,7 +392,7 @@ def _download(
     """Save one document. The result has the path, or the problem and its exit status."""
     from comity.api.attachments.documents import open_document
     from comity.api.client.errors import NotCopied, ProblemError
-    from comity.api.client.exchange import may_pass
+    from comity.api.client.exchange import is_temporary_error
 
     result = {"sha256": file["sha256"], "file": None, "problem": None, "status": 0}
     if file["state"] == "deleted":
@@ -408,7 +408,7 @@ def _download(
             if time.monotonic() >= deadline_s:
                 return result | {"problem": "not copied to this gateway yet; try --wait", "status": EXIT_UNAVAILABLE}
         except (ProblemError, LedgerError) as error:
-            if isinstance(error, ProblemError) and may_pass(error):
+            if isinstance(error, ProblemError) and is_temporary_error(error):
                 raise
             advice = (
                 "; give the key with --envelope-key" if getattr(error, "code", "") == "envelope_key_not_held" else ""
