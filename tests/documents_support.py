@@ -1,4 +1,4 @@
-"""Helpers that `test_documents` shares with other tests."""
+"""Computes the anchors of a Markdown page's headings, as GitHub does."""
 
 from __future__ import annotations
 

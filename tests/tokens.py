@@ -18,7 +18,7 @@ PIN = "1234-пин"
 
 
 class SoftToken:
-    """One token, `kz`, in `folder`. Whoever has `environment` reaches it."""
+    """One token, labelled `kz`, in `folder`. A process needs `environment` to access it."""
 
     def __init__(self, folder: Path) -> None:
         self._here, self._away = folder / "tokens", folder / "away"

@@ -1,4 +1,4 @@
-"""Takes from this process what Windows lacks, so that tests can run the light install and the client as they run there.
+"""Removes the features that Windows lacks from this process, to test the minimal install and the client.
 
 This is an imitation on POSIX, not Windows itself. Call `imitate` first thing in a subprocess.
 """

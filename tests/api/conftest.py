@@ -1,4 +1,4 @@
-"""Fake validators on real sockets, a pool in front of them, and a gateway in front of that."""
+"""Fixtures: fake validators on real sockets, a validator pool, and a gateway that uses it."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ async def pool(validators: list[FakeValidator]) -> AsyncIterator[ValidatorPool]:
 
 @dataclass
 class Running:
-    """A gateway that serves, and what it serves from."""
+    """A running gateway and its dependencies."""
 
     url: str
     metrics_url: str

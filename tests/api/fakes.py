@@ -1,7 +1,7 @@
-"""A validator that behaves as specified, or misbehaves as told: real gRPC on loopback, a list for a ledger.
+"""A fake validator with configurable failures. It serves real gRPC on loopback and keeps its ledger in a list.
 
-Validators of one network share a `FakeLedger`. Nothing is signed or executed here: what a statement leads to is decided
-by `FakeLedger.decide`, which a test replaces.
+The validators of one network share a `FakeLedger`. Nothing is signed or executed: `FakeLedger.decide`, which a test
+can replace, determines each statement's outcome.
 """
 
 from __future__ import annotations
@@ -131,7 +131,7 @@ def pass_at(size: int) -> bytes:
 
 
 class FakeValidator(service.ValidatorServicer):
-    """One validator. The flags are its failures."""
+    """One fake validator. Its flags inject failures."""
 
     def __init__(self, name: str, ledger: FakeLedger, *, leader: str = "") -> None:
         self.name = name

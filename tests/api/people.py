@@ -1,4 +1,4 @@
-"""Participants, declarations and movements as records of the state, made without a contract."""
+"""Builds state records of participants, declarations and movements without running a contract."""
 
 from __future__ import annotations
 

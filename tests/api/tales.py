@@ -1,4 +1,4 @@
-"""Histories of a declaration and a movement, signed by the people of the corridor: the same bytes each time."""
+"""Deterministic histories of a declaration and a movement, signed by the test corridor's participants."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ AUDIT_TIMEOUT_S = 600.0
 
 
 class AuditFailed(Exception):
-    """The audit of an archive that ought to hold did not hold, or did not end."""
+    """The audit of a valid archive failed or did not finish."""
 
 
 def export_and_audit(network: Network, directory: Path, progress: Callable[[str], None]) -> dict[str, Any]:

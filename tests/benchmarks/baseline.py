@@ -21,7 +21,7 @@ from tests.unpacking import take_out
 
 
 class NoBaseline(Exception):
-    """The commit is not there, or its benchmark did not come to its end."""
+    """The commit was not found, or its benchmark did not finish."""
 
 
 def commit_of(name: str) -> str:

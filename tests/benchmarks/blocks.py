@@ -52,7 +52,7 @@ LANES = 1000
 
 
 class BlockExecutor:
-    """What executes in a validator, without what orders."""
+    """A validator's execution components, without consensus."""
 
     def __init__(
         self,

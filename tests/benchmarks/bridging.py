@@ -39,7 +39,7 @@ PATIENCE_S = 300
 
 
 class Gateway(BaseHTTPRequestHandler):
-    """Takes what a gateway takes, and counts the fixes of every batch."""
+    """A fake gateway that counts the position fixes in every batch."""
 
     protocol_version = "HTTP/1.1"
     fixes = 0
@@ -122,7 +122,7 @@ def drive(port: int, trucks: int, seconds: int) -> float:
 
 
 class Watched:
-    """Memory of the bridge's process, every second."""
+    """Samples the bridge process's memory every second."""
 
     def __init__(self, pid: int) -> None:
         self.process = psutil.Process(pid)

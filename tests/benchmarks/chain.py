@@ -1,8 +1,8 @@
-"""Cost of the ledger: ``python -m tests.benchmarks.chain [--entries N]``.
+"""Measures appending to and auditing a ledger: ``python -m tests.benchmarks.chain [--entries N]``.
 
-Appends blocks of 200 and blocks of one to a chain on disk, with the toy contract of the tests executed outside the
-measured time; exports the archive and audits it with one and two jobs. Times of this thread and of the clock; the cost
-of one signature check beside them, as the machine may be busy.
+Appends blocks of 200 and of one statement to a chain on disk, excluding the time of the toy contract. Then exports
+the archive and audits it with one and two jobs. Reports thread CPU time and wall time, with the cost of one
+signature check for reference.
 """
 
 from __future__ import annotations

@@ -37,7 +37,7 @@ BLOCKS_AT_ONCE = 20
 
 
 class NotAvailable(Exception):
-    """There is no Go here, or the module cannot be built."""
+    """Go is not installed, or the module cannot be built."""
 
 
 def build() -> Path:
@@ -56,7 +56,7 @@ def build() -> Path:
 
 
 class Peers:
-    """Four validators with the key-value store that comes with them."""
+    """Four CometBFT validators running its bundled key-value store."""
 
     def __init__(self, directory: Path) -> None:
         self._binary = build()

@@ -52,7 +52,7 @@ _OWN_WORK = ("ScriptDuration", "LayoutDuration", "RecalcStyleDuration")
 
 
 class _Kept:
-    """In the place of a gateway: what is sent is kept."""
+    """A fake gateway that records what is sent to it."""
 
     def __init__(self) -> None:
         self.raws: list[bytes] = []
@@ -62,7 +62,7 @@ class _Kept:
 
 
 class _Written(TrafficGenerator):
-    """Signs what the traffic signs, and leaves no photo."""
+    """Signs the traffic's statements without uploading photos."""
 
     async def photographed(
         self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]

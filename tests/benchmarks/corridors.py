@@ -1,9 +1,9 @@
-"""Many ledgers on one machine: ``python -m tests.benchmarks.corridors --corridors 10 --seconds 60``.
+"""Measures many ledgers on one machine: ``python -m tests.benchmarks.corridors --corridors 10 --seconds 60``.
 
-Each corridor is a network of its own, with a validator and a gateway of both authorities, as real processes. First they
-are idle; then trucks report in each of them, `--per-s` statements a second together. Of each kind of node: processor
-time in percent of a core, and memory: what the process holds alone, and with its part of what all processes share
-(the program's libraries are in memory once, and count in the resident size of every process).
+Each corridor is a separate network, with a validator and a gateway process per authority. The corridors are first
+idle; then trucks send a total of `--per-s` statements per second. For each kind of node, reports CPU use in percent
+of a core, private memory, and memory including its share of shared pages. (Shared libraries are loaded once but
+count towards every process's resident size.)
 """
 
 from __future__ import annotations

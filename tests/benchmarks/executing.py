@@ -1,9 +1,9 @@
-"""What one statement costs to execute: ``python -m tests.benchmarks.executing``, and the figure `execute_us`.
+"""Measures the cost of executing a statement (`execute_us`): ``python -m tests.benchmarks.executing``.
 
-Whole crossings as `tests.benchmarks.workload` has them, in blocks of 200, by the contracts over a state map on LevelDB.
-A statement's cost is the time of this thread in the contract, and its share of what its block then takes: encoding the
-records that changed, hashing the pages of the state map, and writing both. Parsing, the signature and the log are not
-in it. The bare cost of one signature check beside it, as a busy machine stretches both.
+The contracts execute the crossings of `tests.benchmarks.workload` in blocks of 200, over a state map on LevelDB. A
+statement's cost is the thread's CPU time in the contract plus its share of the block's cost: encoding changed
+records, hashing state map pages, and writing both. Parsing, signature checks and the log are excluded. The raw cost
+of one signature check is reported for reference.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def _checked(statement: Statement, key: PublicKey) -> None:
 
 
 class _Executor:
-    """A state that blocks are executed on, and what each part took, in microseconds of this thread."""
+    """Executes blocks on a state and records each phase's thread CPU time in microseconds."""
 
     def __init__(self, genesis: Genesis, directory: Path) -> None:
         self._store = LevelDBStore(directory)

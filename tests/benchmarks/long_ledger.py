@@ -40,7 +40,7 @@ ORDER_TAIL = 5
 
 
 class _Unsigned:
-    """Signs nothing: 64 bytes that no key made."""
+    """A fake signer that returns 64 bytes instead of a signature."""
 
     def __init__(self) -> None:
         self.material = NoteSigner.generate().public_key

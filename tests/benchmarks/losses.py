@@ -53,7 +53,7 @@ MADE = "made.json"
 
 
 class Took(NamedTuple):
-    """By the clock, which says little on a machine that does other things; and of all processors."""
+    """Wall time, which is unreliable on a busy machine, and total CPU time."""
 
     seconds: float
     processor_s: float

@@ -1,8 +1,7 @@
-"""Single operations on one core, without network or processes: what a statement costs where.
+"""Microbenchmarks on one core, without network or processes: a statement's cost by phase.
 
-Microseconds a statement, over a real stretch of the workload executed in blocks of `BLOCK_STATEMENTS` into a LevelDB
-store in a temporary directory. The same pieces in the same order as in a validator, but in one thread and with nothing
-to wait for.
+Reports microseconds per statement for a part of the workload, executed in blocks of `BLOCK_STATEMENTS` into a
+temporary LevelDB store. The phases and their order match a validator's, but run in one thread without waiting.
 """
 
 from __future__ import annotations
@@ -38,7 +37,7 @@ def _per_item_us(work: Callable[[], object], items: int) -> float:
 
 
 class InProcessLedger:
-    """A chain in this process that executes and appends blocks, and says how long each part took."""
+    """An in-process chain that executes and appends blocks, and times each phase."""
 
     def __init__(self, network: Network, directory: Path) -> None:
         genesis = Genesis.decode(network.genesis.read_bytes())

@@ -1,7 +1,7 @@
-"""Load at a fixed rate over HTTP, open loop: requests go when they are due, whether or not earlier ones were answered.
+"""Open-loop HTTP load at a fixed rate: requests are sent on schedule, regardless of earlier responses.
 
-Latency counts from the instant at which a request was *due*, so a stall of the network, of a gateway or of the load
-generator itself is seen in every request that it delays.
+Latency is measured from a request's *scheduled* time, so a stall in the network, a gateway or the load generator
+shows in every request that it delays.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class Request:
 
 @dataclass
 class Latencies:
-    """`milliseconds` and `outcomes` are without the warm-up, `answered` is of everything that was sent."""
+    """The results of a run. `milliseconds` and `outcomes` exclude the warm-up; `answered` includes it."""
 
     milliseconds: list[float] = field(default_factory=list)
     outcomes: Counter[str] = field(default_factory=Counter)
@@ -44,7 +44,7 @@ class Latencies:
 
 
 class _Pool:
-    """Kept-alive connections to each gateway; a new one is opened only when all are busy."""
+    """Keep-alive connections to each gateway. A new one is opened only when all are busy."""
 
     def __init__(self) -> None:
         self._free: dict[Address, list[HttpConnection]] = {}

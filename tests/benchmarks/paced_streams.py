@@ -1,6 +1,6 @@
-"""Load at a fixed rate over the gateways' gRPC streams, open loop: as `paced` does it over HTTP.
+"""Open-loop load at a fixed rate over the gateways' gRPC streams, like `paced` for HTTP.
 
-A message has the statements that are due when it goes, as a device sends what it has signed since the last one.
+Each message carries all statements that are due, as a device sends everything signed since its last message.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ FINAL = "final"
 
 
 class _Stream:
-    """One Submit stream; `due`: when each statement is to go, in order."""
+    """One Submit stream. `due` lists the statements' scheduled times, in order."""
 
     def __init__(self, due: Sequence[tuple[float, bytes]], warm_until_s: float, result: Latencies) -> None:
         self._due = deque(due)

@@ -32,7 +32,7 @@ LOG_TAIL_CHARACTERS = 2000
 
 
 class NodeFailed(Exception):
-    """A node did not come up, or ended while it should run; the message holds the end of its log."""
+    """A node did not start, or exited unexpectedly. The message includes the end of its log."""
 
 
 @dataclass(frozen=True, slots=True)

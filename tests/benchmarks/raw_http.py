@@ -1,7 +1,7 @@
-"""HTTP/1.1 over one kept-alive connection, just enough for the load generator.
+"""A minimal HTTP/1.1 client over one keep-alive connection, for the load generator.
 
-A general client costs about as much CPU time a request as the gateway it is to measure, on the same two cores.
-No redirects, no chunked requests, no TLS, one request at a time.
+A general-purpose client uses about as much CPU per request as the gateway under test, on the same two cores. This
+one sends one request at a time and supports no redirects, chunked requests or TLS.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ class Answer:
 
 
 class HttpConnection:
-    """Raises ValueError for an answer it cannot read, OSError or IncompleteReadError for a connection that broke."""
+    """One connection. Raises ValueError for a malformed response, and OSError or IncompleteReadError if it breaks."""
 
     def __init__(self, host: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._host = host

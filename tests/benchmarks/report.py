@@ -1,15 +1,16 @@
-"""The figures beside their targets, and as ratios to the bare cost of the signature checks they need.
+"""Reports each figure with its target, and as a ratio to the raw cost of the signature checks it needs.
 
-How each ratio is defined (`bare` is PyNaCl alone, measured in the same run, on all cores unless said otherwise):
+The ratios (`bare` is PyNaCl alone, measured in the same run, on all cores unless stated otherwise):
 
-- `final_per_s`: every validator checks every statement, so the bare bound is checks a second divided by the number of
-  validators. The ratio is the part of that bound that was reached; 1 would mean that nothing but signature checks cost.
-- `submit_to_final_ms`: p50 divided by the time of the checks of one statement at all validators, at the bare rate.
+- `final_per_s`: every validator checks every statement, so the upper bound is checks per second divided by the
+  number of validators. The ratio is the fraction of that bound reached; 1 means that signature checks are the only
+  cost.
+- `submit_to_final_ms`: p50 divided by the time to check one statement on all validators, at the bare rate.
 - `validator_rss_mb`: divided by the memory of an interpreter that has imported PyNaCl and checked one signature.
-- `execute_us`: p50 divided by one bare check, both in time of the processor, taken in the same minute.
-- `audit_entries_per_s`: one check an entry; divided by the bare rate.
-- `proof_http_ms`: one check, the caller's token; p50 divided by the time of one bare check on one thread.
-- `signature_checks_per_s`: through our own parsing and key handling, divided by the bare rate.
+- `execute_us`: p50 divided by one bare check, both in CPU time and measured in the same minute.
+- `audit_entries_per_s`: one check per entry; divided by the bare rate.
+- `proof_http_ms`: one check, for the caller's token; p50 divided by the time of one bare check on one thread.
+- `signature_checks_per_s`: including our parsing and key handling, divided by the bare rate.
 """
 
 from __future__ import annotations

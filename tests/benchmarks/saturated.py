@@ -28,12 +28,12 @@ GATHER_S = 0.01
 
 
 class LoadFailed(Exception):
-    """The load could not be sent, or was not answered."""
+    """The load could not be sent, or got no response."""
 
 
 @dataclass
 class StreamTally:
-    """What came back, and when: `finals` holds (seconds, how many) for each message of answers."""
+    """The responses and their times. `finals` has (seconds, count) for each response message."""
 
     finals: list[tuple[float, int]] = field(default_factory=list)
     outcomes: Counter[str] = field(default_factory=Counter)
@@ -47,7 +47,7 @@ class StreamTally:
 
 
 class _Lane:
-    """Statements in their order; the last of `left` is the next to be answered."""
+    """A sequence of statements. The last item of `left` is the next to be acknowledged."""
 
     __slots__ = ("left",)
 
@@ -119,7 +119,7 @@ class _Stream:
 
 
 class Stream(Protocol):
-    """What is sent over one Submit stream, and what takes the answers."""
+    """The statements to send over one Submit stream, and the handler of the responses."""
 
     def requests(self) -> AsyncIterator[gateway_pb2.SubmitRequest]: ...
 

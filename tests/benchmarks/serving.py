@@ -53,12 +53,12 @@ STATEMENT_START = b"\xd2\x84"
 
 
 class WrongAnswer(Exception):
-    """The gateway did not answer what the ledger has: a figure of that is no figure."""
+    """The gateway's response differs from the ledger, so the measurement is invalid."""
 
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """What is asked, and with what the answer has to begin or, if `whole`, what it has to be."""
+    """A request and the expected prefix of its response or, if `whole`, the complete response."""
 
     target: str
     expected: bytes
@@ -66,7 +66,7 @@ class Question:
 
 
 class _Served:
-    """The gateway's and the validators' processes, and what they have used of a processor."""
+    """The gateway and validator processes, and their CPU usage."""
 
     def __init__(self, gateway: psutil.Process, validators: Sequence[psutil.Process]) -> None:
         self._gateway, self._validators = gateway, validators

@@ -1,7 +1,7 @@
-"""The bare cost that everything is compared with: Ed25519 checks through PyNaCl, on one thread and on all cores.
+"""Measures the baseline: raw Ed25519 verification through PyNaCl, on one thread and on all cores.
 
-Message and signature are of a real statement, `crypto_sign_open` is the call: libsodium without anything of ours around
-it. The other figures of the benchmark are given as a ratio to this one, taken in the same run on the same machine.
+It calls libsodium's `crypto_sign_open` directly on a real statement's message and signature. The other figures are
+reported as ratios to this one, measured in the same run on the same machine.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Microseconds a key of the authenticated map: ``python -m tests.benchmarks.statemap [--keys N] [--store ...]``.
+"""Measures the state map's cost per key: ``python -m tests.benchmarks.statemap [--keys N] [--store ...]``.
 
 Fills a map with N keys, then sets random existing and new keys in batches of 200, as a block does, and times computing
 the update, writing it, and adopting it. The budget is 30 us a key at a million keys.

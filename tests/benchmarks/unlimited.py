@@ -1,4 +1,4 @@
-"""Lifts the limits for one participant and one address: a load generator plays thousands of users as a few."""
+"""Lifts the per-participant and per-address limits, since a load generator uses a few identities for many users."""
 
 from __future__ import annotations
 

@@ -34,7 +34,7 @@ IN_LIBRARY = 200
 
 
 class DoesNotHold(Exception):
-    """The proof ought to hold, and does not: a figure of that is no figure."""
+    """A valid proof failed verification, so the measurement is invalid."""
 
 
 def _command_s(command: list[str]) -> tuple[float, float]:

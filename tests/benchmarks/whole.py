@@ -1,7 +1,6 @@
-"""The whole network under load: what its stages measure, on which load, and in which order.
+"""The stages of the end-to-end benchmark: what each measures, under which load, and in which order.
 
-One network serves all stages, so that latency, proofs and memory are measured on a ledger that is as full as the target
-says, not on an empty one:
+All stages share one network, so that latency, proofs and memory are measured on a ledger of the target size:
 
 1. set up: participants enrolled; every lane of the workload brought to its own place in a crossing (not measured);
 2. `saturated`: gRPC streams to both gateways until the ledger holds the entries that `memory` wants; `final_per_s`;
@@ -42,7 +41,7 @@ Progress = Callable[[str], None]
 
 @dataclass(frozen=True, slots=True)
 class Scale:
-    """How much of everything."""
+    """The size parameters of a benchmark run."""
 
     name: str
     signature_s: float

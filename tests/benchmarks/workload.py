@@ -38,7 +38,7 @@ GATES = 4
 
 @dataclass(frozen=True, slots=True)
 class _Signers:
-    """What a signing process needs: where the customs' keys are, the seed of all others, and the time of the claims."""
+    """The inputs of a signing process: the location of the customs keys, the seed of other keys, and the claim time."""
 
     names: tuple[str, str]
     system_keys: tuple[Path, Path]
@@ -49,7 +49,7 @@ class _Signers:
 
 @dataclass(frozen=True, slots=True)
 class _Step:
-    """One statement to be: what, by whom, about what."""
+    """A statement to sign: its kind, issuer and subject."""
 
     kind: str
     iss: str
@@ -231,7 +231,7 @@ def _sign_enrolment(signers: _Signers, item: tuple[int, str, str]) -> bytes:
 
 
 class Workload:
-    """Signs with every core, keeps count of what each lane has used, and remembers what a proof can be asked for."""
+    """Signs statements on all cores, tracks each lane's progress, and records which statements can be proved."""
 
     def __init__(self, network: Network, lanes: int, seed: int) -> None:
         if lanes % 2:

@@ -47,7 +47,7 @@ ED25519_ORDER = 2**252 + 27742317777372353535851937790883648493
 
 @dataclass(frozen=True)
 class Case:
-    """One file as it is handed in."""
+    """One input file."""
 
     name: str
     file: bytes
@@ -138,7 +138,7 @@ def _with_a_stranger(name: str) -> bytes:
 
 
 class _Careless(NoteSigner):
-    """Signs with a nonce of 0, so that R is the identity: OpenSSL takes that, libsodium does not."""
+    """Signs with a nonce of 0, so that R is the identity. OpenSSL accepts that; libsodium does not."""
 
     def __init__(self, seed: bytes) -> None:
         super().__init__(seed)

@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 class Corridor:
-    """The network, on a loop of its own: tests drive browsers and devices in turn."""
+    """The network. It runs on its own event loop, so that tests can drive browsers and devices in turn."""
 
     def __init__(self, folder: Path) -> None:
         self._loop = asyncio.new_event_loop()

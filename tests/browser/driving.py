@@ -46,7 +46,7 @@ def chromium() -> str:
 
 
 class Browser:
-    """One process; `page` opens a page in a profile of its own."""
+    """One Chromium process. `page` opens a page in a new profile."""
 
     def __init__(self, profile: Path) -> None:
         sandbox = ("--no-sandbox",) if os.geteuid() == 0 else ()
@@ -140,7 +140,7 @@ _LANGUAGE = "Object.defineProperty(Navigator.prototype, 'language', { get: () =>
 
 
 class Page:
-    """What one person sees and does."""
+    """One user's browser page."""
 
     def __init__(self, browser: Browser, session: str) -> None:
         self._browser = browser

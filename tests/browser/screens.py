@@ -1,6 +1,6 @@
-"""`python -m tests.browser.screens FOLDER`: a picture of every screen of the console, in each language and size.
+"""Captures every console screen in each language and size: `python -m tests.browser.screens FOLDER`.
 
-The same walk is a test: `pytest -m soak tests/browser/test_screens.py`.
+The same tour runs as a test: `pytest -m soak tests/browser/test_screens.py`.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ OWN = ("trucks", "declarations", "signed")
 
 @dataclass(frozen=True, slots=True)
 class Screen:
-    """One screen as one person sees it now."""
+    """One screen as currently shown to one user."""
 
     who: str
     page: Page

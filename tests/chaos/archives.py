@@ -146,7 +146,7 @@ def read_archive(name: str, archive: Path, audit_holds: bool, audit_detail: str)
 
 
 class Roots:
-    """RFC 6962 section 2.1 as it stands there, over leaves kept in memory: the root at any size, in hex."""
+    """A direct implementation of RFC 6962 section 2.1 over leaves in memory. Gives the root at any size, in hex."""
 
     def __init__(self, leaves: Sequence[bytes]) -> None:
         # rows[h][i] is the root of the leaves [i * 2^h, (i + 1) * 2^h).

@@ -1,11 +1,10 @@
-"""What must hold of a history and of the archives that the network was left with. Pure; knows no node and no network.
+"""Checks the properties of a run's history and final archives. Pure: it does not access nodes or the network.
 
-The log is one sequence, so nothing has to be searched for: where an operation stands is known, and each property is
-one pass. Each returns its violations, all of them up to `MAX_VIOLATIONS`, and each has a name in `PROPERTIES`, with the
-sentence that the report prints.
+The log is a single sequence, so each operation's position is known and each property takes one pass. A property
+returns up to `MAX_VIOLATIONS` violations. `PROPERTIES` has its name and the sentence that the report prints.
 
-`ArchiveView` is what an archive says; `tests.chaos.archives` reads it from disk. Properties that compare with "the
-log" use the longest archive; that all others are its beginning is a property as well.
+`ArchiveView` is an archive's content, which `tests.chaos.archives` reads from disk. Properties that compare with
+"the log" use the longest archive; another property checks that all other archives are prefixes of it.
 
 Linearizability (Herlihy & Wing, 1990) of submissions is `order respects real time` together with `acknowledged
 statements stand where they were said to stand`: the log is the witness of a legal sequential order, and both together
@@ -53,7 +52,7 @@ class ArchiveView:
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """Something that must never be."""
+    """A violation of a property."""
 
     name: str
     text: str
@@ -61,11 +60,11 @@ class Violation:
 
 @dataclass(slots=True)
 class Evidence:
-    """All that a run leaves behind.
+    """Everything that a run produced.
 
-    `sent`: every statement id that anybody signed. `records`: what the state said under a key at a size, from
-    replaying the longest archive (None when absent). `conflicts`: files of evidence that validators kept.
-    `unwell`: what is wrong with a node at the end, by node.
+    `sent`: the ids of all signed statements. `records`: a key's value at a log size, from replaying the longest
+    archive (None if absent). `conflicts`: evidence files that validators stored. `unwell`: each node's problems at
+    the end of the run.
     """
 
     operations: Sequence[Operation]

@@ -1,9 +1,9 @@
-"""The network under test: made by `comity network init`, run by `comity validator run` and `comity gateway run`.
+"""The network under test: created by `comity network init`, run by `comity validator run` and `comity gateway run`.
 
-Where the machine allows it, each node has a network namespace of its own, reached by its name over the switch, and each
-validator a disk of its own. Otherwise everything runs on loopback and in one file system.
+If the machine allows it, each node has its own network namespace, reachable by name through the switch, and each
+validator has its own disk. Otherwise everything runs on loopback and in one file system.
 
-All blocking; nothing here decides anything about faults.
+All calls block. This module does not choose faults.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ class ClusterFailed(Exception):
 
 
 class Cluster:
-    """Use as a context: leaving it leaves no process, namespace or mount of it behind."""
+    """The running network. Use it as a context manager, which removes its processes, namespaces and mounts on exit."""
 
     def __init__(
         self, directory: Path, abilities: Mapping[str, Ability], seed: int, plant: str = "", minutes: float = 0

@@ -1,6 +1,6 @@
-"""Disks that fail: one small ext4 file system for each validator, on a loop device over a sparse file.
+"""Disks that can fail: one small ext4 file system per validator, on a loop device over a sparse file.
 
-What each failure is, in the kernel's own terms, so that nothing is imitated:
+The kernel produces each failure; none is mocked:
 
 - full: every free block is allocated to a ballast file; writes fail with ENOSPC;
 - frozen: `fsfreeze`: writes and syncs wait until it is thawed, as with a disk that takes seconds;
@@ -36,7 +36,7 @@ MOUNT_OPTIONS: Final = "loop,errors=remount-ro"
 
 
 class DiskFailed(Exception):
-    """A command that prepares or mends a disk failed: a fault of the harness or the machine, not of a validator."""
+    """A command that prepares or repairs a disk failed. The cause is the harness or the machine, not a validator."""
 
 
 def _run(*command: str, accept: tuple[int, ...] = (0,)) -> str:

@@ -1,10 +1,10 @@
-"""The history of a run: every operation of every client, with the times at which it was invoked and returned.
+"""The history of a run: every client operation, with its invocation and return times.
 
-One JSON object a line, appended as operations return. Times are seconds of this machine's monotonic clock since the run
-began, read by the one process that sends everything, so that "returned before" means what it says.
+Each operation is appended as one JSON line when it returns. Times are monotonic seconds since the start of the run.
+One process sends all requests and reads the clock, so the times are comparable.
 
-An operation whose answer never came, or came as "not now", is `unknown`: it may take effect at any time after it was
-invoked, once, or never. Only an answer that settles the matter is anything else.
+An operation with no response, or a "retry later" response, is `unknown`: it may take effect once at any time after
+its invocation, or never. Only a definitive response gives another status.
 """
 
 from __future__ import annotations
@@ -40,10 +40,10 @@ MAX_LINE_CHARS = 1024 * 1024
 
 @dataclass(frozen=True, slots=True)
 class Operation:
-    """One request of one client, and its answer.
+    """One client request and its response.
 
-    `about` is the statement's id in hex, or the record's key. `gateway` is the gateway with its incarnation, as
-    `kz-kgd-gateway-1#3`: one that was started anew remembers nothing. `value` is what a read read.
+    `about` is the statement's id in hex, or the record's key. `gateway` includes the incarnation, as in
+    `kz-kgd-gateway-1#3`, because a restarted gateway has no state. `value` is the result of a read.
     """
 
     kind: str
@@ -69,7 +69,7 @@ _FIELDS = {item.name for item in fields(Operation)}
 
 @dataclass(slots=True)
 class History:
-    """Operations in the order in which they returned; on disk as well when there is a file."""
+    """Operations in the order in which they returned, optionally also written to a file."""
 
     file: IO[str] | None = None
     operations: list[Operation] = field(default_factory=list)

@@ -1,12 +1,12 @@
-"""The clients: what a border does all day, bounded in rate, each operation in the history.
+"""Rate-limited clients that generate typical border traffic and record every operation in the history.
 
-- *lanes*: trucks that cross again and again (`tests.benchmarks.workload`), one statement after the other. A truck sends
-  a statement until the answer settles it, now through one gateway, now through the other, as devices do. Every
-  statement must be accepted, for everything before it was acknowledged.
-- *registrars*: enrol somebody new with every statement, send it once and never again, some through both gateways at
-  the same moment. What became of those that were not answered shows in the archives alone.
-- *readers*: checkpoints, statements, records, proofs (verified offline on arrival) and an event stream from each
-  gateway.
+- *lanes*: trucks that cross repeatedly (`tests.benchmarks.workload`), one statement at a time. Like a device, a
+  truck retries through either gateway until it gets a definitive response. Every statement must be accepted, because
+  all earlier ones were acknowledged.
+- *registrars*: enrol a new participant with every statement and never retry; some statements go to both gateways at
+  once. Only the archives show the fate of those without a response.
+- *readers*: read checkpoints, statements, records, proofs (verified offline on arrival) and each gateway's event
+  stream.
 
 Everything runs in one event loop and reads one monotonic clock.
 """
@@ -90,7 +90,7 @@ def fingerprint(view: Any) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Sent:
-    """A statement that was acknowledged: what readers ask for."""
+    """An acknowledged statement, which readers can request."""
 
     id: str
     raw: bytes
@@ -98,7 +98,7 @@ class Sent:
 
 
 class Load:
-    """Use `prepare`, then `run` until cancelled or `stop`ped. `began_s` is the zero of all times in the history."""
+    """The clients. Call `prepare`, then `run` until cancelled or stopped. The history's times count from `began_s`."""
 
     def __init__(self, cluster: Cluster, history: History, seed: int, rate: float) -> None:
         self._cluster = cluster

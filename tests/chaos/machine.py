@@ -1,10 +1,10 @@
-"""What this machine allows, and entering namespaces that vanish with the process.
+"""Detects the machine's capabilities, and enters namespaces that disappear with the process.
 
-Chaos runs in network, mount and process namespaces of its own (`unshare`): nothing outside is seen, mounted, signalled
-or routed differently, and when it ends, however it ends, the kernel takes away every process, device and mount with it.
+A chaos run has its own network, mount and process namespaces (`unshare`), so it affects nothing outside. However it
+ends, the kernel removes all of its processes, devices and mounts.
 
-`probe` says for each ability whether it is there, and if not, why: the report prints the table, and fault kinds that
-need what is missing are skipped with that reason. Nothing is pretended.
+`probe` reports whether each capability is available and, if not, why. The report prints this table, and faults that
+need a missing capability are skipped with that reason, never faked.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ NETEM: Final = "netem"
 
 @dataclass(frozen=True, slots=True)
 class Ability:
-    """Something that faults may need. `reason` says how it was found, or why it is not there."""
+    """A capability that faults may need. `reason` explains how it was detected, or why it is unavailable."""
 
     name: str
     there: bool

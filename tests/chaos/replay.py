@@ -24,11 +24,11 @@ def _believed(statement: Statement, key: PublicKey) -> None:
 
 
 class _State(dict[str, bytes]):
-    """A dict is all the state that a replay needs."""
+    """An in-memory state for the replay."""
 
 
 class StateHistory:
-    """Every value that any key ever had, with the size from which on it had it."""
+    """Every value of every key, with the log size at which it was set."""
 
     def __init__(self, entries: Sequence[bytes]) -> None:
         replay, state = ContractReplay(), _State()

@@ -1,4 +1,4 @@
-"""The report of a run: Markdown to show, JSON to compute with. Every figure in it was measured in that run."""
+"""Writes a run's report as Markdown and JSON. Every figure in it was measured in that run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""One run: network up, load on, round after round of faults, everything healed, archives exported, history checked."""
+"""One chaos run: start the network and load, inject rounds of faults, heal, export archives and check the history."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ Say = Callable[[str], None]
 
 @dataclass(slots=True)
 class FaultRecord:
-    """What happened with one fault. Times as in the history."""
+    """The record of one injected fault. Times use the history's clock."""
 
     round: int
     kind: str
@@ -54,7 +54,7 @@ class FaultRecord:
 
 @dataclass(slots=True)
 class Outcome:
-    """All that the report says."""
+    """The results of a run, as shown in the report."""
 
     seed: int
     minutes: float

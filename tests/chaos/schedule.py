@@ -1,10 +1,10 @@
-"""Which fault, where, when and for how long: a pure function of the seed and of what the machine allows.
+"""Schedules faults as a pure function of the seed and the machine's capabilities.
 
-The schedule is an endless sequence of rounds. A round is one fault, sometimes two at once, held for a while, healed,
-and followed by a calm in which everything must come back. Victims are drawn by role (`leader`, `follower`, any) and
-resolved when the round begins: who leads is not a matter of the seed. The same seed gives the same rounds.
+The schedule is an endless sequence of rounds. A round injects one or two faults, heals them after a while, and ends
+with a quiet period in which everything must recover. Victims are drawn by role (`leader`, `follower`, any) and
+resolved when the round begins, because the seed does not determine the leader. The same seed gives the same rounds.
 
-Kinds come in bags, shuffled: each kind has had its turn before any has its second, so that a short run shows all.
+Kinds are drawn without replacement: each occurs once before any repeats, so a short run covers them all.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ DOUBLE_PERCENT: Final = 25
 class Kind:
     """A kind of fault.
 
-    `held_s`: shortest and longest time between injecting and healing. `stays_down`: how many validators it takes away
-    at most (0: none). `exclusive`: never together with another, because it takes away what the other needs.
+    `held_s`: the minimum and maximum time from injection to healing. `stays_down`: the most validators that it takes
+    down. `exclusive`: never combined with another fault, because it removes something that the other needs.
     """
 
     name: str
@@ -39,7 +39,7 @@ class Kind:
 
 @dataclass(frozen=True, slots=True)
 class Injection:
-    """One fault of a round. `victim` is a role; `salt` seeds whatever else it has to choose."""
+    """One fault of a round. `victim` is a role; `salt` seeds its other random choices."""
 
     kind: str
     victim: str

@@ -1,14 +1,14 @@
-"""The network between the nodes: a process of its own through which every packet passes.
+"""A user-space network switch: a separate process that forwards every packet between the nodes.
 
-`python -m tests.chaos.switch '<json>'` makes one TUN device for each node, moves it into the node's network namespace,
-and forwards packets between them by their IPv4 destination, each as `tests.chaos.link` says for its direction. This is
-what `tc netem` does, for machines whose kernel is built without it, with two gains: every choice comes from a
-seed, and a partition of one direction is a line of configuration.
+`python -m tests.chaos.switch '<json>'` creates a TUN device for each node, moves it into the node's network
+namespace, and forwards packets by IPv4 destination, applying `tests.chaos.link` to each direction. It replaces `tc
+netem`, which some kernels lack, and has two advantages: every choice comes from a seed, and a one-way partition is
+one line of configuration.
 
-Standard input takes one JSON object a line: `{"links": {"kz-kgd-1>cn-gacc-1": {"blocked": true}}}` replaces all links
-that are not perfect. Each is answered on standard output with what has been counted so far. End of input ends it.
+Standard input takes one JSON object per line: `{"links": {"kz-kgd-1>cn-gacc-1": {"blocked": true}}}` replaces the
+set of faulty links. After each line, the counters are written to standard output. The switch exits at end of input.
 
-The order of packets of one direction is kept as long as nothing delays them, as on a cable.
+Packets in one direction stay in order unless they are delayed.
 """
 
 from __future__ import annotations

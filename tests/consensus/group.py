@@ -41,7 +41,7 @@ def work(node: RawNode, storage: MemoryStorage, taken: Callable[[Ready], None] =
 
 
 class Group:
-    """Logs are empty at first; `settle` lets everybody work until nobody has anything to say."""
+    """A Raft group with initially empty logs. `settle` runs the nodes until no messages remain."""
 
     def __init__(
         self,

@@ -16,7 +16,7 @@ Halves = tuple[Roles, Roles | None]
 
 
 class Unanimous(Roles):
-    """Those who are left of the old voters while a recovery is joint: nothing without any of them."""
+    """The surviving old voters during a joint recovery. A quorum needs all of them."""
 
 
 def roles_of(configuration: Configuration) -> Roles:

@@ -1,4 +1,4 @@
-"""Helpers that `test_recovery` shares with other tests."""
+"""Builds the membership change that recovers an authority's lost validators."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_simulation` shares with other tests."""
+"""Plants a bug in the Raft core, to check that the simulation finds it."""
 
 from __future__ import annotations
 

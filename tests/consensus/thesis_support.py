@@ -1,4 +1,4 @@
-"""Helpers that `test_thesis` shares with other tests."""
+"""Builds Raft nodes with given logs and elects them, for the scenarios of the Raft thesis."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Golden transcripts: commands in, messages and state out, as text that a person can read and argue with.
+"""Golden transcripts: readable text files of commands and the resulting Raft messages and state.
 
-A transcript is a file of blocks. `# ...` is a comment; `> command` is a command, and the lines after it, up to the next
-blank line, are what it said. `run` plays the commands and writes the file again; the test compares.
+A transcript consists of blocks. `# ...` is a comment; `> command` is a command, and the lines up to the next blank
+line are its output. `run` executes the commands and regenerates the text, which the test compares with the file.
 
     python -m tests.consensus.transcript --update     write what is said now into the files, then read the difference
 
@@ -127,7 +127,7 @@ def show_message(message: Message) -> str:
 
 
 class Play:
-    """One transcript being played."""
+    """The state of one transcript while it runs."""
 
     def __init__(self) -> None:
         self.said: list[str] = []

@@ -1,10 +1,10 @@
-"""What a crossing costs now, beside the release before: `python -m tests.contracts.bench_versions`.
+"""Compares the cost of a crossing with the previous release: `python -m tests.contracts.bench_versions`.
 
-`escort` 2 in the program of the release, then 2 and 3 in this one. Each is a process of its own, and they take turns,
-so that all meet the machine in the same moments. Each statement is a block of its own with the encoding of what it
-writes, in time of one core. Signatures are left out: they cost the same. The ratios are those of the medians.
+Measures `escort` 2 in the release, and versions 2 and 3 in this tree. Each runs in its own process, and they
+alternate so that machine load affects all equally. Each statement is its own block, timed in CPU time including the
+encoding of its writes. Signature checks cost the same in all and are omitted. Ratios compare medians.
 
-The release comes from the repository's history; its tree is taken out into a folder that goes again.
+The release is extracted from the repository's history into a temporary folder.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""A day at the border, told line by line: who says what, and where the movement stands then.
+"""Runs scripted border scenarios and checks the movement's state after each line.
 
-A line is event, who, payload, and what comes of it: the state, or the fact for which it is refused. Names are those of
-the corridor of the other contract tests; the movement departs in Kazakhstan.
+A line has the event, the sender, the payload and the expected result: a state, or the fact for which it is rejected.
+Names come from the contract tests' corridor, and the movement departs from Kazakhstan.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Helpers that `test_border_corrections` shares with other tests."""
+"""Builds a groupage movement: three declarations on one truck."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""A small corridor for the contract tests: two authorities, a cast of participants, and a ledger kept in a dict.
+"""A small corridor for the contract tests: two authorities, their participants, and a ledger stored in a dict.
 
-Signatures are checked by a stand-in that compares the key: that real signatures verify is the ledger's to test, and
-`test_execute` runs real ones through the kernel.
+A fake signature check only compares keys. The ledger's tests cover real signatures, and `test_execute` runs real
+ones through the kernel.
 """
 
 from __future__ import annotations
@@ -124,7 +124,7 @@ def make_cn_number(number: int) -> str:
 
 
 class FakeKeyCheck:
-    """Stands in for the signature: the signature bytes of a fake statement are the kid of the key that made it."""
+    """A fake signature check: a fake statement's signature is the kid of its key."""
 
     def __call__(self, statement: Statement, key: PublicKey) -> None:
         if statement.signature != key.kid:
@@ -158,7 +158,7 @@ def fake_statement(
 
 
 class DictState:
-    """The state between blocks. `get` gives new bytes each time, as a store does."""
+    """The state between blocks. Like a store, `get` returns new bytes each time."""
 
     def __init__(self, records: Mapping[str, bytes]) -> None:
         self.records = dict(records)
@@ -187,7 +187,7 @@ def _enrolled(records: Mapping[str, bytes]) -> dict[str, bytes]:
 
 @dataclass
 class Ledger:
-    """Blocks of one statement each, unless `block` is used."""
+    """A test ledger that puts each statement in its own block, unless `block` is used."""
 
     state: DictState
     now_ms: int

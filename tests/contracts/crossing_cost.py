@@ -1,7 +1,7 @@
-"""Crossings of one program under one version of `escort`, as many as standard input asks for, and what each cost.
+"""Runs as many crossings as standard input requests under one version of `escort`, and reports their cost.
 
-Started by `bench_versions`, also in the tree of an earlier release: so it stands alone, and finds the contracts by the
-names of either.
+`bench_versions` also runs this in the tree of an earlier release, so it is self-contained and imports the contracts
+by either release's names.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""A ledger on which real statements are executed and put into real blocks: what certificates are made from.
+"""A ledger that executes real statements in real blocks, from which tests create certificates.
 
-Always the same bytes: keys follow from names, times and identifiers are counted.
+It is deterministic: keys derive from names, and times and identifiers from counters.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ def registrar_of(name: str) -> str:
 
 
 class RealLedger:
-    """Chain, contracts and signatures as they are in service, in memory."""
+    """The production chain, contracts and signatures, in memory."""
 
     def __init__(self, escort: int = 1, contracts: Mapping[str, int] | None = None) -> None:
         """`contracts`: the versions of all of them, if not the first ones."""

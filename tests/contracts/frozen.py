@@ -1,7 +1,7 @@
-"""What a released version of a contract consists of, as lines that people can compare.
+"""Records the definition of each released contract version as comparable lines of text.
 
-`python -m tests.contracts.frozen` writes the record of every version that has none yet: that is how a version is
-released. A record that is there is never written again: what was decided under a version is executed under it for ever.
+To release a version, run `python -m tests.contracts.frozen`, which writes a record for every version without one.
+Existing records are never rewritten, because old statements must always execute under the same rules.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A corridor under governance, for tests: two authorities, a deputy registrar of each, and short ways to propose."""
+"""A test corridor with governance: two authorities, each with a deputy registrar, and helpers for proposals."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def genesis(**parameters: int | str) -> Genesis:
 
 
 class Governed(c.Ledger):
-    """A ledger that can be governed; ids of proposals are given without the side."""
+    """A ledger with governance. Its methods take proposal ids without the side."""
 
     @classmethod
     def begin(cls, **parameters: int | str) -> Governed:

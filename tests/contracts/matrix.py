@@ -1,9 +1,9 @@
-"""Who may do what, as tables written by hand: what `test_matrix` holds the contracts against.
+"""Hand-written permission tables, against which `test_matrix` checks the contracts.
 
-They come from the customs domain and from the decisions on its gaps, not from the contracts. They name for every event
-who may send it, in which states it is taken, and for the states in which the row is there but a fact stands in the way,
-which one (`state@side`: for senders of that side). Everything else is refused, by the first of these that holds: the
-key, the role, the side, the record, the row.
+They derive from customs practice and design decisions, not from the contracts. For every event, they list who may
+send it, the states that accept it, and the states in which a fact blocks an existing transition, with that fact
+(`state@side`: for senders of that side). Everything else is rejected by the first check that fails: key, role, side,
+record, transition.
 """
 
 from __future__ import annotations
@@ -335,7 +335,7 @@ EVERYBODY = tuple(
 
 @dataclass(frozen=True)
 class Table:
-    """What one contract's tables say, looked up in the plainest way."""
+    """A simple lookup in one contract's tables."""
 
     taken: Mapping[str, tuple[tuple[str, str, frozenset[str]], ...]]  # event -> role, side, states
     facts: Mapping[tuple[str, str], Outcome]  # event, state -> what stands in the way

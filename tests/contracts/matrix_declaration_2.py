@@ -1,6 +1,6 @@
-"""The tables of version 2 of `declaration`, written by hand as those of `matrix` are.
+"""Hand-written permission tables for version 2 of `declaration`, like those in `matrix`.
 
-In `exited` a movement has carried goods over that nobody counted: the rule of version 1 holds for them.
+In `exited`, a movement has carried uncounted goods across the border, and the rule of version 1 applies to them.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Helpers that `test_payloads` shares with other tests."""
+"""Valid sample payloads, by statement kind."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A ledger of a few entries over the contract tests' corridor, and what its validators hand out about it."""
+"""A short ledger over the contract tests' corridor, and the proofs that its validators would serve."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ AT_S = c.OPEN_MS // 1000 + 3_600
 
 
 class Proven:
-    """One state, the block record of it as the last of a few entries, and a checkpoint over them."""
+    """A state, a short log that ends with its block record, and a checkpoint of that log."""
 
     def __init__(self, records: Mapping[str, bytes], signers: tuple[str, ...] = SIGNERS) -> None:
         store = MemoryStore()

@@ -1,8 +1,8 @@
-"""A search over everything that people can bring a ledger to: is there a way on from each of it?
+"""Searches all reachable ledger states for dead ends.
 
-Breadth first from one ledger, by every move that is taken, until nothing new is reached. `seen_as` says what of a
-ledger counts: two that are seen alike are one state. A state from which no good end can be reached any more is a dead
-end; it is told with the moves that lead there.
+The search is breadth-first over every accepted move, until no new state is found. `seen_as` abstracts a ledger: two
+ledgers with the same abstraction are one state. A dead end is a state from which no successful end is reachable; it
+is reported with the moves that lead to it.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ L = TypeVar("L", bound=Ledger)
 
 @dataclass(frozen=True)
 class Move:
-    """One statement; `name` is what a way is told with."""
+    """One statement. `name` identifies it in a reported path."""
 
     kind: str
     who: str
@@ -34,7 +34,7 @@ class Move:
 
 @dataclass
 class Reached(Generic[L]):
-    """What was reached: a ledger of each state, the way to it, and where each state leads."""
+    """The search result: a ledger for each state, the path to it, and its successors."""
 
     ledgers: dict[Hashable, L]
     ways: dict[Hashable, tuple[str, ...]]

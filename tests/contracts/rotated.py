@@ -1,4 +1,4 @@
-"""A ledger on which the Kazakh side's log key and CA are replaced, by real contracts, signed by real keys."""
+"""A ledger on which Kazakhstan's log key and CA are rotated, with real contracts and real signatures."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ OVERLAP_S = 60
 
 
 class RotatedWorld(World):
-    """Everything as in the toy world, but for the contracts."""
+    """The toy world with the real contracts."""
 
     def __init__(self) -> None:
         super().__init__(seed="rotated")

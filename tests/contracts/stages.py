@@ -1,4 +1,4 @@
-"""Ledgers that stand in each state of each machine, and for each event a sender and a payload that fit."""
+"""Ledgers in each state of each state machine, and a valid sender and payload for each event."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ EVIDENCE = {"kind": "certificate of exit", "number": "EX-1", "sha256": c.PHOTO}
 
 @dataclass(frozen=True)
 class Event:
-    """Who may send it, as people write it down, and with what."""
+    """An event's permitted senders and a sample payload."""
 
     senders: tuple[str, ...]
     payload: Callable[[Ledger], dict[str, Any]]

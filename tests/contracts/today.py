@@ -1,4 +1,4 @@
-"""A ledger of today: every contract in its newest version, on a day on which the dates in the numbers have come."""
+"""A ledger with the newest version of every contract, at a time after the dates in the sample identifiers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ T = 1_000_000  # grams of a tonne
 
 
 class Today(c.Ledger):
-    """Says the event alone: the subject is the one declaration, unless another is given."""
+    """A ledger whose events apply to one default declaration, unless another subject is given."""
 
     def says(self, who: str, event: str, payload: dict[str, Any] | None = None, ucr: str = c.UCR) -> Outcome:
         return self.send(event if "." in event else f"declaration.{event}", who, ucr, payload or {})

@@ -60,7 +60,7 @@ CBOR = (as_bytes, as_cbor)
 
 @dataclass(frozen=True)
 class Format:
-    """One format, a good file of it, and how such files are read."""
+    """A format, a valid file in it, and its reader."""
 
     name: str
     good: bytes

@@ -29,7 +29,7 @@ Rule = Callable[[bytes], Iterator[tuple[str, bytes]]]
 
 @dataclass(frozen=True, slots=True)
 class Mutation:
-    """One changed file, and what was done to it."""
+    """A mutated file and a description of the mutation."""
 
     name: str
     data: bytes
@@ -198,7 +198,7 @@ def as_text(data: bytes) -> Iterator[tuple[str, bytes]]:
 
 @dataclass(frozen=True, slots=True)
 class Item:
-    """Where one CBOR item stands: its head, all of it, and what is inside it."""
+    """The location of a CBOR item: its head, its full extent, and its children."""
 
     path: str
     major: int

@@ -1,13 +1,13 @@
-"""Fuzz every parser for a while, and say what came of it.
+"""Fuzzes every parser for a given time and reports the results.
 
     python -m tests.fuzz --minutes 60            all targets, each for its share of the time
     python -m tests.fuzz --minutes 2 --only note
     python -m tests.fuzz --again build/fuzz/findings/note/crash-…
 
-Each target runs in a process of its own, since libFuzzer never gives one back; all are forked from one that has loaded
-and instrumented the packages, which takes longer than many a run. What a target learned is kept in `build/fuzz`, and
-the next run begins with it. Exit status 1 if anything was found, and the file that brings it back is named. Where
-atheris is not installed (it has wheels for Linux alone): says so, exit status 0.
+Each target runs in its own process, because libFuzzer never returns. All are forked from a process that has already
+loaded and instrumented the packages, which is slow. Each target's corpus is kept in `build/fuzz` for the next run.
+On a finding, the reproducing file is named and the exit status is 1. If atheris is not installed (it has wheels only
+for Linux), that is reported and the exit status is 0.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _PEAK = re.compile(r"stat::peak_rss_mb:\s*(\d+)")
 
 @dataclass(frozen=True)
 class Row:
-    """What one target's run came to."""
+    """The result of fuzzing one target."""
 
     target: str
     seconds: int

@@ -1,7 +1,7 @@
-"""What is fuzzed: every reader of bytes from outside, with seeds and the errors that it may raise.
+"""The fuzz targets: every parser of untrusted bytes, with its seeds and permitted errors.
 
-A reader may return, or raise one of its `refusals`; anything else is a finding. What it accepts it must write again as
-the very same bytes, where the format has one spelling. Time and memory are libFuzzer's to watch.
+A parser may return or raise one of its `refusals`; anything else is a finding. If the format is canonical, accepted
+input must re-encode to the same bytes. libFuzzer enforces the time and memory limits.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ MAX_STATEMENTS = 64
 
 @dataclass(frozen=True)
 class Target:
-    """One reader."""
+    """One parser to fuzz."""
 
     name: str
     seeds: Callable[[], Iterator[bytes]]
@@ -64,7 +64,7 @@ class Target:
 
 
 class SecondSpelling(Exception):
-    """Bytes were accepted that are not the one spelling of what was read from them."""
+    """A parser accepted a non-canonical encoding."""
 
 
 def _of_format(format_: Format) -> Target:

@@ -1,4 +1,4 @@
-"""Helpers that `test_c2sp_tools` shares with other tests."""
+"""Writes log entries in the C2SP tlog-tiles layout."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_witness` shares with other tests."""
+"""The name and keys of the third-party witness used in interoperability tests."""
 
 from __future__ import annotations
 

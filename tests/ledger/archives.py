@@ -1,4 +1,4 @@
-"""Archives for tests, written straight from a list of entries: what an attacker could hand to an auditor."""
+"""Writes archives directly from a list of entries, so that tests can give an auditor forged ones."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The keys, policies and a small log of two authorities that the tests of the formats share. Always the same bytes."""
+"""Deterministic keys, policies and a small log of two authorities, shared by the format tests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A log whose validators of genesis have all been exchanged, by changes that both registrars signed."""
+"""A log whose genesis validators have all been replaced, through changes that both registrars signed."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ NEW = ("kz-kgd-3", "kz-kgd-4", "cn-gacc-3", "cn-gacc-4")
 
 @dataclass
 class Exchanged:
-    """First CN's machines are exchanged, then KZ's; `changes` are the notes of it."""
+    """A log that replaces CN's validators, then KZ's. `changes` are the signed notes."""
 
     world: World = field(default_factory=World)
     changes: list[bytes] = field(default_factory=list)

@@ -1,4 +1,4 @@
-"""Helpers that `test_formats_document` shares with other tests."""
+"""Builds the example records, receipts and proofs shown in docs/formats.md."""
 
 from __future__ import annotations
 

@@ -33,7 +33,7 @@ DAY_MS = 24 * 3600 * 1000
 
 @dataclass(frozen=True)
 class Keys:
-    """Who signs in one period: a validator and the log key of each authority."""
+    """The signers of one period: a validator and the log key of each authority."""
 
     validators: dict[str, NoteSigner]
     logs: tuple[NoteSigner, ...]
@@ -48,7 +48,7 @@ class Document:
 
 
 class Periods:
-    """Has a movement under way. Every method that changes keys also extends the key history."""
+    """A ledger with a movement under way. Every method that changes keys also extends the key history."""
 
     def __init__(self, truck: str = "", after_ms: int = 1000) -> None:
         self.book = crossed("start")

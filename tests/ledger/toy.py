@@ -83,7 +83,7 @@ class ToyBlock:
 
 
 class World:
-    """Keys, a chain, and what grows it; everything follows from ``seed`` so that a failing test is the same again."""
+    """Keys, a chain, and methods that append to it. Everything derives from ``seed``, so failures are reproducible."""
 
     def __init__(self, store: Store | None = None, seed: str = "toy") -> None:
         self._seed = seed

@@ -1,4 +1,4 @@
-"""Check the model: that it holds, that its invariants bite, and that the implementation is a behaviour of it.
+"""Checks the model's invariants, that they detect planted bugs, and that the implementation conforms to the model.
 
     python -m tests.model                  small networks and larger ones: minutes
     python -m tests.model --small          what CI runs
@@ -6,12 +6,12 @@
     python -m tests.model --only "joint"   one of them, with TLC's own words
     python -m tests.model --limit 600      each for at most so many seconds
 
-A check that is not done by its limit is cut: what it saw until then held, and how far it came is said. That is enough
-for the largest networks (`--full`) alone; any other has to come to its end, and a violation has to be found.
+A check that reaches its time limit is stopped, and reports how far it got without a violation. That is acceptable
+only for the largest networks (`--full`). Every other check must finish, and every planted violation must be found.
 
-What came out is kept in `build/model` for as long as the modules that it is of stay as they are, so that the tables of
-`--write` may come from several runs. Exit status 1 if anything is not as it has to be. Where there is no Java or no
-checker: says so, exit status 0.
+Results are cached in `build/model` until their modules change, so the tables of `--write` may combine several runs.
+The exit status is 1 if any result is unexpected. If Java or the checker is missing, that is reported and the exit
+status is 0.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ BEGIN, END = "<!-- model: written by `make model` -->", "<!-- end of model -->"
 
 @dataclass(frozen=True)
 class Row:
-    """One check: what was to come out, and what did."""
+    """One check, with its expected and actual results."""
 
     section: str
     name: str

@@ -12,7 +12,7 @@ INVARIANTS = ("OnlyWhatWasFinal", "NobodyStaysAway")
 
 @dataclass(frozen=True)
 class Absence:
-    """`finds`: the invariant that has to be found violated; none where all have to hold."""
+    """One model instance. `finds` is the invariant that must be violated, or none if all must be true."""
 
     name: str
     shows: str

@@ -41,7 +41,7 @@ HOLDS, VIOLATED = 0, 12
 
 
 class Unavailable(Exception):
-    """The model cannot be checked here, and why."""
+    """The model checker cannot run on this machine. The message gives the reason."""
 
 
 class CheckFailed(Exception):
@@ -50,9 +50,10 @@ class CheckFailed(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """What TLC found. `violated` is the name of the invariant, None if all hold in every state that was looked at.
+    """The result of a TLC run.
 
-    Those are all within the bounds, unless it was `cut`: then all that take fewer than `depth` steps, and some more.
+    `violated` names the violated invariant, or is None if all were true in every explored state. All states within
+    the bounds were explored, unless the run was `cut`: then at least those reachable in fewer than `depth` steps.
     """
 
     violated: str | None

@@ -30,7 +30,7 @@ AGAINST_LIARS = ("HonestNeverContradict", "ExecutedStays", "ConfigurationsKeepBo
 
 @dataclass(frozen=True)
 class Instance:
-    """Names are words in a string. `k..` are validators of one authority, `c..` of the other, `w..` witnesses."""
+    """A model instance. Names are space-separated: `k..` and `c..` are each authority's validators, `w..` witnesses."""
 
     name: str
     nodes: str
@@ -57,11 +57,11 @@ class Instance:
 
 @dataclass(frozen=True)
 class Scenario:
-    """Where to look for a violation that would take hours to come upon. Nothing that has to hold is checked like this.
+    """Narrows the search for a violation that would otherwise take hours to find.
 
-    What is found among fewer behaviours is a behaviour all the same. `elections`: of each term, who campaigns and whose
-    votes count. `deaf`: machines that follow nobody. `longest`: machines that hear no more than so many entries. And
-    nobody executes, for what is looked for is seen before that.
+    It is never used for checks that must pass. A violation found among fewer behaviours is still real. `elections`:
+    each term's candidate and voters. `deaf`: nodes that follow no leader. `longest`: nodes that receive only a
+    limited number of entries. No node executes entries, because the violation appears before execution.
     """
 
     elections: tuple[tuple[str, str], ...]
@@ -71,7 +71,7 @@ class Scenario:
 
 @dataclass(frozen=True)
 class Planted:
-    """`finds`: the invariants one of which TLC has to find violated."""
+    """An instance with a planted bug. TLC must find a violation of one of the invariants in `finds`."""
 
     name: str
     instance: Instance

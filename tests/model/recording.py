@@ -26,12 +26,12 @@ Line = dict[str, Any]
 
 
 class Unexplained(Exception):
-    """The core changed in a way for which there is no line."""
+    """The core's state changed in a way that no trace line describes."""
 
 
 @dataclass(frozen=True)
 class Seen:
-    """What a line says of a machine after it."""
+    """A node's state after a step, as recorded in the trace."""
 
     term: int = 0
     vote: str = NOBODY

@@ -20,7 +20,11 @@ INVARIANTS = (
 
 @dataclass(frozen=True)
 class Recovery:
-    """`lost`, `left`, `new`: the machines; `witness` is left too. `asks`: as `1 k1`; everybody at any time if empty."""
+    """A recovery instance. `lost`, `left` and `new` list the nodes; `witness` also survives.
+
+    `asks` fixes the term and candidate of each campaign, as in `1 k1`. If it is empty, any node may campaign at any
+    time.
+    """
 
     name: str
     shows: str

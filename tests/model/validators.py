@@ -35,7 +35,7 @@ Line = dict[str, Any]
 
 @dataclass
 class Recording:
-    """`lines` of a run; `table`: the entries that they name by number, from 1 on; `genesis`: constants of the model."""
+    """A run's trace `lines`, the `table` of entries that they number from 1, and the model's `genesis` constants."""
 
     genesis: dict[str, Any] = field(default_factory=dict)
     table: list[dict[str, Any]] = field(default_factory=list)
@@ -50,7 +50,7 @@ class Recording:
 
 
 class Recorder:
-    """Sees what the oracle sees, before it judges; it judges nothing itself."""
+    """Records the oracle's observations before the oracle checks them. It checks nothing itself."""
 
     def __init__(self, simulation: Simulation, recording: Recording, most: int) -> None:
         self._simulation = simulation

@@ -22,7 +22,7 @@ NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2")
 
 
 class Attester:
-    """One validator's ledger, with a movement on its way, and what it attests."""
+    """One validator's ledger, with a movement under way, and its attestations."""
 
     def __init__(self, name: str, network: Network) -> None:
         self.name = name
@@ -74,7 +74,7 @@ class Attester:
 
 
 class Network:
-    """All of them. `tamper` may alter or swallow (None) what one says to another."""
+    """The four validators. `tamper` may alter a message between them, or drop it by returning None."""
 
     def __init__(self, movement: str = "started") -> None:
         self.world = World(c.OPEN_MS + 3_600_000)

@@ -1,4 +1,4 @@
-"""Helpers that `test_cli` shares with other tests."""
+"""Runs the command line in this process, or in a subprocess where the optional extras cannot be imported."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_client_page` shares with other tests."""
+"""Extracts the runnable examples from the client manual and starts the movement that they need."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_documented_commands` shares with other tests."""
+"""Extracts commands from the manual, and starts the nodes on which tests run them."""
 
 from __future__ import annotations
 

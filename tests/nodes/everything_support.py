@@ -1,4 +1,4 @@
-"""Helpers that `test_everything` shares with other tests."""
+"""Runs the demo's scenarios against the contracts in simulated time."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ STEP_MS = 1_000
 
 
 class Playing:
-    """Plays one story after the other on the contracts, in a time of its own: whoever waits is waited for."""
+    """Runs scenarios one after another against the contracts, advancing a simulated clock for each wait."""
 
     def __init__(self, scenario: Scenario) -> None:
         self.keys: dict[str, PrivateKey] = make_keys(scenario)

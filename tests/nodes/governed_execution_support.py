@@ -1,4 +1,4 @@
-"""Helpers that `test_governed_execution` shares with other tests."""
+"""A network with governance enabled, for tests of executing governed changes."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ KZ, CN = "kz-kgd/registrar", "cn-gacc/registrar"
 
 
 class Governed:
-    """A world with governance from the start, `registry` in version 1, and an order that a test writes."""
+    """A network with governance from genesis, `registry` version 1, and a Raft log that the test writes."""
 
     def __init__(self) -> None:
         self.world = World()

@@ -1,4 +1,4 @@
-"""Helpers that `test_lane_config` shares with other tests."""
+"""A sample lane configuration and a helper that writes it to a file."""
 
 from __future__ import annotations
 

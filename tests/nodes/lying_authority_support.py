@@ -1,4 +1,4 @@
-"""Helpers that `test_lying_authority` shares with other tests."""
+"""Fake rosters and keys for tests in which one authority is dishonest."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class _Beginning:
 
 
 class _Members:
-    """A roster after a change: a third validator of the first authority has a vote."""
+    """A roster after a change that made a third validator of the first authority a voter."""
 
     def __init__(self) -> None:
         genesis = MembershipRegister.of_genesis(WORLD.genesis)

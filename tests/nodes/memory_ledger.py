@@ -57,7 +57,7 @@ def make_genesis(scenario: Scenario, keys: dict[str, PrivateKey]) -> Genesis:
 
 
 class MemoryLedger:
-    """One side's door to it is a `Door`; all doors lead to the same state."""
+    """The shared ledger state. Each side accesses it through a `Door`."""
 
     def __init__(self, genesis: Genesis) -> None:
         self.state: dict[str, bytes] = dict(genesis_state(genesis))
@@ -98,7 +98,7 @@ class MemoryLedger:
 
 
 class Door:
-    """A post office in memory. Now and then the answer is lost after the statement was taken."""
+    """One side's in-memory connection to the ledger. It occasionally loses the response to an accepted statement."""
 
     def __init__(self, ledger: MemoryLedger) -> None:
         self._ledger = ledger

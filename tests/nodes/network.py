@@ -106,7 +106,7 @@ def make_network(directory: Path, **options: Any) -> Processes:
 
 
 class Client:
-    """One validator as its authority's gateway sees it."""
+    """A client for one validator, acting as its authority's gateway."""
 
     def __init__(self, network: Network, name: str, *, as_gateway: str | None = None) -> None:
         self.validator = next(each for each in network.validators if each.name == name)
@@ -223,7 +223,7 @@ async def all_final(network: Network, name: str, ids: Sequence[bytes], *, timeou
 
 
 class Signer:
-    """The registrar of an authority, enrolling trucks: each a statement that the contracts accept once."""
+    """An authority's registrar. It signs truck enrolments, each of which the contracts accept once."""
 
     def __init__(self, network: Network, authority: str = "kz-kgd") -> None:
         entry = next(each for each in network.authorities if each.name == authority)

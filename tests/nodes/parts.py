@@ -20,7 +20,7 @@ COUNTRIES = {"kz-kgd": "KZ", "cn-gacc": "CN", "kg-gts": "KG"}
 
 
 class Side:
-    """An authority: its part, and all keys with which it signs one."""
+    """An authority's part and all the keys that sign it."""
 
     def __init__(self, name: str, country: str, host: str, validators: int = 2) -> None:
         keys = AuthorityKeys.generate(name, country, validators)

@@ -1,4 +1,4 @@
-"""Helpers that `test_privacy_page` shares with other tests."""
+"""A sample declaration and command helpers for tests of the manual's privacy page."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_processes` shares with other tests."""
+"""Submits statements to validator processes, retrying until they are accepted."""
 
 from __future__ import annotations
 

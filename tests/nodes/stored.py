@@ -22,7 +22,7 @@ NETWORK = bytes(32)
 
 
 class Stored:
-    """Opens what is in a folder as a validator does, makes it grow, and closes it."""
+    """Opens a data folder as a validator does, appends to it, and closes it."""
 
     def __init__(self, data: Path, world: World, open_store: Callable[[Path], Store] = open_checksummed) -> None:
         from comity.consensus import Configuration, Membership

@@ -26,7 +26,7 @@ Line = tuple[str, str, str, dict[str, Any]]  # kind, subject, who, payload
 
 @dataclass(frozen=True)
 class Story:
-    """Where it stands at the height, what was said before and after, and how its record ends."""
+    """A scenario: its state at the upgrade height, its statements before and after, and its final state."""
 
     stands: str
     contract: str

@@ -1,4 +1,4 @@
-"""Helpers that `test_validator` shares with other tests."""
+"""Creates a validator from a test network's configuration files."""
 
 from __future__ import annotations
 

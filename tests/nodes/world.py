@@ -1,4 +1,4 @@
-"""A genesis with all its private keys in memory, for tests that play validators against each other."""
+"""A genesis with all its private keys in memory, for tests of interactions between validators."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ AUTHORITIES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))
 
 
 class HandClock:
-    """A wall clock that goes only when told, beside the real one that tells how long something took."""
+    """A wall clock that advances only on request, combined with the real clock for measuring durations."""
 
     def __init__(self, now_ms: int) -> None:
         self.time_ms = now_ms
@@ -107,7 +107,7 @@ class World:
 
 
 class Node:
-    """The part of a validator that executes and signs, over a store that a test can take away and give back."""
+    """The executing and signing part of a validator, over a store that a test can detach and reattach."""
 
     def __init__(self, world: World, name: str, store: Store, clock: HandClock) -> None:
         self.world = world

@@ -45,7 +45,7 @@ VOTE = "one vote a term"
 
 @dataclass(frozen=True)
 class Bug:
-    """`seeds`: found within so many. `invariants`: any of these is the finder. `options`: of the simulation."""
+    """A planted bug. One of `invariants` must detect it within `seeds` seeds. `options` configure the simulation."""
 
     name: str
     patches: Callable[[], list[Patch]]

@@ -21,7 +21,7 @@ RETRY_US = (100 * MS, 800 * MS)
 
 @dataclass
 class Errand:
-    """One statement that somebody wants in the ledger, or wants to see refused."""
+    """A statement that a client submits, expecting either acceptance or refusal."""
 
     raw: bytes
     statement: Statement | None

@@ -84,7 +84,7 @@ def _certificate(name: str, authority: str, issuer: str, key: Ed25519PrivateKey,
 
 @dataclass
 class Corridor:
-    """One network: `validators` maps each of the genesis record to its party, `parties` those that may join as well."""
+    """One network. `validators` maps each genesis validator to its party; `parties` also covers those that may join."""
 
     shape: str
     validators: dict[str, str]

@@ -34,7 +34,7 @@ YOUNG_WRITES = 8
 
 
 class Model(Protocol):
-    """What is kept beside the bytes of a batch by whoever checks: told when the batch is there, and when it is lost."""
+    """A checker's model of a batch. It is notified when the batch is stored and when it is lost."""
 
     def applied(self) -> None: ...
 
@@ -43,7 +43,7 @@ class Model(Protocol):
 
 @dataclass
 class _Unsynced:
-    """How to take a batch back."""
+    """The data needed to revert an unsynced batch."""
 
     before: dict[bytes, bytes | None]
     model: Model | None
@@ -145,7 +145,7 @@ class Platter:
 
 @dataclass
 class Disk:
-    """All that a node keeps. Outlives its starts."""
+    """All of a node's persistent data. It survives restarts."""
 
     node: str
     rng: random.Random
@@ -209,7 +209,7 @@ class Disk:
 
 
 class SimulatedStore:
-    """A `Store` in the hands of one start of a node. Of no use once that start is over."""
+    """A `Store` for one run of a node. It is unusable after that run ends."""
 
     def __init__(
         self,
@@ -301,7 +301,7 @@ class SimulatedStore:
 
 
 class _View(MemoryStore):
-    """What a store held at one moment."""
+    """A point-in-time snapshot of a store."""
 
     def __init__(self, values: dict[bytes, bytes], alive: Callable[[], bool]) -> None:
         super().__init__()
@@ -318,7 +318,7 @@ class _View(MemoryStore):
 
 
 class SimulatedFiles(DataFiles):
-    """The files of a node's data folder in memory; what its configuration names is read as it is."""
+    """An in-memory data folder. Files named in the node's configuration are read from the real file system."""
 
     def __init__(self, disk: Disk, data: Path, alive: Callable[[], bool], crash: Callable[[], None]) -> None:
         self._disk = disk

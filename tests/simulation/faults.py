@@ -43,7 +43,7 @@ KINDS = (
 
 @dataclass(frozen=True)
 class Season:
-    """A time in which one sort of trouble prevails: `kinds` instead of `KINDS`, `tuning` of every validator."""
+    """A period dominated by one class of fault. `kinds` replaces `KINDS`; `tuning` applies to every validator."""
 
     kinds: tuple[str, ...]
     climate: Weather

@@ -28,7 +28,7 @@ RECONNECT_US = (50 * MS, 1500 * MS)
 
 @dataclass
 class Weather:
-    """How the network is while it is bad."""
+    """The network's fault rates while it is degraded."""
 
     drop: float = 0.0
     double: float = 0.0
@@ -51,7 +51,7 @@ class Weather:
 
 
 class Links:
-    """Who can reach whom."""
+    """The connectivity between nodes."""
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -225,7 +225,7 @@ def _unaltered(piece: peer_pb2.FetchPiece) -> peer_pb2.FetchPiece:
 
 
 class SimulatedTransport:
-    """What `nodes.transport.peers.PeerTransport` is to a validator."""
+    """A simulated replacement for `nodes.transport.peers.PeerTransport`."""
 
     def __init__(
         self,

@@ -24,7 +24,7 @@ BEHIND = 0.5
 
 
 class Loss:
-    """`burnt`: the machines that are gone, once it has happened."""
+    """The loss of an authority's machines. `burnt` lists them once it has happened."""
 
     def __init__(
         self, world: World, links: Links, oracle: Oracle, nodes: dict[str, Node], operators: Operators

@@ -32,7 +32,7 @@ class Step:
 
 @dataclass(frozen=True)
 class SignedChange:
-    """What an entry says: `note` is empty in one that leaves a joint configuration, and only there."""
+    """A decoded membership entry. `note` is empty exactly if the entry leaves a joint configuration."""
 
     steps: tuple[Step, ...]
     note: bytes
@@ -69,7 +69,7 @@ def read_change(data: bytes) -> SignedChange:
 
 @dataclass(frozen=True)
 class Members:
-    """One configuration. `parties`: whose each member is; `roles`: voter, witness or observer."""
+    """One configuration. `parties`: each member's party; `roles`: voter, witness or observer."""
 
     roles: Mapping[str, str]
     parties: Mapping[str, str]
@@ -107,7 +107,7 @@ class Members:
 
 @dataclass(frozen=True)
 class InForce:
-    """A configuration, and while a change is joint the one that is being left: then both have a say."""
+    """The current configuration and, during a joint change, the outgoing one. Decisions then need both."""
 
     incoming: Members
     outgoing: Members | None = None
@@ -191,7 +191,7 @@ Key = tuple[int, int, bytes]
 
 @dataclass
 class Ordered:
-    """The changes that were seen in any log, and those of them that are committed, in their order."""
+    """The changes seen in any log, and the committed ones in log order."""
 
     genesis: Genesis
     parties: Mapping[str, str]

@@ -85,7 +85,7 @@ class _Server:
 
 
 class Caller:
-    """What a gRPC servicer asks of the context of a call."""
+    """A minimal fake of the gRPC call context."""
 
     def __init__(self, pem: bytes) -> None:
         self._pem = pem
@@ -103,11 +103,11 @@ class Caller:
 
 
 class NotNow(Exception):
-    """The validator cannot answer at the moment: to be asked again, or somebody else."""
+    """The validator is temporarily unavailable: retry, or use another one."""
 
 
 class Node:
-    """`validator` is there while it runs. `exit_code` is that of the last start that ended by itself."""
+    """A simulated node. `validator` is set while it runs; `exit_code` is from the last run that exited by itself."""
 
     def __init__(self, world: World, links: Links, corridor: Corridor, config: ValidatorConfig) -> None:
         self.world = world

@@ -33,7 +33,7 @@ NOT_LOST = "not_lost"
 
 
 class Operators:
-    """`pace_us`: how long they wait between two visits. They stop beginning changes when told to `finish`."""
+    """The simulated operators. They wait `pace_us` between actions, and start no new change after `finish`."""
 
     def __init__(
         self, world: World, corridor: Corridor, oracle: Oracle, nodes: dict[str, Node], *, pace_us: int

@@ -57,7 +57,7 @@ class Answer:
 
 
 class Oracle:
-    """`watching` installs the hooks; then the simulation runs; then `conclude`."""
+    """Checks the invariants. Install its hooks with `watching`, run the simulation, then call `conclude`."""
 
     def __init__(self, world: World, corridor: Corridor, nodes: dict[str, Node]) -> None:
         self.world = world

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 @dataclass
 class OrderLog:
-    """What a node's order holds, and how much of it is on the disk for good."""
+    """The entries of a node's Raft log, and how many of them are durable."""
 
     entries: dict[int, tuple[int, bytes]] = field(default_factory=dict)
     last: int = 0
@@ -34,7 +34,7 @@ class OrderLog:
 
 
 class OrderBatch:
-    """One write of the order: the model that goes with its bytes."""
+    """The model of one write to the Raft log."""
 
     def __init__(self, oracle: Oracle, node: Node, hard: HardState | None, entries: Any) -> None:
         self._oracle = oracle

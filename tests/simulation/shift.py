@@ -34,7 +34,7 @@ TOLD = (2, 4, 8)
 
 
 class Teller:
-    """Signs the lines of one story. `say` makes one, the same in every run."""
+    """Signs the statements of one workflow. `say` creates one deterministically."""
 
     def __init__(self, corridor: Corridor, name: str, number: int) -> None:
         self._corridor = corridor

@@ -55,7 +55,7 @@ def validators_have_changed(since: str) -> bool:
 
 @dataclass(frozen=True)
 class Choice:
-    """What of every run is not left to its seed."""
+    """The settings that are fixed for every run instead of drawn from its seed."""
 
     short: bool = False
     season: str | None = None
@@ -84,7 +84,7 @@ class Failure:
 
 @dataclass
 class Tally:
-    """What a soak has to show. `first` and `next`: its seeds, and where another one goes on."""
+    """The results of a soak test. `first` is its first seed, and `next` the seed at which to continue."""
 
     commit: str
     first: int
@@ -211,7 +211,7 @@ def try_again(tally: Tally, choice: Choice) -> None:
 
 
 class _Pool:
-    """Processes that run seeds. One that dies takes its seed with it, and no other."""
+    """Worker processes that run seeds. If a worker dies, only its current seed is affected."""
 
     def __init__(self, processes: int, choice: Choice) -> None:
         self._processes, self._choice = processes, choice

@@ -1,7 +1,6 @@
-"""Where the judge looks on: every write of the order, every execution and every final note of every node.
+"""Hooks that report every node's Raft log writes, executions and final notes to the oracle.
 
-The code under test is wrapped, not changed: what it was given it gets, what it returns is returned, and in between the
-oracle is told.
+The hooks wrap the code under test without changing its arguments or results.
 """
 
 from __future__ import annotations

@@ -1,12 +1,12 @@
-"""Virtual time, and the event loops of the simulated nodes: nothing here happens but what a seed decides.
+"""Virtual time and the event loops of the simulated nodes. The seed determines everything that happens.
 
-`World` holds one queue of what is to happen when, in microseconds. Every start of a node gets a `NodeLoop`, an asyncio
-event loop of its own, as every real validator is a process of its own: within one loop callbacks run in the order
-that asyncio promises; between loops, timers and messages any order is possible, and the seed picks one. A loop has a
-clock that may drift and stand still; a node whose disk is slow is late with everything else it has to do, as in truth.
+`World` has one queue of events, timed in microseconds. Each run of a node gets its own asyncio event loop, a
+`NodeLoop`, just as each real validator is its own process. Within a loop, callbacks run in the order that asyncio
+guarantees; between loops, timers and messages, the seed picks the order. A loop's clock may drift or pause, and a
+slow disk delays all of a node's other work, as in reality.
 
-A thread pool is a `SimulatedExecutor`: a job runs whole at a later moment, so threads interleave between jobs. Who
-waits for a job that has not run yet makes it run.
+`SimulatedExecutor` replaces thread pools. A job runs atomically at a later time, so threads interleave only between
+jobs. Waiting for a pending job runs it.
 """
 
 from __future__ import annotations
@@ -31,11 +31,11 @@ T = TypeVar("T")
 
 
 class Crash(BaseException):
-    """The power of this node is gone. Not an `Exception`: nothing in a validator may catch it and go on."""
+    """The node lost power. This is not an `Exception`, so that no validator code catches it and continues."""
 
 
 class Violation(AssertionError):
-    """An invariant does not hold. `invariant` is its name."""
+    """An invariant was violated. `invariant` is its name."""
 
     def __init__(self, invariant: str, detail: str) -> None:
         # Both, as they came: a violation that was found in another process is made again from these.
@@ -47,7 +47,7 @@ class Violation(AssertionError):
 
 
 class World:
-    """Time, chance, and the trace of everything that happened."""
+    """Virtual time, the source of randomness, and the trace of all events."""
 
     def __init__(self, seed: int) -> None:
         self.seed = seed
@@ -110,7 +110,7 @@ class World:
 
 
 class NodeLoop(asyncio.AbstractEventLoop):
-    """The event loop of one start of one node. Dead once the node crashed: nothing of it runs any more."""
+    """The event loop of one run of a node. It runs nothing after the node has crashed."""
 
     def __init__(self, world: World, name: str, *, drift: float) -> None:
         self.world = world
@@ -223,7 +223,7 @@ class NodeLoop(asyncio.AbstractEventLoop):
 
 
 class _Job(concurrent.futures.Future[Any]):
-    """What a pool was given to do. Waiting for it means that its thread gets to it meanwhile."""
+    """A job submitted to a pool. Waiting for it runs it."""
 
     def __init__(self, pool: SimulatedExecutor, work: Callable[[], Any]) -> None:
         super().__init__()
@@ -239,7 +239,7 @@ class _Job(concurrent.futures.Future[Any]):
 
 
 class SimulatedExecutor(concurrent.futures.Executor):
-    """A pool of threads that are not there. Jobs begin in the order in which they came."""
+    """A simulated thread pool. Jobs start in the order of submission."""
 
     def __init__(self, loop: NodeLoop, threads: int) -> None:
         self._loop = loop

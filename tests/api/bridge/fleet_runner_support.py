@@ -1,4 +1,4 @@
-"""Helpers that `test_fleet_runner` shares with other tests."""
+"""Publishes MQTT messages to a test broker and waits until it has acknowledged them."""
 
 from __future__ import annotations
 

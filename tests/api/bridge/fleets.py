@@ -1,4 +1,4 @@
-"""A fleet with made-up trucks, a gateway that is a list, and a real broker where mosquitto is installed."""
+"""A test fleet with synthetic trucks, an in-memory gateway, and a real broker if mosquitto is installed."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class Answer:
 
 @dataclass
 class Gateway:
-    """Takes every statement once, by its id, and says that it is final. `away`: it answers nobody."""
+    """A fake gateway that deduplicates statements by id and reports them final. `away` makes it unavailable."""
 
     log: dict[bytes, Statement] = field(default_factory=dict)
     attachments: list[bytes] = field(default_factory=list)
@@ -98,7 +98,7 @@ def vehicle(number: int) -> SyntheticVehicle:
 
 
 class Parts:
-    """Inbox, fleet and devices over one folder, as one process has them."""
+    """The inbox, fleet and devices of one bridge process, sharing one folder."""
 
     def __init__(self, folder: Path, trucks: int = 1) -> None:
         self.told: list[str] = []
@@ -137,7 +137,7 @@ def free_port() -> int:
 
 
 class Mosquitto:
-    """The broker of Debian's package, with a session store of its own."""
+    """A mosquitto broker with its own session store."""
 
     def __init__(self, folder: Path) -> None:
         program = mosquitto_program()

@@ -1,4 +1,4 @@
-"""Helpers that `test_jt808_and_seals` shares with other tests."""
+"""A sample fleet bridge configuration for the JT/T 808 and electronic seal tests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_lane` shares with other tests."""
+"""A gate lane for tests, with fake readers, a fake barrier and a fake gateway."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class Answer:
 
 @dataclass
 class Link:
-    """A gateway before a ledger whose contracts execute what is submitted."""
+    """A fake gateway whose ledger executes submitted statements with the real contracts."""
 
     ledger: c.Ledger
     away: bool = False
@@ -125,7 +125,7 @@ class Barrier:
 
 
 class Gate:
-    """A lane with its devices, on a folder that outlives it."""
+    """A lane and its devices. Its folder survives a restart."""
 
     def __init__(self, folder: Path, link: Link, signs: tuple[str, ...], who: str = GATE, **rules: Any) -> None:
         self.folder, self.link, self.who = folder, link, who

@@ -1,4 +1,4 @@
-"""Helpers that `test_http` shares with other tests."""
+"""Provides the signer for tests of the HTTP client."""
 
 from __future__ import annotations
 

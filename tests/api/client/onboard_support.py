@@ -1,4 +1,4 @@
-"""Helpers that `test_onboard` shares with other tests."""
+"""Simulates a power cut at a chosen disk sync."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_outbox` shares with other tests."""
+"""Simulates a full disk by limiting the size of files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_document` shares with other tests."""
+"""JSON Schemas and movement scenarios for the EPCIS document tests."""
 
 from __future__ import annotations
 

@@ -1,8 +1,7 @@
-"""What EPCIS 2.0 asks of the documents that we write, in a schema of our own: where GS1's is not at hand, this is held.
+"""Our own JSON Schema for the EPCIS 2.0 documents that we write, used when GS1's schema is unavailable.
 
-Not a copy and not a replacement: it knows the four types of events that a movement is told in and the fields that they
-have there, and asks at least as much of them as GS1's schema does. `test_document` holds the two against each other
-wherever GS1's is there.
+It is neither a copy nor a replacement. It covers the four event types that describe a movement and their fields, and
+is at least as strict about them as GS1's schema. `test_document` compares the two when GS1's is available.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Model-written R.055 files, and short ways to import and export them."""
+"""Model-written R.055 files, and helpers to import and export them."""
 
 import datetime
 import functools

@@ -1,4 +1,4 @@
-"""Helpers that `test_attachments_http` shares with other tests."""
+"""Envelope keys, sample attachments and an upload helper for tests of the attachment routes."""
 
 from __future__ import annotations
 

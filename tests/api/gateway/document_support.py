@@ -1,4 +1,4 @@
-"""Gateways of both authorities over one stand-in ledger, and declarations with sealed fields and documents on it."""
+"""Both authorities' gateways over one fake ledger, and declarations with sealed fields and documents."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_erasures_http` shares with other tests."""
+"""Participants, erasure statements and stored files for tests of the erasure routes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_reference_tables` shares with other tests."""
+"""Sample UN/LOCODE and HS tables, and a declaration to check against them."""
 
 from __future__ import annotations
 

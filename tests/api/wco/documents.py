@@ -1,4 +1,4 @@
-"""A small WCO declaration of our own: grain from Kazakhstan to China, which tests take apart and put together wrong."""
+"""A small sample WCO declaration (grain from Kazakhstan to China) that tests modify to make invalid ones."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_importer` shares with other tests."""
+"""Builds WCO declarations with many goods items."""
 
 from __future__ import annotations
 

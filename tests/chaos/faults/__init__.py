@@ -24,7 +24,7 @@ Inject = Callable[[Hands, str, random.Random], Held]
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """A kind, how it is done, what it needs of the machine, and how it is described in the table."""
+    """A kind of fault, with its injector, its requirements and its description."""
 
     kind: Kind
     inject: Inject

@@ -1,4 +1,4 @@
-"""Disks: full, slow, read-only, dead, and what a power cut leaves. `tests.chaos.disks` says how each is done."""
+"""Disk faults: full, slow, read-only, failed, and power cuts. `tests.chaos.disks` implements them."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ ENDS_WITHIN_S: Final = 3.0
 
 @dataclass(slots=True)
 class Held:
-    """A fault that is in place."""
+    """An active fault."""
 
     what: str
     touched: tuple[str, ...]
@@ -33,7 +33,7 @@ class Held:
 
 
 class Hands:
-    """What faults work with: the cluster, and the links that more than one fault may have changed."""
+    """The context of a fault: the cluster, and the links that several faults may have changed."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster

@@ -1,4 +1,4 @@
-"""The network: cut in both directions or one, slow, lossy, out of order. Every packet passes through the switch."""
+"""Network faults: one-way and two-way partitions, delay, loss and reordering, applied by the switch."""
 
 from __future__ import annotations
 

@@ -51,7 +51,7 @@ SPARES = ((), (), ("kz-8",), ("kz-8", "cn-8"), ("cn-8", "witness-8"), ("kz-8", "
 
 @dataclass(frozen=True)
 class Weather:
-    """How bad it is. Drawn from the seed, so that many seeds see many kinds of trouble."""
+    """The fault rates of a run, drawn from the seed so that different seeds cover different faults."""
 
     drop: float
     double: float

@@ -29,7 +29,7 @@ from tests.consensus import oracle
 
 
 class Violation(AssertionError):
-    """An invariant does not hold."""
+    """An invariant was violated."""
 
 
 @dataclass

@@ -1,4 +1,4 @@
-"""Helpers that `test_extra_cosigners` shares with other tests."""
+"""Builds governance proposals for extra cosigners, and advances the ledger until one is in force."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_schema` shares with other tests."""
+"""Sample schemas for tests of payload validation."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_v1` shares with other tests."""
+"""Certificate numbers, participants and payloads for tests of the phytosanitary contract."""
 
 from __future__ import annotations
 

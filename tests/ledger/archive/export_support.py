@@ -1,4 +1,4 @@
-"""Helpers that `test_export` shares with other tests."""
+"""Collects the files of an exported archive for comparison."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Logs that lie, each in one way, and the evidence that they leave."""
+"""Logs that each misbehave in one way, and the resulting evidence bundles."""
 
 from __future__ import annotations
 

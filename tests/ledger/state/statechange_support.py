@@ -1,4 +1,4 @@
-"""Helpers that `test_statechange` shares with other tests."""
+"""Hypothesis strategies for record names and states."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_statestream` shares with other tests."""
+"""Builds a populated state map and reads back a store's contents."""
 
 from __future__ import annotations
 

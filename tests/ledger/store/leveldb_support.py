@@ -1,4 +1,4 @@
-"""Helpers that `test_leveldb` shares with other tests."""
+"""Finds the newest write-ahead log of a LevelDB store."""
 
 from __future__ import annotations
 

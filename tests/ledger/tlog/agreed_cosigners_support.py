@@ -1,4 +1,4 @@
-"""Helpers that `test_agreed_cosigners` shares with other tests."""
+"""Keys and policy lines for extra cosigners with GOST, SM2 and Ed25519 keys."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_cosignature_mldsa` shares with other tests."""
+"""ML-DSA cosigners, a policy that requires them, and a builder for cosigned notes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_cosignature_national` shares with other tests."""
+"""SM2 and GOST cosigners, and a policy that requires them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_membership` shares with other tests."""
+"""A membership of two authorities with their registrars' keys, and helpers to test changes to it."""
 
 from __future__ import annotations
 

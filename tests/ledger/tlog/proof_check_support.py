@@ -1,4 +1,4 @@
-"""Helpers that `test_proof_check` shares with other tests."""
+"""Log and witness keys, a policy and a proof builder for tests of proof verification."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_stage` shares with other tests."""
+"""Scenario timing without delays, for tests of the demo."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_executor` shares with other tests."""
+"""Builds blocks and runs them through a validator's executor."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_log_index` shares with other tests."""
+"""An indexed chain and sample statements for tests of the log index."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def plan(*containers: str, ucr: str = UCR, vehicle: str = "fleet/BKT-0001") -> d
 
 
 class Ledger:
-    """A chain with its index, blocks appended as execution appends them; no contract is asked."""
+    """A chain and its index. Blocks are appended as in a validator, but no contract runs."""
 
     def __init__(self, store: MemoryStore | None = None) -> None:
         self.store = MemoryStore() if store is None else store

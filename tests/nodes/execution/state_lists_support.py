@@ -1,4 +1,4 @@
-"""Helpers that `test_state_lists` shares with other tests."""
+"""A ledger with list indexes, for tests of listing records."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Facets = Sequence[Sequence[str]]
 
 
 class Book(RealLedger):
-    """A ledger with its lists, each block executed and written as a validator does it."""
+    """A ledger and its list indexes. Each block is executed and written as in a validator."""
 
     def __init__(self) -> None:
         self.listing = True

@@ -1,4 +1,4 @@
-"""Helpers that `test_extra_cosignatures` shares with other tests."""
+"""Keys, a policy and a reference witness for tests of extra cosignatures."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def further_policy(world: World, quorum: str = "all") -> bytes:
 
 @dataclass
 class HonestWitness:
-    """A witness as the specification has it, written down once more: it remembers one size and root."""
+    """An independent implementation of the witness specification. It stores one tree size and root."""
 
     size: int = 0
     root: bytes = b""

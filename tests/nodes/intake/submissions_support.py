@@ -1,4 +1,4 @@
-"""Helpers that `test_submissions` shares with other tests."""
+"""A recording queue and a driver for tests of a validator's submission service."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from comity.nodes.metrics import Metrics
 
 
 class Asked:
-    """A queue that notes what it is given."""
+    """A queue that records what is submitted to it."""
 
     def __init__(self) -> None:
         self.raws: list[bytes] = []

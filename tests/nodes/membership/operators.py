@@ -1,4 +1,4 @@
-"""A network of processes whose membership changes: newcomers are made, and both registrars sign."""
+"""Changes the membership of a network of processes: creates new validators and has both registrars sign."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def three_ports() -> tuple[int, int, int]:
 
 
 class Operators:
-    """The operators of both authorities: they make validators, sign changes with both registrar keys, hand them in."""
+    """Both authorities' operators. They create validators, sign changes with both registrar keys and submit them."""
 
     def __init__(self, processes: Processes) -> None:
         self.processes = processes

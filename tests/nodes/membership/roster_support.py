@@ -1,4 +1,4 @@
-"""Helpers that `test_roster` shares with other tests."""
+"""Builds Raft log entries with signed membership changes, and the rosters that result."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.nodes.world import World
 
 
 class Log:
-    """Both registrars, and the order as a leader would make it."""
+    """Both registrars, and a Raft log as a leader would write it."""
 
     def __init__(self) -> None:
         self.world = World()

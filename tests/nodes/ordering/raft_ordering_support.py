@@ -1,4 +1,4 @@
-"""Helpers that `test_raft_ordering` shares with other tests."""
+"""An in-process group of Raft ordering services, with a manual clock and fake disks."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ async def until(condition: Callable[[], object]) -> None:
 
 
 class Disk(MemoryStore):
-    """Says no when it is full, and counts what it has."""
+    """A fake disk that counts its contents and refuses writes when full."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -51,7 +51,7 @@ class Disk(MemoryStore):
 
 
 class Group:
-    """Some validators' orderings, joined by plain calls."""
+    """The ordering services of several validators, connected by direct calls."""
 
     def __init__(self, membership: Membership, disks: dict[str, Disk], applied: int = 0) -> None:
         self.nodes: dict[str, RaftOrdering] = {}

@@ -1,4 +1,4 @@
-"""Helpers that `test_node_folders` shares with other tests."""
+"""Collects the files under a node's folder for comparison."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_catch_up_processes` shares with other tests."""
+"""Shortens the Raft log that validator processes retain, and checks which events they have logged."""
 
 from __future__ import annotations
 

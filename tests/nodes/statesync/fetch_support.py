@@ -1,4 +1,4 @@
-"""Helpers that `test_fetch` shares with other tests."""
+"""Honest and dishonest snapshot servers, and helpers that run a catch-up against them."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def honest(number: int, piece: Piece) -> Piece:
 
 
 class Peers:
-    """Servers of one ledger, and what each makes of it: `lies` alter, drop or interrupt the n-th piece."""
+    """Servers of one ledger. `lies` alter, drop or interrupt the n-th piece that a server sends."""
 
     def __init__(self, world: World, names: tuple[str, ...] = tuple(AUTHORITY_OF)) -> None:
         self.names = list(names)

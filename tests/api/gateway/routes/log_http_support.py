@@ -1,4 +1,4 @@
-"""Helpers that `test_log_http` shares with other tests."""
+"""Appends statements to the test log, for tests of the log routes."""
 
 from __future__ import annotations
 

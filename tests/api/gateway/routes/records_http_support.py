@@ -1,4 +1,4 @@
-"""Helpers that `test_records_http` shares with other tests."""
+"""Generates valid movement reference numbers (MRNs) in sorted order."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_pool` shares with other tests."""
+"""Submits a statement through a validator pool."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helpers that `test_mirror` shares with other tests."""
+"""Mock HTTP servers for tests of archive mirroring."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.ledger.toy import ORIGIN
 
 
 class Gateway:
-    """A mock gateway that serves a mirror from a folder, which a test may swap between two requests."""
+    """A mock gateway that serves a mirror from a folder, which a test may swap between requests."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder

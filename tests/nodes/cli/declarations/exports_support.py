@@ -1,4 +1,4 @@
-"""Helpers that `test_exports` shares with other tests."""
+"""Sample statements and log entries for tests of the export commands."""
 
 from __future__ import annotations
 
