@@ -17,6 +17,11 @@ GENESIS = World().genesis
 LEDGER = genesis_sha256_of(GENESIS.encode())
 
 
+def _ids(value):
+    """The hashes differ from process to process, so they cannot be part of a test's id."""
+    return type(value).__name__
+
+
 @pytest.fixture
 def sign(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -33,7 +38,7 @@ def sign(tmp_path, monkeypatch):
     return lambda *more: run("sign", *words, "--payload", "p.json", "--out", "out.cose", *more)
 
 
-@pytest.mark.parametrize("value", ["kz.trust", "genesis.cbor", LEDGER.hex(), LEDGER.hex().upper()])
+@pytest.mark.parametrize("value", ["kz.trust", "genesis.cbor", LEDGER.hex(), LEDGER.hex().upper()], ids=_ids)
 @pytest.mark.parametrize("by_variable", [False, True])
 def test_signing_offline_binds_to_the_named_ledger(sign, tmp_path, monkeypatch, value, by_variable):
     if by_variable:
@@ -53,7 +58,7 @@ def test_without_a_ledger_it_signs_as_before_and_warns(sign, tmp_path):
 
 
 @pytest.mark.parametrize(
-    "value", ["cut.trust", "cut.cbor", "plain.policy", "empty", "own.key", "missing", ".", LEDGER.hex()[:-1]]
+    "value", ["cut.trust", "cut.cbor", "plain.policy", "empty", "own.key", "missing", ".", LEDGER.hex()[:-1]], ids=_ids
 )
 def test_what_names_no_ledger_is_refused_and_nothing_is_signed(sign, tmp_path, value):
     result = sign("--ledger", value)
@@ -61,7 +66,7 @@ def test_what_names_no_ledger_is_refused_and_nothing_is_signed(sign, tmp_path, v
     assert not (tmp_path / "out.cose").exists()
 
 
-@pytest.mark.parametrize(("ledger", "status"), [(LEDGER, 0), (bytes(32), 1)])
+@pytest.mark.parametrize(("ledger", "status"), [(LEDGER, 0), (bytes(32), 1)], ids=_ids)
 def test_a_proposal_for_another_ledger_is_not_approved_ahead(sign, tmp_path, ledger, status):
     key = PrivateKey.from_pem((tmp_path / "own.key").read_bytes())
     payload = {"title": "t", "changes": [parameter("corridor_m", 3000)]}
