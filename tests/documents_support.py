@@ -9,7 +9,7 @@ from pathlib import Path
 
 @cache
 def anchors(page: Path) -> set[str]:
-    """The headings of a page, as GitHub and most others make addresses of them."""
+    """Return the anchors that GitHub generates for a page's headings."""
     found: set[str] = set()
     text = re.sub(r"(?ms)^```.*?^```", "", page.read_text())
     for heading in re.findall(r"(?m)^#+ (.*)$", text):

@@ -30,7 +30,7 @@ from tests.api.people import enrol_people
 
 @pytest.fixture(autouse=True)
 def short_times(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The same behaviour, sooner, and logged as in service."""
+    """Shorten the gateway's delays, and log as in production."""
     configure_logs("warning")
     monkeypatch.setattr(serve, "GRACE_S", 2.0)
     monkeypatch.setattr(validators_module, "HEALTH_INTERVAL_S", 0.1)
@@ -56,14 +56,14 @@ async def validators(ledger: FakeLedger) -> AsyncIterator[list[FakeValidator]]:
 
 
 async def until(condition: Callable[[], bool], timeout_s: float = 60.0) -> None:
-    """Waits for what a gateway learns by itself: right after an event, it may not know of it yet."""
+    """Wait for a condition, since a gateway learns of events asynchronously."""
     async with asyncio.timeout(timeout_s):
         while not condition():  # noqa: ASYNC110 - what it waits for has no event
             await asyncio.sleep(0.01)
 
 
 async def settled(pool: ValidatorPool) -> None:
-    """Waits until every validator is known: before that, whichever connected first is the best there is."""
+    """Wait until the pool knows every validator; until then it prefers the first to connect."""
     await until(lambda: all(lane.up and lane.status is not None for lane in pool.lanes))
 
 
@@ -96,7 +96,7 @@ class Running:
     gateway: Gateway
 
     def token(self, participant: str, **changes: Any) -> str:
-        """A good token, or one spoiled by `changes` of its claims."""
+        """Return a valid token, or one whose claims are altered by `changes`."""
         return bearer(self.people[participant], participant, **changes)
 
     def auth(self, participant: str) -> dict[str, str]:
@@ -117,7 +117,7 @@ def bearer(
 async def running(
     ledger: FakeLedger, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> AsyncIterator[Running]:
-    """A whole gateway on real sockets."""
+    """Run a complete gateway on real sockets."""
     config = GatewayConfig(
         name="kz-kgd-gateway-1",
         authority="kz-kgd",

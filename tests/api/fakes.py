@@ -45,7 +45,7 @@ def signed_statement(
     sub: str = "19GBCKKCQSXV2FGVA8",
     payload: dict[str, Any] | None = None,
 ) -> Statement:
-    """A statement unlike any other."""
+    """Return a unique signed statement."""
     key = key or KEYS[EDDSA]
     cti = next(_serial).to_bytes(16, "big")
     return sign_statement(key, kind=kind, iss=iss, sub=sub, iat_s=1_795_312_799, cti=cti, payload=payload or {"n": 1})
@@ -124,7 +124,7 @@ class FakeLedger:
 
 
 def pass_at(size: int) -> bytes:
-    """A pass of a state of so many entries."""
+    """Return a crossing pass for the given log size."""
     from tests.contracts.proving import forged, started
 
     return forged(replace(started().facts(), size=max(size, 1))).encode()
@@ -187,7 +187,7 @@ class FakeValidator(service.ValidatorServicer):
         return min(self.size, self.ledger.final_size)
 
     def result(self, tag: int, raw: bytes) -> wire.Result | None:
-        """What becomes of one statement; None is silence."""
+        """Return the result of one statement, or None to send no response."""
         self.ledger.submissions.append(raw)
         refused = wire.Refused
         if self.overloaded:
@@ -344,7 +344,7 @@ class FakeValidator(service.ValidatorServicer):
         return wire.FindReply(found=found, more=len(rows) > len(page), size=self.size, complete=True)
 
     def _batch(self, digest: str) -> wire.FindReply:
-        """Who named a batch first, by looking at every entry."""
+        """Find the first statement that named a batch, by scanning every entry."""
         reply = wire.FindReply(size=self.size, complete=True)
         for index, (raw, _) in enumerate(self.ledger.entries):
             if raw[:1] != b"\xd2" or bytes.fromhex(digest) not in raw:
@@ -356,7 +356,7 @@ class FakeValidator(service.ValidatorServicer):
         return reply
 
     async def List(self, request: wire.ListedQuery, context: Any) -> wire.ListedReply:
-        """By looking at every record: what the lists of a validator have to come to."""
+        """List records by scanning all of them, as a reference for a validator's indexes."""
         self.calls.append("List")
         if not self.ledger.has_lists:
             await context.abort(grpc.StatusCode.UNIMPLEMENTED, "Method not found!")

@@ -50,7 +50,7 @@ def enrol(ledger: FakeLedger, person: Participant) -> None:
 
 
 def enrol_people(ledger: FakeLedger) -> dict[str, PrivateKey]:
-    """Enrols one of each, trucks with P-256 keys."""
+    """Enrol one participant of each kind. Trucks get P-256 keys."""
     keys = {}
     for participant_id, roles in ROLES.items():
         key = PrivateKey.generate(ES256 if "truck" in participant_id else EDDSA)

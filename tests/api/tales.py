@@ -41,7 +41,7 @@ def signed(number: int, step: Step, subject: str) -> Statement:
 
 
 def history(steps: Iterable[Step], subject: str) -> History:
-    """Each statement in a block of its own, a second after it was signed; the first is entry 11."""
+    """Build a history with each statement in its own block, a second after signing. The first is entry 11."""
     statements = [signed(number, step, subject) for number, step in enumerate(steps)]
     entries = tuple(
         RecordedStatement(11 + 2 * number, statement.iat_s * 1000 + 1000, statement)
@@ -52,7 +52,7 @@ def history(steps: Iterable[Step], subject: str) -> History:
 
 
 def golden(path: Path, got: bytes) -> bytes:
-    """The committed file. COMITY_WRITE_GOLDEN=1 writes it, for its author to read before it is committed."""
+    """Return the committed golden file. COMITY_WRITE_GOLDEN=1 rewrites it; review it before committing."""
     if os.environ.get("COMITY_WRITE_GOLDEN") == "1":
         path.write_bytes(got)
     return path.read_bytes()

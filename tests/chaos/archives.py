@@ -28,7 +28,7 @@ EXPORT_TIMEOUT_S: Final = 300.0
 
 
 def export_all(cluster: Cluster, directory: Path) -> tuple[list[ArchiveView], dict[str, str]]:
-    """Export and audit the archive of every validator. Also returns which gave none, and why."""
+    """Export and audit every validator's archive. Also return the validators that failed, with reasons."""
     directory.mkdir()
     views, missing = [], {}
     for validator in cluster.network.validators:
@@ -124,7 +124,7 @@ def _size(archive: Path) -> int:
 
 
 def read_archive(name: str, archive: Path, audit_holds: bool, audit_detail: str) -> ArchiveView:
-    """An archive as the checker sees it."""
+    """Load an archive for the checker."""
     entries = entries_of(archive)
     leaves = [leaf_hash(entry) for entry in entries]
     return ArchiveView(

@@ -83,7 +83,7 @@ Property = Callable[[Evidence], Iterable[str]]
 
 
 def check(evidence: Evidence) -> dict[str, list[Violation]]:
-    """Every property, with what violates it: nothing, if all is well."""
+    """Check every property and return its violations, by property name."""
     verdicts = {}
     for name, (_, violated_by) in PROPERTIES.items():
         found: list[Violation] = []
@@ -126,7 +126,7 @@ def _nothing_invented(evidence: Evidence) -> Iterable[str]:
 
 
 def _invoked_before(evidence: Evidence) -> Iterable[str]:
-    """Nothing that was read or acknowledged can have been sent later; part of what `real time` means."""
+    """Check that nothing was read or acknowledged before it was sent."""
     first_invoked: dict[str, float] = {}
     for item in evidence.operations:
         if item.kind == SUBMIT:
@@ -139,7 +139,7 @@ def _invoked_before(evidence: Evidence) -> Iterable[str]:
 
 
 def _real_time(evidence: Evidence) -> Iterable[str]:
-    """A acknowledged before any sending of B: A stands before B, whether or not B was ever acknowledged."""
+    """Check that A precedes B in the log if A was acknowledged before B was first sent."""
     where = {statement_id: index for index, statement_id in enumerate(evidence.log.ids) if statement_id is not None}
     first_invoked: dict[str, float] = {}
     first_returned: dict[str, float] = {}
@@ -165,7 +165,7 @@ def _real_time(evidence: Evidence) -> Iterable[str]:
 
 
 def _one_answer(evidence: Evidence) -> Iterable[str]:
-    """The same statement has the same place in every answer, and is never turned down once it stands."""
+    """Check that a statement has the same index in every response, and is never refused once in the log."""
     places: dict[str, int | None] = {}
     for item in evidence.operations:
         placed = item.acknowledged or (item.kind in (READ_STATEMENT, READ_NOW, READ_EVENT) and item.result == FOUND)
@@ -178,7 +178,7 @@ def _one_answer(evidence: Evidence) -> Iterable[str]:
 
 
 def _accepted(evidence: Evidence) -> Iterable[str]:
-    """The load is such that every statement is accepted if everything acknowledged before it has had its effect."""
+    """Check that every statement was accepted, as the load guarantees if no acknowledged one was lost."""
     for item in evidence.operations:
         if item.kind == SUBMIT and item.result not in ACKNOWLEDGED and item.result != "unknown":
             yield f"{item.about} was {item.result} at {item.returned_s:.3f} s by {item.gateway}: {item.detail}"
@@ -199,7 +199,7 @@ def _checkpoints(evidence: Evidence) -> Iterable[str]:
 
 
 def _reads_go_on(evidence: Evidence) -> Iterable[str]:
-    """Per gateway incarnation: the final checkpoint never shrinks, in the order in which reads do not overlap."""
+    """Check that the final checkpoint never shrinks between consecutive reads from one gateway incarnation."""
     by_gateway: dict[str, list[Operation]] = {}
     for item in evidence.operations:
         if item.kind == READ_CHECKPOINT and item.result == FOUND:
@@ -209,7 +209,7 @@ def _reads_go_on(evidence: Evidence) -> Iterable[str]:
 
 
 def _never_back(who: str, reads: list[tuple[float, float, int]]) -> Iterable[str]:
-    """Of two reads that do not overlap, the later one is not smaller."""
+    """Check that of two non-overlapping reads, the later one is not smaller."""
     by_return = sorted(reads, key=lambda read: read[1])
     pending, highest = 0, 0
     for invoked_s, returned_s, size in sorted(reads):
@@ -221,7 +221,7 @@ def _never_back(who: str, reads: list[tuple[float, float, int]]) -> Iterable[str
 
 
 def _final_stays(evidence: Evidence) -> Iterable[str]:
-    """What one incarnation of a gateway called final, it never calls anything less."""
+    """Check that a gateway incarnation never downgrades a statement that it reported as final."""
     final_at: dict[tuple[str, str], float] = {}
     for item in evidence.operations:
         if item.kind in (SUBMIT, READ_STATEMENT, READ_EVENT) and (item.result == FINAL or item.value == FINAL):
@@ -236,7 +236,7 @@ def _final_stays(evidence: Evidence) -> Iterable[str]:
 
 
 def _final_in_archive(evidence: Evidence) -> Iterable[str]:
-    """Final means final at every validator that is asked at the end, not only in the longest archive."""
+    """Check that final statements are in every validator's archive, not only in the longest."""
     highest = -1
     for item in evidence.operations:
         if item.kind == SUBMIT and item.result == FINAL and item.index is not None:
@@ -247,7 +247,7 @@ def _final_in_archive(evidence: Evidence) -> Iterable[str]:
 
 
 def _records(evidence: Evidence) -> Iterable[str]:
-    """A read that names a size says what the state said at that size."""
+    """Check that a read at a given log size returned the state at that size."""
     if evidence.record_at is None:
         return
     for item in evidence.operations:
@@ -259,7 +259,7 @@ def _records(evidence: Evidence) -> Iterable[str]:
 
 
 def _events(evidence: Evidence) -> Iterable[str]:
-    """An event stream has every statement of the log from the first on, once, in order, however often it broke."""
+    """Check that an event stream delivers every statement once and in order, across reconnections."""
     streams: dict[str, list[Operation]] = {}
     for item in evidence.operations:
         if item.kind == READ_EVENT and item.result == FOUND:
@@ -314,7 +314,7 @@ def _nodes_are_back(evidence: Evidence) -> Iterable[str]:
 
 
 def _reads_now(evidence: Evidence) -> Iterable[str]:
-    """A linearizable read sees whatever was acknowledged, or read by such a read, before it was asked."""
+    """Check that a linearizable read sees everything acknowledged, or read linearizably, before it began."""
     seen_s: dict[str, float] = {}
     for item in evidence.operations:
         if item.acknowledged or (item.kind == READ_NOW and item.result == FOUND):
@@ -326,7 +326,7 @@ def _reads_now(evidence: Evidence) -> Iterable[str]:
 
 
 def _something_happened(evidence: Evidence) -> Iterable[str]:
-    """A run in which nothing was acknowledged proves nothing."""
+    """Check that something was acknowledged; otherwise the run proves nothing."""
     if not _acknowledged(evidence):
         yield "no statement was acknowledged at all"
 

@@ -149,7 +149,7 @@ class Cluster:
         self._machines = self._name_machines()
 
     def _keep_a_short_order(self) -> None:
-        """Whoever is away for some seconds has to come back by a snapshot: it is to happen often here."""
+        """Keep the Raft log short, so that a few seconds offline force a catch-up by snapshot."""
         for validator in self.network.validators:
             with validator.config.open("a") as file:
                 file.write(TUNING)
@@ -186,14 +186,14 @@ class Cluster:
             raise ClusterFailed("the switch did not come up")
 
     def _name_machines(self) -> list[str]:
-        """Everything with a network namespace: ours, the nodes', and those that wait for newcomers."""
+        """List the machines that need a network namespace: ours, the nodes', and spares for new validators."""
         first = 1 + max(len(self.members(authority)) for authority in self.authorities)
         spare = [f"{name}-{number}" for number in range(first, first + self._spares) for name in self.authorities]
         neutral = [f"{NEUTRAL}-{number}" for number in range(1, 1 + self._spares // 4)]
         return [CLIENT, *self.validators, *self.gateways, *spare, *neutral]
 
     def spare(self, authority: str) -> str | None:
-        """The name of a validator of this authority that never was, if there is a machine for it."""
+        """Return an unused validator name for this authority, or None if no spare machine is left."""
         return next(iter(self._unused(authority)), None) if self.isolated else None
 
     def _unused(self, party: str) -> list[str]:
@@ -205,9 +205,9 @@ class Cluster:
         return fewest >= ROUND_MAX_MACHINES and bool(self._unused(NEUTRAL))
 
     def add_newcomer(self, made: NewValidator, *, to_stay: bool = False) -> None:
-        """A validator that is not in the genesis record: run like the others, but no victim of other faults.
+        """Add a validator that is not in the genesis record. Other faults do not target it.
 
-        `to_stay`: it is to take another's place; it gets a disk and a clock of its own, which can then fail it.
+        With `to_stay` it will replace another validator, so it gets its own disk and clock, which can then fail.
         """
         self._newcomers[made.name] = made
         if to_stay and self._abilities[DISKS].there:
@@ -217,9 +217,10 @@ class Cluster:
         self._add_node(made.name, "validator", made.config)
 
     def succeed(self, lost: str, name: str) -> None:
-        """The newcomer `name` stands where `lost` stood: a victim like the others, exported and judged like the others.
+        """Replace `lost` with the new validator `name`, which is then targeted, exported and checked like the
+        others.
 
-        Its authority's gateways are told to ask it, as docs/members.md says, and start again.
+        Its authority's gateways are reconfigured to use it and restarted, as docs/members.md describes.
         """
         made = self._newcomers[name]
         item = next(item for item in self.network.validators if item.name == lost)
@@ -238,7 +239,7 @@ class Cluster:
                     self.start(gateway.name)
 
     def policy(self, authority: str) -> bytes:
-        """By which this authority's people verify: newcomers cosign as well, once they are let in."""
+        """Return this authority's verification policy, including new validators once they are admitted."""
         item = next(item for item in self.network.authorities if item.name == authority)
         lines = item.policy.read_text().splitlines()
         for made in self._newcomers.values():
@@ -260,7 +261,7 @@ class Cluster:
         return len(self._newcomers)
 
     def _wait_for_namespaces(self) -> None:
-        """Until each holder has a network namespace that is not ours."""
+        """Wait until each holder process has its own network namespace."""
         own = os.readlink("/proc/self/ns/net")
         deadline_s = time.monotonic() + START_TIMEOUT_S
         for name, holder in self._holders.items():
@@ -301,7 +302,7 @@ class Cluster:
         self.incarnations[name] = 0
 
     def inside(self, name: str, command: list[str]) -> list[str]:
-        """The command as it runs on that node's machine."""
+        """Wrap a command so that it runs on that node's machine."""
         if name not in self._holders:
             return command
         return ["nsenter", "-t", str(self._holders[name].pid), "-n", "--", *command]
@@ -314,7 +315,7 @@ class Cluster:
 
     @property
     def ever(self) -> list[str]:
-        """Every validator that ever was: those of now, newcomers that left, and those that were lost."""
+        """List all validators of the run: current, removed and lost."""
         return list(dict.fromkeys((*self.validators, *self._newcomers, *self._lost)))
 
     @property
@@ -377,7 +378,7 @@ class Cluster:
             os.killpg(node.pid, number)
 
     def storage(self, command: str, data: Path) -> tuple[int, str]:
-        """`comity storage` on the data of a stopped validator: its exit status, and the end of what it said."""
+        """Run `comity storage` on a stopped validator's data. Return its exit status and the end of its output."""
         done = subprocess.run(
             comity_command("storage", command, str(data)), capture_output=True, text=True, check=False
         )
@@ -385,7 +386,7 @@ class Cluster:
         return done.returncode, lines[-1][:300] if lines else ""
 
     def limit_descriptors(self, name: str, limit: int | None) -> int:
-        """How many files it may have open; None: not one more than now. Returns what the limit was."""
+        """Set a node's limit of open files (None: its current count). Return the previous limit."""
         pid = self.nodes[name].pid
         if pid is None:
             raise ClusterFailed(f"{name} does not run")
@@ -395,7 +396,7 @@ class Cluster:
         return before
 
     def stop(self, name: str) -> int | None:
-        """Ask it to end and wait. Returns its exit status; None when it had to be killed."""
+        """Stop a node gracefully. Return its exit status, or None if it had to be killed."""
         node = self.nodes[name]
         node.terminate()
         status = node.wait(time.monotonic() + STOP_TIMEOUT_S)
@@ -403,7 +404,7 @@ class Cluster:
         return status
 
     def readiness(self, name: str) -> tuple[bool, str]:
-        """What the node says of itself."""
+        """Return whether the node reports itself ready, and its message."""
         try:
             reply = self._http.get(f"http://{self._item(name).http_address}/readyz")
         except httpx.HTTPError as error:
@@ -411,7 +412,7 @@ class Cluster:
         return reply.status_code == 200, reply.text.strip()
 
     def metric(self, validator: str, name: str) -> float | None:
-        """One number of a validator's metrics; None when it does not answer."""
+        """Return one of a validator's metrics, or None if it does not respond."""
         try:
             text = self._http.get(f"http://{self._item(validator).http_address}/metrics").text
         except httpx.HTTPError:
@@ -422,7 +423,7 @@ class Cluster:
         return None
 
     def leader(self) -> str | None:
-        """Who says that it leads; the one of the highest term if several do."""
+        """Return the validator that claims to be leader; if several do, the one with the highest term."""
         leading = [
             (self.metric(name, "comity_raft_term") or 0.0, name)
             for name in self.validators
@@ -431,9 +432,9 @@ class Cluster:
         return max(leading)[1] if leading else None
 
     def wait_ready(self, names: list[str], timeout_s: float) -> dict[str, str]:
-        """Wait until all are ready or have ended. Returns those that are not ready, with what they say.
+        """Wait until all nodes are ready or have exited. Return those that are not ready, with their messages.
 
-        Whoever catches up and comes further is waited for: how long that takes is a matter of the machine.
+        The wait continues while a node makes progress catching up, since that time depends on the machine.
         """
         began_s = time.monotonic()
         deadline_s = began_s + timeout_s
@@ -460,7 +461,7 @@ class Cluster:
         return {}
 
     def wait_answering(self, name: str, timeout_s: float) -> None:
-        """Wait until it answers at all, ready or not. Raises ClusterFailed."""
+        """Wait until a node responds, whether or not it is ready. Raises ClusterFailed."""
         deadline_s = time.monotonic() + timeout_s
         while (said := self.readiness(name)[1]).startswith(NO_ANSWER):
             if time.monotonic() > deadline_s or not self.nodes[name].running:
@@ -468,7 +469,7 @@ class Cluster:
             time.sleep(POLL_S)
 
     def logged(self) -> Counter[str]:
-        """How often validators said what, by level and event."""
+        """Count the validators' log lines by level and event."""
         counted: Counter[str] = Counter()
         for name in self.ever:
             log = self.nodes[name].log
@@ -486,7 +487,7 @@ class Cluster:
     # ---- network, clock
 
     def set_links(self, links: Mapping[tuple[str, str], Link]) -> None:
-        """Replaces all that were set; what is not named is perfect."""
+        """Replace all link settings. Links that are not listed have no faults."""
         if self._switch is None or self._switch.stdin is None or self._switch.stdout is None:
             raise ClusterFailed("there is no switch on this machine")
         wanted = {f"{source}>{target}": asdict(link) for (source, target), link in links.items()}
@@ -495,13 +496,13 @@ class Cluster:
         self.packets = json.loads(self._switch.stdout.readline())
 
     def set_cable(self, name: str, plugged: bool) -> None:
-        """The node's own interface goes down, or up again: unlike a silent loss, the node is told."""
+        """Bring the node's interface down or up. Unlike silent packet loss, the node notices this."""
         device = f"chaos{self._machines.index(name)}"
         command = ["ip", "link", "set", device, "up" if plugged else "down"]
         subprocess.run(self.inside(name, command), check=True)
 
     def set_clock(self, validator: str, offset_ms: int) -> None:
-        """How far this validator's wall clock is ahead of everybody's."""
+        """Set the offset of this validator's wall clock."""
         with self._clocks[validator].open("r+b") as file:
             file.write(struct.pack("q", offset_ms * 1_000_000))
 

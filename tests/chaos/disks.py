@@ -110,7 +110,7 @@ class Disk:
         return status.f_bavail * status.f_frsize
 
     def empty(self) -> None:
-        """Take the ballast away."""
+        """Remove the ballast file."""
         (self.point / BALLAST).unlink(missing_ok=True)
 
     def freeze(self) -> None:
@@ -123,7 +123,7 @@ class Disk:
             self.frozen = False
 
     def turn_read_only(self) -> None:
-        """An error of the file system, noticed by the file system."""
+        """Trigger a file system error, which makes the file system read-only."""
         trigger = Path("/sys/fs/ext4") / loop_device(self.image) / "trigger_fs_error"
         # The write itself fails with EROFS once the file system has turned: that is the fault taking hold.
         with contextlib.suppress(OSError):
@@ -137,7 +137,7 @@ class Disk:
         raise DiskFailed(f"{self.name}: the file system takes writes after its error")
 
     def die(self) -> None:
-        """Everything fails from now on, and what was not synced is lost."""
+        """Fail all further I/O and discard unsynced data."""
         descriptor = os.open(self.point, os.O_RDONLY)
         try:
             fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", EXT4_GOING_FLAGS_NOLOGFLUSH))
@@ -145,7 +145,7 @@ class Disk:
             os.close(descriptor)
 
     def copy_to(self, directory: Path) -> None:
-        """A copy of the data folder, as an operator's backup of a stopped validator."""
+        """Copy the data folder, like an operator's backup of a stopped validator."""
         shutil.rmtree(directory, ignore_errors=True)
         shutil.copytree(self.point, directory, ignore=shutil.ignore_patterns("lost+found", BALLAST))
 
@@ -154,7 +154,7 @@ class Disk:
 
 
 def give_back(copy: Path, data: Path) -> None:
-    """Put a copy in the place of a data folder, and sync it: the next power cut would take it, as an operator's."""
+    """Restore a data folder from a copy, and sync it so that it survives the next power cut."""
     for path in data.iterdir():
         if path.name != "lost+found":
             shutil.rmtree(path) if path.is_dir() else path.unlink()

@@ -38,7 +38,7 @@ PERFECT = Link()
 
 
 def fate(link: Link, rng: random.Random) -> tuple[float, ...]:
-    """After how many seconds each copy of a packet arrives; none if it is lost."""
+    """Return the delay in seconds of each copy of a packet; empty if it is lost."""
     if link.perfect:
         return (0.0,)
     if link.blocked or rng.random() * 100 < link.loss_percent:

@@ -84,7 +84,7 @@ CONNECTIONS_MAX: Final = 128
 
 
 def fingerprint(view: Any) -> str:
-    """A record's view in few characters, the same here and after a replay."""
+    """Return a short digest of a record's view, for comparison with a replay."""
     return hashlib.sha256(json.dumps(view, sort_keys=True).encode()).hexdigest()[:24]
 
 
@@ -141,7 +141,7 @@ class Load:
             await plain.aclose()
 
     def _policy(self, authority: str) -> Policy:
-        """Changes with the membership."""
+        """Return the authority's current policy, which changes with the membership."""
         key = (authority, self._cluster.newcomers)
         if key not in self._policies:
             self._policies[key] = parse_policy(self._cluster.policy(authority))
@@ -154,7 +154,7 @@ class Load:
         return self._cluster.label(gateway)
 
     async def _submit(self, client: str, authority: str, raw: bytes, wait: str) -> Operation:
-        """One attempt, in the history with whatever became of it."""
+        """Submit once and record the result in the history."""
         statement_id = leaf_hash(raw).hex()
         gateway, invoked_s = self._gateway(authority), self.now_s()
         result, receipt, detail = UNKNOWN, None, ""
@@ -207,7 +207,7 @@ class Load:
         self.counts[f"{operation.kind} {operation.result}"] += 1
 
     async def _until_settled(self, client: str, home: str, raw: bytes) -> Operation:
-        """Send the same bytes until the answer is one."""
+        """Resend the same bytes until the response is definitive."""
         authorities = self._cluster.authorities
         authority = home
         while True:
@@ -277,7 +277,7 @@ class Load:
             self._remember(raw)
 
     async def _registrars_work(self) -> None:
-        """An open loop: new ones are sent whether or not the last ones were answered, up to a bound."""
+        """Send enrolments in an open loop, up to a limit of unanswered ones."""
         open_now: set[asyncio.Task[None]] = set()
         try:
             while not self.stopping:
@@ -372,7 +372,7 @@ class Load:
         return {"index": document["index"], "height": document["height"], "value": document["state"]}
 
     async def _events(self, authority: str) -> None:
-        """A stream that is taken up again where it broke, for ever: from the first entry on, without a gap."""
+        """Read the event stream from the first entry, resuming without gaps after each disconnection."""
         first = 0
         while not self.stopping:
             try:

@@ -73,7 +73,7 @@ def can_enter() -> Ability:
 
 
 def enter(arguments: Sequence[str]) -> None:
-    """Become the same program inside the namespaces. Does not return."""
+    """Re-execute this program inside the namespaces. Does not return."""
     os.environ[INSIDE] = "1"
     os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, "-m", "tests.chaos", *arguments])
 
@@ -83,7 +83,7 @@ def is_inside() -> bool:
 
 
 def probe(inside: bool, reason: str = "") -> dict[str, Ability]:
-    """Every ability. Inside the namespaces only: everything that is tried vanishes with them."""
+    """Probe every capability. Probes run only inside the namespaces, so they leave nothing behind."""
     if not inside:
         why = f"no namespaces: {reason}"
         abilities = [Ability(name, False, why) for name in (NAMESPACES, SWITCH, DISKS, DISK_ERRORS, DISK_FREEZE, NETEM)]
@@ -109,7 +109,7 @@ def _switch() -> Ability:
 
 
 def _netem() -> Ability:
-    """Only to say so: the switch does it instead, here and everywhere."""
+    """Detect netem for the report only; the switch is always used instead."""
     there, said = _run(["tc", "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms"])
     _run(["tc", "qdisc", "del", "dev", "lo", "root"])
     return Ability(

@@ -47,7 +47,7 @@ class Operators:
         self._notes: list[bytes] = []
 
     def make(self, name: str, like: str, party: str | None = None, *, to_stay: bool = False) -> NewValidator:
-        """The folder of a newcomer on its own machine; it can be started from then on. `party`: a neutral one."""
+        """Create a new validator's folder on its own machine, ready to start. `party` names a neutral party."""
         cluster = self._cluster
         network = cluster.network
         authority = next(item for item in network.authorities if item.name == cluster.authority_of(like))
@@ -67,7 +67,7 @@ class Operators:
         return made
 
     def change(self, through: Iterable[str], *steps: Step) -> None:
-        """Sign a change with both registrars' keys, and hand it in here and there until it is committed."""
+        """Sign a change with both registrars' keys, and submit it to the validators until it is committed."""
         change = self.register.change(steps)
         note = change.text().encode()
         for key in self._registrars:

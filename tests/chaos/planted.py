@@ -15,7 +15,7 @@ from comity.ledger.store.leveldb import LevelDBStore
 
 
 def _no_sync() -> None:
-    """Acknowledged is written, but not synced: a process that is killed loses nothing, a power cut does."""
+    """Acknowledge writes without syncing them: they survive a kill, but not a power cut."""
     write = LevelDBStore.write
 
     def forgetful(self: LevelDBStore, batch: Batch, sync: bool = True) -> None:

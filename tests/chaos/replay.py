@@ -20,7 +20,7 @@ from tests.chaos.load import fingerprint
 
 
 def _believed(statement: Statement, key: PublicKey) -> None:
-    """The audit checked it."""
+    """Accept any signature, because the audit has already checked it."""
 
 
 class _State(dict[str, bytes]):

@@ -145,7 +145,7 @@ END_TABLE = "<!-- end of chaos -->"
 
 
 def as_section(outcome: Outcome, about: Mapping[str, str]) -> str:
-    """What documentation says of a run: where it was, how much, and each fault with what was lost."""
+    """Render a run for the documentation: the machine, the load, and each fault with its losses."""
     acknowledged = sum(outcome.counts.get(f"submit {result}", 0) for result in (COMMITTED, FINAL))
     unknown = outcome.counts.get(f"submit {UNKNOWN}", 0)
     reads = sum(count for name, count in outcome.counts.items() if not name.startswith("submit "))

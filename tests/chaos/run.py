@@ -93,7 +93,7 @@ class Run:
         self._say = say
 
     async def whole(self) -> None:
-        """Everything but the check. Raises ClusterFailed when the network does not even come up."""
+        """Run everything except the check. Raises ClusterFailed if the network does not start."""
         nodes = [*self._cluster.validators, *self._cluster.gateways]
         for name in nodes:
             self._cluster.start(name)
@@ -134,7 +134,7 @@ class Run:
                 return
 
     async def _round(self, planned: Round) -> bool:
-        """Inject, hold, heal, and wait until all are back. Whether the run can go on."""
+        """Inject and heal a round's faults and wait for recovery. Return whether the run can continue."""
         held: list[tuple[FaultRecord, Held, Injection]] = []
         for injection in planned.injections:
             busy = frozenset(name for _, item, _ in held for name in item.touched)
@@ -226,7 +226,7 @@ def _longest_silence(times: list[float], since_s: float, until_s: float) -> floa
 
 
 def stop_all(cluster: Cluster, outcome: Outcome) -> None:
-    """Every node must end when it is told to, and say so with status 0."""
+    """Stop every node. Each must exit with status 0."""
     for name, node in cluster.nodes.items():
         if not node.running:
             if name in cluster.validators and name not in outcome.unwell:
@@ -250,7 +250,7 @@ def conflicts(cluster: Cluster) -> list[str]:
 def perform(
     directory: Path, outcome: Outcome, abilities: dict[str, Ability], only: frozenset[str], rate: float, say: Say
 ) -> None:
-    """A whole run, into `directory` and `outcome`."""
+    """Execute a complete run, writing its results to `directory` and `outcome`."""
     possible, outcome.skipped = faults.allowed(abilities, only)
     if not possible:
         raise ClusterFailed(f"no kind of fault is possible here: {outcome.skipped}")
@@ -290,7 +290,7 @@ def perform(
 
 
 def judge(directory: Path, outcome: Outcome, history: History, archives: list[ArchiveView], kept: list[str]) -> None:
-    """Check what a run left behind, into `outcome`."""
+    """Check a run's history and archives, and store the result in `outcome`."""
     if not archives:
         outcome.verdicts = {"nodes_back": [Violation("nodes_back", f"{k}: {v}") for k, v in outcome.unwell.items()]}
         return
@@ -320,7 +320,7 @@ def check_again(directory: Path) -> Outcome:
 
 
 def _latencies(history: History) -> dict[str, float]:
-    """Of acknowledged submissions, nearest rank."""
+    """Return latency percentiles (nearest rank) of acknowledged submissions."""
     times = sorted((item.returned_s - item.invoked_s) * 1000 for item in history if item.acknowledged)
     if not times:
         return {}

@@ -30,7 +30,7 @@ def node_of(
 
 
 def lead(node: RawNode, storage: MemoryStorage, *voters: str) -> int:
-    """Make `node` leader by the votes of these; returns its term."""
+    """Elect `node` with the given voters' votes, and return its term."""
     node.campaign()
     term = node.status().term + 1
     for kind in (MessageType.PRE_VOTE_RESPONSE, MessageType.VOTE_RESPONSE):

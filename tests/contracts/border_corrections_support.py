@@ -11,7 +11,7 @@ UCRS = [c.make_ucr(number) for number in (11, 12, 13)]
 
 
 def groupage(state: str) -> c.Ledger:
-    """Three declarations of 33.5 t each, as far as anybody weighs them, on one truck."""
+    """Return a ledger with three declarations of 33.5 t each on one truck."""
     ledger = c.Ledger.of_corridor().under("escort", 3)
     for number, (ucr, box) in enumerate(zip(UCRS, BOXES, strict=True)):
         c.to_declaration_of(ledger, ucr, [box], 20 + number)

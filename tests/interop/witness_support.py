@@ -15,6 +15,6 @@ VKEY = format_vkey(SIGNER.verifier(NAME, COSIGNATURE_V1))
 
 
 def signer_key() -> str:
-    """As golang.org/x/mod/sumdb/note writes a private key."""
+    """Return the private key in the format of golang.org/x/mod/sumdb/note."""
     key_id = SIGNER.verifier(NAME, ED25519).key_id.hex()
     return f"PRIVATE+KEY+{NAME}+{key_id}+{encode_base64(bytes((ED25519,)) + SEED)}"

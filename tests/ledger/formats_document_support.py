@@ -128,7 +128,7 @@ def crossing() -> crossing_pass.CrossingPass:
 
 
 def two_roots() -> evidence.Evidence:
-    """Size 11 of the corridor, signed once as it is and once with another root, by the same validator."""
+    """Return evidence of one validator signing two different roots for log size 11."""
     name = "cn-gacc-2"
     heads = []
     for root in (corridor.CHECKPOINT.root, bytes(range(32))):

@@ -33,7 +33,7 @@ ABSENT = (
 
 
 def run(*arguments: str | Path) -> Result:
-    """What the command itself does not answer is raised: as a status, a bug would look like `does not hold`."""
+    """Run a command. Unhandled exceptions are raised, so that a bug does not look like a failed verification."""
     return CliRunner(catch_exceptions=False).invoke(comity, [str(argument) for argument in arguments])
 
 

@@ -21,13 +21,13 @@ TRUCK, CARRIER = "kz/truck/t-001", "kz/carrier/steppe"
 
 
 def blocks(text: str = "") -> list[tuple[str, str]]:
-    """Language and text of each block that can be run, in the order of the page: of its way with an authority."""
+    """Return the language and text of each runnable block that uses a real authority, in page order."""
     text = text or re.sub(rf"(?ms)^## {PRACTICE}$.*?(?=^## )", "", PAGE.read_text())
     return re.findall(r"```(sh|python|js)\n(.*?)```", text, re.DOTALL)
 
 
 def start_movement(url: str, network: Network, enrolled: tuple[str, ...] = (TRUCK, CARRIER)) -> None:
-    """What the others do until the truck is on its way. `enrolled`: whom the page has enrolled itself."""
+    """Send the other participants' statements until the truck departs. The page itself enrols `enrolled`."""
     keys = {name: PrivateKey.generate() for name in c.CAST if name not in enrolled}
     for authority in network.authorities:
         keys[f"{authority.name}/registrar"] = PrivateKey.from_pem(authority.key("registrar").read_bytes())

@@ -39,10 +39,7 @@ def documented_commands(page: Path, *sections: str, without: Collection[str] = (
 
 
 def free_base_port() -> int:
-    """A row of ports that nobody listens on: the page numbers them upwards.
-
-    Any one: tests beside this one look for theirs at the same moment, and nobody listens yet.
-    """
+    """Return the first of a range of free ports, chosen at random because parallel tests also search."""
     rows = range(20_000, 31_000, PORTS_A_NETWORK)
     for base in random.SystemRandom().sample(rows, len(rows)):
         try:
@@ -86,7 +83,7 @@ def start_nodes(directory: Path, processes: list[subprocess.Popen[bytes]]) -> No
 
 
 def wait_until_started(config: Path) -> None:
-    """It listens to signals from then on, and has its stores open."""
+    """Wait until the node handles signals and has opened its stores."""
     deadline = time.monotonic() + 60
     while '"event": "started"' not in config.with_name("log.jsonl").read_text():
         if time.monotonic() > deadline:

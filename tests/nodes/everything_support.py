@@ -62,7 +62,7 @@ class Playing:
         return outcome
 
     def _close(self, statements: list[Statement]) -> None:
-        """A block as it stands in the log; its hashes are the audit's to look at."""
+        """Append a block as the log stores it. Only the audit checks its hashes."""
         zero = bytes(32)
         record = BlockRecord(self.height, self.now_ms, len(self.log), len(statements), zero, zero, "kz-kgd-1")
         self.log += [*statements, record]

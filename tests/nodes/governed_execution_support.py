@@ -72,7 +72,7 @@ class Governed:
         self.agree("kz-kgd/upgrade", {"contract": fields})
 
     def rotation(self) -> Statement:
-        """What version 1 lets a registrar do alone, and version 2 does not."""
+        """Return a key rotation that a registrar may perform alone in version 1, but not in version 2."""
         new = PrivateKey.generate(EDDSA).public
         return self.sign(KZ, "registry.rotate", KZ, {"key": new.cose_key})
 

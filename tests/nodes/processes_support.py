@@ -9,7 +9,7 @@ from tests.nodes.network import (
 
 
 async def submit_until_accepted(client: Client, statements: list[Statement]) -> None:
-    """As a device does: what was not answered with yes is sent again."""
+    """Submit statements and resend those that were not accepted, as a device does."""
     left = statements
     while left:
         results = await client.submit([statement.raw for statement in left])

@@ -11,7 +11,7 @@ from tests.api.bridge.fleets import Mosquitto
 
 
 def publish(broker: Mosquitto, messages: Iterable[tuple[str, bytes]]) -> None:
-    """With QoS 1, until the broker has them."""
+    """Publish with QoS 1 and wait for the broker's acknowledgements."""
     client = Client(CallbackAPIVersion.VERSION2)
     client.connect("127.0.0.1", broker.port)
     client.loop_start()

@@ -70,7 +70,7 @@ class Gateway:
         return [each for each in self.log.values() if each.kind == kind]
 
     def fixes(self, truck: str) -> list[Fix]:
-        """All that the batches of a truck hold, each checked against the statement that names it."""
+        """Return all fixes in a truck's batches, checking each batch against its statement."""
         found = []
         by_hash = {}
         for data in self.attachments:
@@ -123,7 +123,7 @@ class Parts:
 
 
 def held_port() -> socket.socket:
-    """A port that is ours for as long as this is open. It refuses connections until a server of ours listens there."""
+    """Reserve a port while the socket is open. It refuses connections until a test server listens on it."""
     held = socket.socket()
     held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     held.bind(("127.0.0.1", 0))
@@ -165,7 +165,7 @@ class Mosquitto:
         raise TimeoutError("mosquitto does not listen")
 
     def stop(self) -> None:
-        """As a service is stopped: it writes down what it keeps for others."""
+        """Stop gracefully, so that the broker saves its sessions."""
         self._process.terminate()
         self._process.wait(20)
 

@@ -154,7 +154,7 @@ class Gate:
         (self.rows if lane == self.rules.name else self.gone).append(row)
 
     def restart(self) -> None:
-        """Killed: nothing is left but the disk."""
+        """Simulate a kill and a restart: only the files survive."""
         self.device.close()
         self.start()
 

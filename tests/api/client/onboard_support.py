@@ -14,7 +14,7 @@ class PowerCut(Exception):
 
 @contextmanager
 def power_cut_at_sync(number: int) -> Iterator[None]:
-    """The power goes when the disk is asked to sync for the `number`th time: before it does, or just after."""
+    """Simulate a power cut just before or after the `number`th sync."""
     fsync, left = os.fsync, itertools.count(1)
 
     def cut(descriptor: int) -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 @contextmanager
 def full_disk(path: Path, free_bytes: int) -> Iterator[None]:
-    """No file grows beyond what this one has and so many bytes more: what fits is written, the rest fails."""
+    """Limit files to this file's size plus `free_bytes`. Writes beyond the limit fail."""
     soft, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (path.stat().st_size + free_bytes, hard))
     try:

@@ -212,7 +212,7 @@ def allowed(abilities: Mapping[str, Ability], only: frozenset[str]) -> tuple[lis
 
 
 def resolve(cluster: Cluster, role: str, rng: random.Random, busy: frozenset[str]) -> str:
-    """Which validator has that role now, and is not the victim of another fault."""
+    """Return a validator that currently has the role and is not the victim of another fault."""
     candidates = [name for name in cluster.validators if name not in busy]
     leader = None
     with contextlib.suppress(OSError):

@@ -34,7 +34,7 @@ def disk_freeze(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def disk_slow(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Every sync takes seconds, again and again."""
+    """Repeatedly delay syncs by several seconds."""
     disk = hands.cluster.disks[victim]
     times = rng.randrange(3, 6)
     try:
@@ -61,7 +61,7 @@ def disk_read_only(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def disk_dies(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """The validator sees errors for a while, then goes; what was not synced is lost."""
+    """Fail the disk: the validator gets I/O errors, then exits, and unsynced data is lost."""
     disk = hands.cluster.disks[victim]
     disk.die()
 

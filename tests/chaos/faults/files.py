@@ -27,10 +27,10 @@ RUINED_BYTES: Final = 4096
 
 
 def _damage(hands: Hands, victim: str, rng: random.Random, how: str) -> Held:
-    """Stop it, keep a copy, damage a file, start it: it must refuse to run, or run unharmed.
+    """Stop a validator, back it up, damage a file and restart it. It must refuse to run, or run unharmed.
 
-    The copy is from after its last stop, which is what an operator's backup must be to be of use. Nobody's disk is
-    damaged as long as another's may be: both of one authority at once are more than any change survives.
+    The backup is taken after the last stop, as a usable backup must be. No disk is damaged while another may be,
+    because no membership change can recover from losing both validators of one authority.
     """
     cluster = hands.cluster
     victim, before = _look_after(hands, victim)
@@ -70,7 +70,7 @@ def _damage(hands: Hands, victim: str, rng: random.Random, how: str) -> Held:
 
 
 def _await_scrub(hands: Hands, victim: str, passes: float) -> bool:
-    """Whether it has ended so many passes. Not if it ends first, or if its ledger is too long to be waited for."""
+    """Wait for `passes` scrub passes. Return False if the validator exits or its ledger is too long."""
     until_s = time.monotonic() + SCRUB_TIMEOUT_S
     while hands.cluster.nodes[victim].running and time.monotonic() < until_s:
         if (hands.cluster.metric(victim, "comity_scrub_passes") or 0.0) >= passes:
@@ -80,7 +80,7 @@ def _await_scrub(hands: Hands, victim: str, passes: float) -> bool:
 
 
 def mend_late(hands: Hands, victim: str) -> str | None:
-    """Repair one that met its damage later than in its round. Returns what was done; None if that is not the case."""
+    """Repair a validator that detected its damage after its round. Return what was done, or None."""
     cluster = hands.cluster
     node = cluster.nodes[victim]
     if victim not in hands.damaged or node.running or node.exit_status != EXIT_CONTRADICTS_ITSELF:
@@ -89,7 +89,7 @@ def mend_late(hands: Hands, victim: str) -> str | None:
 
 
 def _repair_or_replace(hands: Hands, victim: str) -> str:
-    """The ledger is repaired; whose order is damaged is replaced. Returns what was done, or what could not be."""
+    """Repair the ledger, or replace the validator if its Raft log is damaged. Describe the result."""
     cluster = hands.cluster
     hands.damaged.discard(victim)
     repaired, verdict = cluster.storage("repair", cluster.data_of(victim))
@@ -104,9 +104,9 @@ def _repair_or_replace(hands: Hands, victim: str) -> str:
 
 
 def _look_after(hands: Hands, victim: str) -> tuple[str, list[str]]:
-    """As an operator who knows of a bad disk: stop whoever runs on one, look, and mend what is found.
+    """Handle a bad disk as an operator would: stop the validator, check its data and repair it.
 
-    Returns who stands in the place of `victim` now, and what was done.
+    Return the validator that now has `victim`'s place, and the actions taken.
     """
     cluster, notes = hands.cluster, []
     place = cluster.validators.index(victim)
@@ -126,7 +126,7 @@ def _look_after(hands: Hands, victim: str) -> tuple[str, list[str]]:
 
 
 def _mend(hands: Hands, victim: str, backup: Path, notes: list[str]) -> None:
-    """As the log of the validator says: check, then repair. What cannot be repaired gets its backup back."""
+    """Check and repair, as the validator's log advises. Restore the backup if the repair fails."""
     data = hands.cluster.data_of(victim)
     found, verdict = hands.cluster.storage("check", data)
     if found != EXIT_DAMAGED:
@@ -148,7 +148,7 @@ def _copy(data: Path, backup: Path) -> None:
 
 
 def _choose_file(data: Path, rng: random.Random, stores: Sequence[str]) -> Path:
-    """A file that holds data: of any of the stores, as likely one as another; the same seed chooses the same."""
+    """Choose a data file from the seed, with every store equally likely."""
     store = data / rng.choice(stores)
     files = sorted(
         path
@@ -191,9 +191,10 @@ def files_flipped(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def ledger_ruined(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Every table and log of the ledger is damaged while the validator is down: `comity storage repair` mends it.
+    """Damage every ledger file of a stopped validator; `comity storage repair` must fix it.
 
-    The order is whole, so the repair may not refuse; the ledger is derived again and signs nothing it may have signed.
+    The Raft log is intact, so the repair must not refuse. The ledger is rebuilt without signing anything that may
+    have been signed before.
     """
     cluster = hands.cluster
     status = cluster.stop(victim)
@@ -225,10 +226,10 @@ def ledger_ruined(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def order_ruined(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Every table and log of the order is damaged while the validator is down: it is replaced, and never comes back.
+    """Damage every Raft log file of a stopped validator, which must then be replaced permanently.
 
-    What it voted for and acknowledged may be gone: it must end with 4, `comity storage repair` must refuse, and another
-    takes its place by a change of the membership, as docs/members.md says.
+    Its votes and acknowledgements may be lost, so it must exit with status 4 and `comity storage repair` must
+    refuse. A membership change replaces it, as docs/members.md describes.
     """
     cluster = hands.cluster
     victim, notes = _look_after(hands, victim)
@@ -261,7 +262,7 @@ def order_ruined(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def flipped_while_running(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Bits of the ledger turn over under a validator that runs: the scrub finds it, or nobody ever needs the bytes."""
+    """Flip bits in a running validator's ledger. The scrub must find them, unless they are never used."""
     cluster = hands.cluster
     data = cluster.data_of(victim)
     tables = sorted(path for path in (data / "ledger").iterdir() if path.suffix in (".ldb", ".sst"))
@@ -300,7 +301,7 @@ def flipped_while_running(hands: Hands, victim: str, rng: random.Random) -> Held
 
 
 def ruin_file(path: Path) -> None:
-    """Turn over every bit of a page in the middle."""
+    """Invert every bit of a page in the middle of the file."""
     size = path.stat().st_size
     with path.open("r+b") as file:
         file.seek(size // 2)

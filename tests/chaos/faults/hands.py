@@ -46,7 +46,7 @@ class Hands:
         self._operators: Operators | None = None
 
     def operators(self) -> Operators:
-        """Those who change the membership: the same ones throughout, for they know what it is by now."""
+        """Return the operators. One instance serves the whole run, because it tracks the membership."""
         if self._operators is None:
             self._operators = Operators(self.cluster)
         return self._operators
@@ -76,7 +76,7 @@ class Hands:
                 self.cluster.start(name)
 
     def start_when_it_ends(self, name: str) -> None:
-        """A write that failed ends a validator a moment later, and systemd starts it again."""
+        """Restart a validator when it exits after a failed write, as systemd would."""
         self.starved.add(name)
         ends_by_s = time.monotonic() + ENDS_WITHIN_S
         while self.cluster.nodes[name].running and time.monotonic() < ends_by_s:
@@ -84,7 +84,7 @@ class Hands:
         self.start(name)
 
     def start_late(self, name: str) -> str | None:
-        """Start one again that met a failed write late. Returns what was done; None if that is not the case."""
+        """Restart a validator whose write failed after its round. Return what was done, or None."""
         node = self.cluster.nodes[name]
         if name not in self.starved or node.running or node.exit_status != EXIT_UNAVAILABLE:
             return None

@@ -49,7 +49,7 @@ def member_joins(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def _leave(hands: Hands, held: Held, name: str, asked: list[str]) -> None:
-    """Whoever is still a member is removed, and ends by itself because of that."""
+    """Remove the validator if it is still a member; it must then exit by itself."""
     cluster, operators = hands.cluster, hands.operators()
     if name not in operators.register.members:
         return
@@ -66,7 +66,10 @@ def _leave(hands: Hands, held: Held, name: str, asked: list[str]) -> None:
 
 
 def _come_in(hands: Hands, held: Held, name: str, like: str, asked: list[str], party: str | None = None) -> None:
-    """Made, started, let in as an observer, caught up. Raises ChangeFailed, ClusterFailed."""
+    """Create and start a validator, admit it as an observer and let it catch up.
+
+    Raises ChangeFailed or ClusterFailed.
+    """
     made = hands.operators().make(name, like=like, party=party)
     hands.cluster.start(name)
     hands.operators().change(asked, made.step)
@@ -79,10 +82,10 @@ def _until_ready(hands: Hands, held: Held, name: str, when: str) -> None:
 
 
 def replace_lost(hands: Hands, lost: str) -> str:
-    """What docs/repair.md says of a validator whose Raft log is damaged: it never comes back, another takes its place.
+    """Replace a validator whose Raft log is damaged, as docs/repair.md describes, and return the new name.
 
-    The newcomer observes, catches up, and gets its vote in the change that removes the lost one; then its authority's
-    gateways are told to ask it. Returns its name. Raises ChangeFailed, ClusterFailed.
+    The new validator joins as an observer, catches up, and becomes a voter in the change that removes the lost one.
+    Its authority's gateways are then reconfigured. Raises ChangeFailed or ClusterFailed.
     """
     cluster, operators = hands.cluster, hands.operators()
     authority = cluster.authority_of(lost)
@@ -149,7 +152,7 @@ def member_replaced(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def observer_troubled(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """An observer is killed, stands still, and stays away for longer than the order is kept."""
+    """Kill and pause an observer, and keep it offline for longer than the Raft log is retained."""
     cluster = hands.cluster
     asked, name = _others(hands, victim, rng), cluster.spare(cluster.authority_of(victim))
     if name is None:
@@ -179,7 +182,7 @@ def observer_troubled(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def witness_troubled(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """A neutral witness joins; with one validator down its vote is needed; then it stands still, and is killed."""
+    """Add a neutral witness, stop a validator so that the witness's vote is needed, then pause and kill it."""
     cluster, operators = hands.cluster, hands.operators()
     asked, name = _others(hands, victim, rng), cluster.spare(NEUTRAL)
     if name is None:

@@ -22,7 +22,7 @@ def _cut(hands: Hands, pairs: list[tuple[str, str]], what: str, touched: tuple[s
 def _laid(
     hands: Hands, links: Mapping[tuple[str, str], Link], counter: str, what: str, touched: tuple[str, ...]
 ) -> Held:
-    """Links in place. What the switch then counts is noted: a fault that touched no packet was none."""
+    """Apply link faults and record the switch's packet count, since a fault that affects no packet tests nothing."""
     handle = hands.lay(links)
     before = hands.cluster.packets.get(counter, 0)
 
@@ -78,7 +78,7 @@ def partition_across(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def partition_ring(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Everybody hears everybody but one: no two see the same network."""
+    """Cut each validator off from one other, so that no two have the same view of the network."""
     ring = hands.cluster.validators
     rng.shuffle(ring)
     pairs = [pair for a, b in zip(ring, ring[2:] + ring[:2], strict=True) for pair in ((a, b), (b, a))]
@@ -86,7 +86,7 @@ def partition_ring(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def flapping(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Cut and joined, faster than an election."""
+    """Partition and heal repeatedly, faster than an election completes."""
     pairs = {pair: Link(blocked=True) for pair in _both_ways([victim], _others(hands.cluster, victim))}
     times = rng.randrange(5, 12)
     for _ in range(times):
@@ -109,7 +109,7 @@ def _everywhere(hands: Hands, link: Link, what: str) -> Held:
 
 
 def partition_gateway(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """A gateway loses the validator that it likes best, or all that it has."""
+    """Cut a gateway off from its preferred validator, or from all of them."""
     gateway = rng.choice(hands.cluster.gateways)
     members = hands.cluster.members(hands.cluster.authority_of_gateway(gateway))
     lost = members if rng.randrange(2) else [rng.choice(members)]

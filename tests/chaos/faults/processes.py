@@ -24,7 +24,7 @@ def _kill_many(hands: Hands, names: list[str], what: str) -> Held:
 
 
 def away(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Gone for longer than the others keep the order: it comes back by a snapshot."""
+    """Keep a validator offline for longer than the Raft log is retained, so that it needs a snapshot."""
     hands.cluster.kill(victim)
     adopted = hands.cluster.logged()[SNAPSHOT_ADOPTED]
 
@@ -54,7 +54,7 @@ def kill_gateway(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def kill_again_and_again(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Killed at random instants of its own start, where recovery and catching up are at work."""
+    """Kill a validator at random times during start-up, while it recovers and catches up."""
     times = rng.randrange(3, 7)
     hands.cluster.kill(victim)
     time.sleep(rng.uniform(0.0, 8.0))
@@ -80,7 +80,7 @@ def restart(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def rolling_restart(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """As for an upgrade: each in turn, the next when the one before is ready."""
+    """Restart the nodes one at a time, as in an upgrade, waiting until each is ready."""
     held = Held("graceful restart of all validators in turn", tuple(hands.cluster.validators), lambda: None)
     names = hands.cluster.validators
     rng.shuffle(names)
@@ -95,7 +95,7 @@ def rolling_restart(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def stutter(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """Paused and resumed, as on a machine that swaps or is starved: never long enough to be taken for dead."""
+    """Pause and resume a validator, as on an overloaded machine, too briefly for it to be considered dead."""
     times = rng.randrange(8, 16)
     for _ in range(times):
         hands.cluster.pause(victim)
@@ -106,7 +106,7 @@ def stutter(hands: Hands, victim: str, rng: random.Random) -> Held:
 
 
 def descriptors(hands: Hands, victim: str, rng: random.Random) -> Held:
-    """No file or connection can be opened any more: EMFILE from the very next one."""
+    """Exhaust the file descriptors, so that opening any file or connection fails with EMFILE."""
     before = hands.cluster.limit_descriptors(victim, None)
 
     def heal() -> None:

@@ -36,7 +36,7 @@ class Book(RealLedger):
         self.reopen()
 
     def reopen(self) -> StateLists:
-        """As after a restart: nothing is remembered."""
+        """Reopen the lists with empty caches, as after a restart."""
         assert self.store is not None
         self.lists = StateLists(self.store, self.chain, self.records)
         return self.lists
@@ -70,7 +70,7 @@ class Book(RealLedger):
         return {key: value for key, value in self.store.iterate(PREFIX, PREFIX + b"\xff") if key != AT}
 
     def expected(self, name: str, facets: Facets) -> list[str]:
-        """By looking at every record there is."""
+        """Compute the expected list by scanning every record."""
         state = dict(self.chain.state.items())
 
         def declarant_of(ucr: str) -> str:

@@ -90,7 +90,7 @@ async def group(membership: Membership, disks: dict[str, Disk], applied: int = 0
 
 
 async def taken(node: RaftOrdering, count: int, after: int = 0) -> list[bytes]:
-    """The next payloads that are no opening of a term."""
+    """Return the next payloads, skipping the entries that open a term."""
     payloads: list[bytes] = []
     async with asyncio.timeout(60):
         while len(payloads) < count:

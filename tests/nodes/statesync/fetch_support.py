@@ -40,7 +40,7 @@ Lie = Callable[[int, Piece], Piece | None]
 
 @pytest.fixture(autouse=True)
 def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Nobody in these tests is late: who does not know now never will."""
+    """Do not wait for peers: in these tests, a peer that lacks something never gets it."""
     for module, name in (
         (catch_up, "RETRY_S"),
         (catch_up, "DISK_RETRY_S"),
@@ -126,7 +126,7 @@ def make_catch_up(
 
 
 async def run(catching_up: SnapshotFetcher, needed: int = 1, first: str | None = "cn-gacc-1") -> bool:
-    """To its end."""
+    """Run the catch-up to completion."""
     catching_up.need(needed, first)
     await catching_up.run()
     await catching_up.close()
@@ -134,7 +134,7 @@ async def run(catching_up: SnapshotFetcher, needed: int = 1, first: str | None =
 
 
 async def trouble_of(catching_up: SnapshotFetcher, needed: int = 1) -> str:
-    """What keeps it from coming to an end, as soon as it says so."""
+    """Return the first problem that the catch-up reports."""
     catching_up.need(needed, "cn-gacc-1")
     task = asyncio.create_task(catching_up.run())
     while catching_up.trouble is None and not catching_up.done.is_set():  # noqa: ASYNC110

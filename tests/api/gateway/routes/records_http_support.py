@@ -6,7 +6,7 @@ from comity.contracts.kernel.identifiers import parse_mrn
 
 
 def mrns(number: int) -> list[str]:
-    """Valid ones, in order."""
+    """Return `number` valid MRNs in sorted order."""
     made = []
     for serial in range(number):
         stem = f"26KZ{serial:012d}K"
