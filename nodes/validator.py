@@ -210,6 +210,7 @@ class Validator(ValidatorComponents):
         await asyncio.Event().wait()
 
     async def _run_periodic_tasks(self) -> None:
+        self.key_history.tick()  # a newcomer needs the history before its predecessors are removed
         while True:
             await asyncio.sleep(EXCHANGE_S)
             with contextlib.suppress(StoreUnavailable):  # file descriptors may be exhausted temporarily

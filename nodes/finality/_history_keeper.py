@@ -33,6 +33,8 @@ from comity.nodes.membership.roster import Roster
 
 FILE_NAME = "key-history"
 MAX_RETRY_S = 30.0
+_PEER_POLL_S = 0.02
+_PEER_POLLS = 100
 _FAILURES = (LedgerError, UnreadableRecord, AttestationRefused, KeyUnavailable, OSError)
 
 
@@ -77,6 +79,8 @@ class HistoryKeeper:
         self._trust_file: tuple[tuple[str, bool, bytes], bytes] | None = None
         # The membership at which the peers were last asked for their histories.
         self._fetched_at = -1
+        # Histories of a membership that we have not reached yet, by sender. The sender may be gone once we have.
+        self._early_notes: dict[str, bytes] = {}
         self._round: asyncio.Task[None] | None = None
         self._goal: object = None
         self._retry_s = self._not_before_s = 0.0
@@ -105,9 +109,14 @@ class HistoryKeeper:
             draft = self._draft()
         except _FAILURES:
             return  # a block was being written; the next tick reads again
+        if draft is not None:
+            self.is_stale = draft.version > self.history.version
+        if 0 < self._roster.committed.number != self._fetched_at:
+            # Also during a change: it may remove the last validators that have the earlier pins.
+            self._round = asyncio.create_task(self._renew_once_connected(), name="key history")
+            return
         if draft is None:
             return
-        self.is_stale = draft.version > self.history.version
         unsigned = self._unsigned(draft)
         if not self.is_stale and not unsigned:
             return
@@ -126,11 +135,14 @@ class HistoryKeeper:
     async def renew(self) -> None:
         """Adopt the best history of the voters; then, as a voter, collect the signatures that are still needed."""
         number = self._roster.committed.number
-        others = (name for name in self._roster.voters() if name != self._peers.name and self._peers.reachable(name))
-        notes = await self._answers(others, b"")
-        for note in notes.values():
-            with suppress(*_FAILURES):  # for instance, of a membership that we have not reached yet
+        notes = await self._answers(self._other_voters(), b"")
+        offered, self._early_notes = self._early_notes | notes, {}
+        for name, note in offered.items():
+            try:
                 self._adopt(note)
+            except _FAILURES as error:
+                if isinstance(error, Untrue) and error.code == "steps_withheld":
+                    self._early_notes[name] = note
         if notes:
             self._fetched_at = number
         try:
@@ -159,6 +171,16 @@ class HistoryKeeper:
             if not accepted:
                 raise AttestationRefused("other_history", "our ledger gives another key history")
         return await self._peers.sign(text)
+
+    async def _renew_once_connected(self) -> None:
+        for _ in range(_PEER_POLLS):
+            if self._note or self._other_voters():
+                await self.renew()
+                return
+            await asyncio.sleep(_PEER_POLL_S)
+
+    def _other_voters(self) -> list[str]:
+        return [name for name in self._roster.voters() if name != self._peers.name and self._peers.reachable(name)]
 
     def _draft(self) -> KeyHistory | None:
         return self._drafter.draft(self.history, self._clock.now_ms() // 1000)

@@ -217,10 +217,44 @@ def test_a_signed_pin_cannot_be_moved_even_by_a_second(validators):
 
 def test_the_history_is_stale_until_both_authorities_have_signed_a_change(validators):
     keeper = validators.keepers["kz-kgd-1"]
-    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
+    validators.change(Step(StepAction.DEMOTE, "cn-gacc-2"))
     validators.away.update(("cn-gacc-1", "cn-gacc-2"))
     validators.settle()
     assert keeper.is_stale
     validators.away.clear()
     validators.settle()
     assert not keeper.is_stale
+
+
+def test_a_newcomer_fetches_the_pins_even_while_a_change_is_under_way(validators, monkeypatch):
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
+    known = validators.settle().history
+    added = validators.ledger.newcomer(KZ)
+    validators.change(added)
+    newcomer = validators.start(added.name)
+    monkeypatch.setattr(validators.rosters[added.name], "is_settled", lambda _: False)
+
+    async def tick() -> None:
+        newcomer.tick()
+        await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
+
+    asyncio.run(tick())
+    assert newcomer.history.pins == known.pins
+
+
+def test_a_history_fetched_too_early_is_adopted_after_its_senders_have_left(validators):
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
+    old = list(validators.keepers)
+    added = validators.ledger.newcomer(KZ)
+    newcomer = validators.start(added.name)
+    roster = validators.rosters.pop(added.name)
+    validators.away.add(added.name)
+    validators.change(added)
+    known = validators.settle().history
+    asyncio.run(newcomer.renew())
+    assert newcomer.history.pins == ()
+    validators.away.update(old)
+    roster.learn(validators.ledger.changes)
+    roster.anchor(validators.chain.applied, len(validators.ledger.changes))
+    asyncio.run(newcomer.renew())
+    assert newcomer.history == known
