@@ -38,7 +38,7 @@ PROBLEMS: dict[str, ProblemType] = {
     "too_large": ProblemType(413, "The body or a statement in it is larger than allowed"),
     "body_too_slow": ProblemType(408, "The body did not arrive in time"),
     "too_many": ProblemType(413, "The sequence has more statements than allowed"),
-    "not_found": ProblemType(404, "There is nothing here that you may see"),
+    "not_found": ProblemType(404, "The resource does not exist, or you may not see it"),
     "no_decision_yet": ProblemType(404, "No authority has decided anything about it yet"),
     "not_final": ProblemType(
         409, "The statement is committed but not final yet", "A proof exists once both authorities have cosigned."
@@ -93,7 +93,7 @@ PROBLEMS: dict[str, ProblemType] = {
     "bound_to_other_ledger": ProblemType(422, "The statement was signed for another ledger"),
     "ledger_binding_required": ProblemType(422, "The issuer must bind its statements to this ledger"),
     # Authentication.
-    "token_missing": ProblemType(401, "A bearer token is needed here"),
+    "token_missing": ProblemType(401, "This request needs a bearer token"),
     "token_malformed": ProblemType(401, "The bearer token does not have the form that this ledger uses"),
     "token_expired": ProblemType(401, "The bearer token has expired, or is not valid yet"),
     "token_too_long": ProblemType(401, "The bearer token is valid for longer than five minutes"),
@@ -156,7 +156,7 @@ PROBLEMS: dict[str, ProblemType] = {
     ),
     "attachment_deleted": ProblemType(
         410,
-        "The attachment was deleted here, and is not accepted again",
+        "The attachment was deleted at this gateway, and is not accepted again",
         "A deleted attachment stays deleted. If a new statement needs an envelope, seal a new one.",
     ),
     "document_missing": ProblemType(

@@ -107,7 +107,7 @@ class Frontier:
         return completed
 
     def root(self) -> bytes:
-        """Return the root of the tree."""
+        """Return the root hash of the Merkle tree."""
         return _fold(self._hashes)
 
     def copy(self) -> Frontier:
@@ -138,7 +138,7 @@ def _cover(start: int, stop: int) -> list[tuple[int, int]]:
 
 
 class _NodeReader:
-    """Computes any node of the tree from tiles, reading each tile and hashing each inner node only once."""
+    """Computes any node of a Merkle tree from tiles, reading each tile and hashing each inner node only once."""
 
     def __init__(self, size: int, read_tile: TileReader) -> None:
         if not 0 <= size <= MAX_TREE_SIZE:
@@ -183,7 +183,7 @@ def root_from_tiles(size: int, read_tile: TileReader) -> bytes:
 
 
 def inclusion_proof(index: int, size: int, read_tile: TileReader) -> list[bytes]:
-    """Return the audit path of a leaf in the tree of `size` leaves (RFC 6962 section 2.1.1), its sibling first."""
+    """Return the audit path of a leaf in a Merkle tree of `size` leaves (RFC 6962 section 2.1.1), its sibling first."""
     if not 0 <= index < size:
         raise Misuse(f"leaf is not in the tree: expected an index below {size}, got {index}")
     reader = _NodeReader(size, read_tile)
@@ -202,7 +202,7 @@ def inclusion_proof(index: int, size: int, read_tile: TileReader) -> list[bytes]
 
 
 def consistency_proof(old_size: int, new_size: int, read_tile: TileReader) -> list[bytes]:
-    """Return the proof that the tree of `old_size` leaves is a prefix of that of `new_size` (RFC 6962 section
+    """Return the proof that the Merkle tree of `old_size` leaves is a prefix of that of `new_size` (RFC 6962 section
     2.1.2).
     """
     if not 0 <= old_size <= new_size:
@@ -234,7 +234,7 @@ def split(count: int) -> int:
 
 
 def inclusion_root(index: int, size: int, leaf: bytes, proof: Sequence[bytes]) -> bytes:
-    """Compute the root of the tree of `size` leaves from the leaf hash at `index` and its inclusion proof.
+    """Compute the Merkle root of a log of `size` leaves from the leaf hash at `index` and its inclusion proof.
 
     Raises Untrue if the proof has the wrong length for that position. The caller must check that the root is trusted.
     """
@@ -257,7 +257,7 @@ def inclusion_root(index: int, size: int, leaf: bytes, proof: Sequence[bytes]) -
 
 
 def verify_inclusion(index: int, size: int, leaf: bytes, proof: Sequence[bytes], root: bytes) -> None:
-    """Raise Untrue unless the proof leads from the leaf hash at `index` to the root of the tree of `size` leaves."""
+    """Raise Untrue unless the proof leads from the leaf hash at `index` to the Merkle root of `size` leaves."""
     code = "bad_inclusion_proof"
     _check_hashes(code, [root])
     computed = inclusion_root(index, size, leaf, proof)

@@ -61,7 +61,7 @@ class _GuardedStream:
                 raise SystemExit(EXIT_UNAVAILABLE) from error
 
     def _discard_output(self) -> None:
-        """Redirect the stream to the null device, discarding buffered and future output."""
+        """Redirect the output stream to the null device, discarding buffered and future output."""
         nowhere = os.open(os.devnull, os.O_WRONLY)
         os.dup2(nowhere, self._stream.fileno())
         os.close(nowhere)
@@ -133,6 +133,8 @@ def _plain(stream: TextIO | None, *, holds_result: bool) -> Any:
 
 
 def unfiltered(stream: TextIO) -> TextIO:
-    """Return the stream without its filter, for output that uses its own escape sequences and no untrusted text."""
+    """Return an output stream without its filter, for output that uses its own escape sequences and no untrusted
+    text.
+    """
     found: TextIO = getattr(stream, "unfiltered", stream)
     return found

@@ -1,8 +1,8 @@
 """The life cycle of a validator: start, background tasks, halting and shutdown. `nodes._components` builds its parts.
 
 The path of a statement: `nodes.intake` checks it and forwards it to the leader, which puts it into a block;
-`nodes.ordering` orders the block; `nodes.execution` executes it and writes the ledger; `nodes.finality` signs the
-result and determines when it is final; `nodes.intake.service` responds to the gateway.
+`nodes.ordering` commits the block to the Raft log; `nodes.execution` executes it and writes the ledger;
+`nodes.finality` signs the result and determines when it is final; `nodes.intake.service` responds to the gateway.
 
 A validator never continues when its own state may be wrong. If its stored data is inconsistent, the process exits. If a
 contract has a bug, or the other authority computed a different result, it stops executing and signing, and keeps

@@ -252,7 +252,7 @@ def _decrypt(file_key: bytes, part: str, subject: str, sealed: bytes, padding_by
     try:
         return sodium_unpad(Aead(file_key).decrypt(sealed, encode((_MAGIC, part, subject))), padding_bytes)
     except CryptoError as error:
-        raise Untrue("document_does_not_open", f"the {part} was altered, or is of another document") from error
+        raise Untrue("document_does_not_open", f"the {part} was altered, or belongs to another document") from error
 
 
 def _is_padded(sealed_bytes: int, padding_bytes: int) -> bool:

@@ -36,7 +36,7 @@ class LaneAlert:
 # The reasons why a lane is blocked. The console has translations for the same keys.
 HALT_REASONS: Final[Mapping[str, str]] = {
     "unknown_vehicle": "the vehicle is not known",
-    "no_movement": "no movement of the vehicle is expected here",
+    "no_movement": "no movement of the vehicle is expected at this gate",
     "incomplete": "not everything could be read",
     "truck_silent": "the truck has not reported the border",
     "other_state": "the movement waits for something else",

@@ -164,7 +164,7 @@ class VehicleTracker:
         before, self._previous_passage = self._previous_passage, passage
         is_one = before is not None and before.seen.vehicle == vehicle and not (before.movement and passage.movement)
         if before is None or not is_one or not 0 <= now_ms - before.seen_ms < CLEARANCE_S * 1000:
-            self._log(f"{passage.seen.vehicle} has left the lane; the barrier was not opened for it here")
+            self._log(f"{passage.seen.vehicle} has left the lane; the barrier was not opened for it by this bridge")
             return None
         before.seen = merge_readings(before.seen, replace(passage.seen, vehicle=""))
         return before
@@ -233,5 +233,5 @@ class VehicleTracker:
         return True
 
     def _leave(self, passage: Passage, how: str) -> None:
-        self._log(f"{passage.seen.vehicle or 'a vehicle'} {how}; the barrier was not opened for it here")
+        self._log(f"{passage.seen.vehicle or 'a vehicle'} {how}; the barrier was not opened for it by this bridge")
         self.passage = self._previous_passage = None

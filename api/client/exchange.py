@@ -557,7 +557,7 @@ class EventParser:
         self._last_id: int | None = None
 
     def feed(self, data: bytes) -> Iterator[Event]:
-        """Yield the events that these bytes complete. Raise a problem that the gateway sends in the stream."""
+        """Yield the events that these bytes complete. Raise a problem that the gateway sends in the event stream."""
         self._buffer += data
         if len(self._buffer) > self.LINE_MAX_BYTES and b"\n" not in self._buffer:
             raise UnexpectedAnswer("a line of the event stream is too long")

@@ -124,7 +124,9 @@ class Outbox:
                 valid_bytes = position  # dropping the rest only causes a resend
                 break
             elif statement_id not in signed:
-                raise OutboxDamaged(f"{final_path}: byte {position}: names a statement that was never signed here")
+                raise OutboxDamaged(
+                    f"{final_path}: byte {position}: names a statement that was never signed in this outbox"
+                )
         _truncate(final_path, valid_bytes, len(ids))
 
     def _compact(self, signed_path: Path, final_path: Path) -> None:

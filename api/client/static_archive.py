@@ -43,7 +43,9 @@ def log_at(url: str) -> ArchiveSite:
         try:
             site.checkpoint()
         except _NotFound:
-            raise ArchiveUnreachable(f"{url}: is no gateway or archive, or nothing is final there yet") from error
+            raise ArchiveUnreachable(
+                f"{url}: is neither a gateway nor an archive, or nothing is final there yet"
+            ) from error
     return site
 
 
@@ -79,7 +81,7 @@ class ArchiveSite:
                     if len(data) > max_bytes:
                         raise Malformed("bad_archive", f"{url}: too large: expected at most {max_bytes} bytes")
                     if time.monotonic() > deadline_s:
-                        raise ArchiveUnreachable(f"{url}: not here after {MAX_FILE_S:.0f} s")
+                        raise ArchiveUnreachable(f"{url}: the download did not finish within {MAX_FILE_S:.0f} s")
                 content_length = answer.headers.get("Content-Length", "")
         except urllib.error.HTTPError as error:
             # Object stores answer 403 for a file that is not there.

@@ -166,7 +166,9 @@ def _extensions(members: Mapping[str, Any], namespaces: Mapping[str, str]) -> li
     for name, value in members.items():
         prefix, colon, local = name.partition(":")
         if not colon or prefix not in namespaces:
-            raise NotHashable(f"field {name!r}: expected one of EPCIS 2.0, or one with a prefix that the context has")
+            raise NotHashable(
+                f"field {name!r}: expected a standard EPCIS 2.0 field, or a field whose prefix is declared in @context"
+            )
         key = f"{{{namespaces[prefix]}}}{local}"
         for each in value if isinstance(value, list) else [value]:
             if isinstance(each, Mapping):

@@ -26,6 +26,8 @@ class Upload:
 
 @dataclass(frozen=True, slots=True)
 class Lodgement:
+    """The payload that lodges a declaration, with the files to upload and the data of its sealed fields."""
+
     payload: dict[str, Any]
     uploads: tuple[Upload, ...] = ()
     sealed_fields: tuple[str, ...] = ()

@@ -27,6 +27,8 @@ _DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)(?:[T Z+-].*|\d{6})?", re.ASCII)
 
 
 class Fate(enum.StrEnum):
+    """What a conversion did with one value of the input."""
+
     MAPPED = "mapped"
     DERIVED = "derived"
     NOT_CARRIED = "not carried"

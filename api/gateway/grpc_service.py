@@ -80,7 +80,7 @@ class SubmitSession:
         self._closed = False
 
     async def take(self, request: wire.SubmitRequest) -> None:
-        """Submit the statements of one message, pausing whenever the stream has too many pending."""
+        """Submit the statements of one message, pausing whenever the gRPC stream has too many pending."""
         until_final = request.wait == wire.WAIT_FINAL
         total = len(request.statements)
         too_many = f"message has too many statements: expected at most {REQUEST_MAX_STATEMENTS}, got {total}"
@@ -105,7 +105,7 @@ class SubmitSession:
             self._gateway.refusals.submit(signed.id, raw, partial(self._answered, signed.id, until_final))
 
     async def _room_for_more(self) -> None:
-        """Yield to other tasks, then wait until the stream has capacity for more statements."""
+        """Yield to other tasks, then wait until the gRPC stream has capacity for more statements."""
         await asyncio.sleep(0)
         self._measure_room()
         await self._room.wait()
@@ -256,7 +256,7 @@ class DeviceService(service.GatewayServicer):
 
 
 async def _try_write(context: Any, message: wire.SubmitReply | wire.Event) -> bool:
-    """Write a message. Return False if the caller reads nothing in time, in which case the stream must end.
+    """Write a message. Return False if the caller reads nothing in time, in which case the gRPC stream must end.
 
     `context.abort` is not used, because it would also wait for the caller.
     """

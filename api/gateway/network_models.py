@@ -300,7 +300,7 @@ class GovernanceDocument(Model):
     legal_basis: list[LegalBasisDocument]
     keys: list[AuthorityKeyDocument]
     further_cosigners: FurtherCosigners | None = Field(
-        default=None, description="null if none are agreed on, or the gateway is of an earlier release."
+        default=None, description="null if none are agreed on, or the gateway runs an earlier release."
     )
     missing: list[str]
 

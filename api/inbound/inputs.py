@@ -68,7 +68,10 @@ def read_input(file: InputFile, options: ReadOptions) -> list[DeclarationFile | 
         if problem.field in _USED_FIELDS or (name.startswith("items[") and member.startswith(_USED_ITEM_FIELDS)):
             raise FormatError("malformed", problem.message, found=found.title, where=problem.path)
     if declaration.direction not in ("", "import"):
-        message = f"expected an import declaration, got one of {declaration.direction}: lodge it with `comity import`"
+        message = (
+            f"expected an import declaration, got one with direction {declaration.direction}: lodge it with "
+            "`comity import`"
+        )
         raise FormatError("unsupported_format", message, found=found.title)
     try:
         figures = figures_of(declaration)

@@ -69,7 +69,7 @@ def undecided(file: ReceiptFile) -> Step | None:
     receipt = file.receipt
     text = f": {receipt.message:.300}" if receipt.message else ""
     if receipt.is_about_export:
-        detail = f"{_label(receipt)}, but about a Chinese export: only import declarations are recorded here"
+        detail = f"{_label(receipt)}, but about a Chinese export: only import declarations are recorded by this command"
         return Step(file.name, Result.NO_DECISION, detail)
     if not receipt.action:
         detail = f"the table cn-receipts has no code {receipt.code}: add it, and pass the folder with --tables"

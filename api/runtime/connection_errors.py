@@ -19,7 +19,7 @@ MAX_REASON_CHARS: Final = 300
 MAX_REASONS: Final = 8
 UNKNOWN: Final = "no connection; the log has the reason"
 
-_CLOSED_AT_ONCE: Final = "it closes connections at once: it is stopping, or does not trust this node's certificate"
+_CLOSED_AT_ONCE: Final = "it closes connections immediately: it is stopping, or does not trust this node's certificate"
 # Substrings of gRPC's text, and their explanations. The first match wins.
 _MEANINGS: Final = (
     ("Connection refused", "connection refused: nothing listens at its address"),

@@ -295,7 +295,7 @@ class ContentReader:
         longest = max(shared, key=len)
         for code, digits in zip(codes, shared, strict=True):
             if not longest.startswith(digits):
-                leaves.pass_over(code, f"an item has one national tariff code, here {longest}")
+                leaves.pass_over(code, f"an item has one national tariff code, in this case {longest}")
         return longest if checked_identifier(leaves, codes[0], longest[:HS_DIGITS], parse_hs, f"{to}.hs") else ""
 
     def _kept_digits(self, element: Element, to: str) -> str:

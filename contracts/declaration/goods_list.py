@@ -257,7 +257,7 @@ def unfold(subject: str, content: Content, raw: bytes | None) -> dict[str, Any]:
             f"the goods are in a separate list: expected the file with hash {said['sha256'].hex()}",
         )
     if hashlib.sha256(raw).digest() != said["sha256"]:
-        raise Untrue("goods_list_differs", f"expected the list of hash {said['sha256'].hex()}, got another")
+        raise Untrue("goods_list_differs", f"expected the list with hash {said['sha256'].hex()}, got another")
     goods = parse_goods_list(raw)
     if goods.subject != subject:
         raise Untrue("goods_list_differs", f"expected goods of {subject}, got those of {goods.subject!r:.80}")

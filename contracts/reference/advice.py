@@ -260,7 +260,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Correct the field that `detail` names. All tariff codes of an item begin with the same six digits.",
     ),
     O.IMPORT_TRANSITION_NOT_ALLOWED: Advice(
-        "No import declaration with this number is recorded here, or its state does not allow this event.",
+        "No import declaration with this number is recorded for this declaration, or its state does not "
+        "allow this event.",
         "Read `imports` in the record. Send `declare_import` first, and `release_import` before `clear_import`.",
     ),
     O.DECLARATION_LIMIT_REACHED: Advice(
@@ -314,7 +315,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Read its state and what it waits for (`pending`). If it was too early, send it again later.",
     ),
     O.MRN_COUNTRY_DIFFERS: Advice(
-        "The MRN is of another country than the authority that plans.", "Take an MRN of your own country."
+        "The MRN is from a different country than the authority that plans the movement.",
+        "Take an MRN of your own country.",
     ),
     O.MOVEMENT_DECLARATION_UNKNOWN: Advice("A declaration that the plan names was never lodged.", "Look at the UCRs."),
     O.DECLARATION_HOME_DIFFERS: Advice(

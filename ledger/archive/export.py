@@ -144,7 +144,9 @@ def export_archive(
 
 
 def _checked_trust(root: Path, trust: TrustFile, size: int, root_at: Callable[[int], bytes]) -> bytes:
-    """Check a trust file against the tree. Return it, or nothing if the archive has a newer one already."""
+    """Check a trust file against the log's Merkle tree. Return it, or nothing if the archive has a newer one
+    already.
+    """
     if root_at(1) != leaf_hash(trust.genesis.encode()):
         raise Untrue("other_network", "the log does not begin with the genesis record of the trust file")
     for pin in trust.history.pins:

@@ -1,4 +1,4 @@
-"""Looks up single entries, proofs and earlier roots in the tree of an archive.
+"""Looks up single entries, proofs and earlier roots in an archive's Merkle tree.
 
 A missing or unreadable file raises Malformed, which names the file. Nothing is verified here: the caller compares the
 results with a signed root.

@@ -140,7 +140,9 @@ class DaskRunner:
                     future.cancel()
 
     def _submit(self, segment: Segment, replay: Replay, digest: str, everywhere: Any) -> Any:
-        """Submit a segment. Return None if its state cannot be read; local execution then reports the reason."""
+        """Submit a segment. Return None if its saved ledger state is unreadable; local execution then reports the
+        reason.
+        """
         self_contained = segment_with_contents(segment)
         if self_contained is None:
             return None

@@ -1,4 +1,4 @@
-"""Checks an archive's list of files: which tiles of the tree are missing, and which files do not belong.
+"""Checks an archive's list of files: which Merkle tree tiles are missing, and which files do not belong.
 
 Consecutive missing files count as one fault. `ledger.audit.report` limits how many faults are listed. Links are never
 followed. `ledger.audit.tree` compares the hashes.
@@ -41,7 +41,7 @@ def read_edge(directory: str, size: int) -> dict[str, bytes | str]:
 
 
 class FileCheck:
-    """Lists an archive's files on creation. Call `check` once the size of the tree is known."""
+    """Lists an archive's files on creation. Call `check` once the size of the log is known."""
 
     def __init__(self, directory: str, faults: FaultList) -> None:
         self._directory = directory
@@ -88,7 +88,7 @@ class FileCheck:
         for path in self._unexpected:
             message = "does not belong to an archive"
             if _is_file_manager_file(os.path.basename(path)):
-                message += ": a file manager has left it here; delete it"
+                message += ": a file manager has left it in the archive; delete it"
             self._faults.add(AuditCheck.NOTHING_ELSE, message, file=path)
         for level, indexes in self._present.items():
             for index, widths in indexes.items():

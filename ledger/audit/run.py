@@ -78,7 +78,7 @@ class SegmentRunner(Protocol):
 
 
 class AuditNotSaved(OSError):
-    """The audit finished, but its state could not be saved for the next one. `report` is complete."""
+    """The audit finished, but its progress could not be saved for the next audit. `report` is complete."""
 
     def __init__(self, report: AuditReport, why: OSError) -> None:
         super().__init__(why.errno, why.strerror or str(why))

@@ -126,7 +126,7 @@ class SavedStates:
         if header.genesis != leaf_hash(genesis.encode()):
             self.writable = False
             self.tell(
-                f"{self.folder} has states of another log than this one of {genesis.origin}, and stays as it "
+                f"{self.folder} has states of another log than this one ({genesis.origin}), and stays as it "
                 "is: the audit continues without them. Name another folder to save states of this log"
             )
         elif header.end > size:

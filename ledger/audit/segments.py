@@ -114,7 +114,10 @@ def read_part(segment: Segment) -> bytes | str:
 
 
 def segment_with_contents(segment: Segment) -> Segment | None:
-    """Return the segment with all file contents attached, for a remote worker; None if its state is unreadable."""
+    """Return a copy of a log segment with its files' contents attached, for a remote audit worker.
+
+    Return None if the saved ledger state that the segment starts from cannot be read.
+    """
     part = read_part(segment)
     if isinstance(part, str):
         return None

@@ -350,7 +350,10 @@ class LogKeys:
 
 
 def _verify_line(key: VerifierKey, text: str, line: NoteSignature) -> int:
-    """Verify a signature line. Return the cosigner's time, or 0 for a log. Raises Untrue or Malformed."""
+    """Verify one signature line of a signed checkpoint. Raises Untrue or Malformed.
+
+    Return the timestamp of a cosignature, or 0 for the log's own signature, which has no timestamp.
+    """
     if key.algorithm != ED25519:
         return verify_cosignature(key, text, line)
     key.verify(text.encode(), line.signature)

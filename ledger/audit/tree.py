@@ -48,7 +48,7 @@ class TreeCheck:
         return self._upper.hashes
 
     def add(self, chunk: CheckedBundle) -> list[int]:
-        """Add the next chunk. Return the indexes of its entries that the tree shows to be altered."""
+        """Add the next chunk of entries. Return the indexes of those whose hashes do not match the Merkle tree."""
         self._bridge(chunk.index)
         if chunk.width < TILE_WIDTH:
             self._last = chunk
@@ -76,7 +76,7 @@ class TreeCheck:
         if self._broken_at is not None:
             self._faults.add(
                 AuditCheck.ROOT,
-                "the root cannot be recomputed: entries are missing from here on",
+                "the root cannot be recomputed: entries are missing from this index on",
                 entry=self._broken_at,
             )
             return None

@@ -86,7 +86,7 @@ class Head:
 
 @dataclass(frozen=True, slots=True)
 class _TreeExtension:
-    """The result of appending leaves to the tree. It takes effect only once it is written."""
+    """The result of appending leaves to the log's Merkle tree. It takes effect only once it is written."""
 
     frontier: Frontier
     tails: tuple[bytes, ...]
@@ -353,7 +353,7 @@ class Chain:
             raise Misuse("an issuer's cti occurs twice in one block")
 
     def _grow(self, size: int, tails: tuple[bytes, ...], leaves: Sequence[bytes]) -> _TreeExtension:
-        """Append ``leaves`` to the tree of ``size`` leaves whose partial tiles are ``tails``."""
+        """Append ``leaves`` to the Merkle tree of ``size`` leaves whose partial tiles are ``tails``."""
         frontier = self._frontier.copy()
         added: list[list[bytes]] = [[]]
         for leaf in leaves:
@@ -480,7 +480,7 @@ class Chain:
     # --- tiles and proofs --------------------------------------------------------------------------------------------
 
     def tile(self, path: str) -> bytes:
-        """Return the C2SP tlog-tiles resource at ``path``. Raises `Misuse` if the tree has no such tile yet."""
+        """Return the C2SP tlog-tiles resource at ``path``. Raises `Misuse` if the log has no such tile yet."""
         level, index, width = parse_tile_path(path)
         head = self.head
         if width > tile_width(level, index, head.size):
@@ -495,11 +495,11 @@ class Chain:
         return inclusion_proof(index, size, self._reader(size))
 
     def consistency_proof(self, old_size: int, new_size: int) -> list[bytes]:
-        """Return the hashes that prove the tree at ``old_size`` to be a prefix of the tree at ``new_size``."""
+        """Return the hashes that prove the log at ``old_size`` to be a prefix of the log at ``new_size``."""
         return consistency_proof(old_size, new_size, self._reader(new_size))
 
     def root_at(self, size: int) -> bytes:
-        """Return the root that the tree had when it held ``size`` entries."""
+        """Return the Merkle root that the log had when it had ``size`` entries."""
         head = self.head
         return head.root if size == head.size else root_from_tiles(size, self._reader(size))
 

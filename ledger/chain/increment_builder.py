@@ -85,7 +85,7 @@ class IncrementBuilder(SnapshotBuilder):
     """A snapshot builder that stages only what the current ledger lacks. Its store comes from `open_increment`."""
 
     def _begin_state(self) -> None:
-        """Keep the state from an earlier attempt: the next stream corrects whatever differs."""
+        """Start receiving the ledger state. Records from an earlier attempt are kept, and corrected if they differ."""
         self._state = self._change = StateUpdater(self._store, STATE)
 
     def _statement_writes(self, bundle: int, records: dict[bytes, bytes]) -> Mapping[bytes, bytes]:

@@ -206,7 +206,7 @@ class SnapshotBuilder:
     def bundle_hash(self, index: int) -> bytes:
         """Return the verified root of full bundle ``index`` of the current snapshot."""
         if self.hashes_missing or not 0 <= index < self.descriptor.bundles:
-            raise Misuse(f"no such bundle: expected one of {self.descriptor.bundles}, got {index}")
+            raise Misuse(f"no such bundle: expected an index below {self.descriptor.bundles}, got {index}")
         return bytes(self._hashes[index * HASH_BYTES : (index + 1) * HASH_BYTES])
 
     def _verified(self, note: bytes) -> Checkpoint:
@@ -250,7 +250,8 @@ class SnapshotBuilder:
         if descriptor.bundles < self.bundles:
             raise Untrue(
                 "snapshot_too_old",
-                f"expected at least the {self.bundles} bundles that are here, got a snapshot of {descriptor.bundles}",
+                f"expected at least the {self.bundles} bundles that are already stored, got a snapshot of "
+                f"{descriptor.bundles}",
             )
         self._begin_state()
         self._descriptor, self._final = descriptor, final
@@ -261,6 +262,7 @@ class SnapshotBuilder:
             self._verify_tree()
 
     def _begin_state(self) -> None:
+        """Start receiving the ledger state, and discard any records from an earlier attempt."""
         if self._store.get(STATE_BEGUN) is not None:
             self._clear_state()
         self._state = StateBuilder(STATE)

@@ -1,7 +1,8 @@
 """Parses input that people write, save, paste, scan or mail.
 
-`text` decodes bytes. `json_text`, `toml_text`, `table` and `xml_text` read their formats. `codes` normalises codes that
-keyboards and spreadsheets have altered. Every error is a `UnparsableInput` that gives the position and what to do.
+`text` decodes bytes. `xml_encoding` converts XML to UTF-8. `json_text`, `toml_text` and `table` read their formats.
+`codes` normalises codes that keyboards and spreadsheets have altered. Every error is a `UnparsableInput` that gives the
+position and what to do.
 
 The result is the same however editors, Windows or spreadsheets saved the file. An ambiguous file is refused.
 

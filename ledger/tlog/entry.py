@@ -341,7 +341,7 @@ def parse_entry(raw: bytes) -> Genesis | Statement | BlockRecord:
         return BlockRecord.decode(raw)
     if kind == GENESIS_TYPE:
         return Genesis.decode(raw)
-    raise Malformed("unknown_entry", f"entry is of no known kind: got type {kind!r:.80}")
+    raise Malformed("unknown_entry", f"entry has an unknown kind: got type {kind!r:.80}")
 
 
 def _misuse_if_malformed(check: Callable[[_T], object], value: _T) -> None:

@@ -56,7 +56,7 @@ def _check_indexes(indexes: Sequence[int], size: int) -> str:
 
 
 def multiproof(indexes: Sequence[int], size: int, read_tile: TileReader) -> list[bytes]:
-    """Return the proof of the leaves at ascending `indexes` in the tree of `size` leaves."""
+    """Return the proof of the leaves at ascending `indexes` in a Merkle tree of `size` leaves."""
     wrong = _check_indexes(indexes, size)
     if wrong:
         raise Misuse(wrong)

@@ -44,6 +44,8 @@ _find_invalid_name_char = re.compile(r"[+\s\x00-\x1f]").search
 
 
 class _Scheme(Protocol):
+    """The interface of a signature algorithm for signed notes."""
+
     @property
     def SIGNATURE_BYTES(self) -> int: ...
     def check_key(self, public_key: bytes, /) -> None: ...

@@ -31,7 +31,7 @@ _HEADER = "c2sp.org/tlog-proof@v1"
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """A proof that a leaf is at an index in the tree of a signed checkpoint."""
+    """A proof that a leaf is at an index in the Merkle tree of a signed checkpoint."""
 
     index: int
     hashes: tuple[bytes, ...]  # the leaf's sibling first

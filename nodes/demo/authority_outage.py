@@ -106,9 +106,9 @@ async def start_outage(running: RunningNetwork, stage: ScriptPlayer, outage: Out
         and (item.final_at_s or 0.0) > quiet_from_s
         and item.receipt.index >= seen.final_size
     ]
-    require(not answered, f"{len(answered)} devices were told that their statement is final")
+    require(not answered, f"{len(answered)} devices were notified that their statement is final")
     require(seen.signed > 0, "no device signed anything meanwhile")
-    require(not _unheard(stage, seen), f"nobody was told that {outage.authority} is missing")
+    require(not _unheard(stage, seen), f"no response reported that {outage.authority} is missing")
     require(outage.authority in seen.state, f"the status does not name {outage.authority}: {seen.state}")
     require(seen.came_back > 0, "no device had anything waiting on its disk")
     return seen

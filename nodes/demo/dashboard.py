@@ -26,6 +26,8 @@ class TruckLine:
 
 @dataclass(slots=True)
 class AuthorityLine:
+    """One customs authority's row on the dashboard."""
+
     name: str
     validators: int
     reachable: int = 0

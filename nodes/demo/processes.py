@@ -25,6 +25,8 @@ LOG_TAIL_BYTES = 2000
 
 @dataclass(frozen=True, slots=True)
 class Port:
+    """A host and a TCP port."""
+
     host: str
     port: int
 
@@ -126,7 +128,7 @@ class NodeProcesses:
             process = self.processes[name]
             if not process.running:
                 status, tail = process.exit_status, process.log_tail()
-                raise CheckFailed(f"{name} ended by itself with status {status}; its log ends:\n{tail}")
+                raise CheckFailed(f"{name} exited unexpectedly with status {status}; its log ends:\n{tail}")
 
     def stop(self) -> dict[str, int | None]:
         """Stop all processes, killing those that do not exit in time. Return each exit status (None if killed)."""

@@ -249,7 +249,7 @@ def _parameters() -> Iterator[str]:
 def _payloads() -> Iterator[str]:
     yield "## Payloads"
     yield ""
-    yield "A field that is not named here is refused. Each has a schema document in [`schemas`](schemas)."
+    yield "A field that is not listed on this page is refused. Each has a schema document in [`schemas`](schemas)."
     yield ""
     maps: dict[str, Schema] = {}
     for contract in CONTRACTS.values():

@@ -73,7 +73,7 @@ class Rejected:
 
 @dataclass(frozen=True, slots=True)
 class UnparsableStatement:
-    """The result for bytes in a block that are not a valid statement. No honest validator orders such bytes."""
+    """The result for bytes in a block that are not a valid statement. No honest validator proposes such bytes."""
 
     error: Malformed
 

@@ -142,14 +142,14 @@ class AttestationService:
     # --- receipts ----------------------------------------------------------------------------------------------------
 
     async def _sign_root(self, size: int, root: bytes) -> bytes:
-        """Sign the root that the tree had at a size. Raises AttestationRefused."""
+        """Sign the Merkle root that the log had at a given size. Raises AttestationRefused."""
         known = self._signatures.get((self._name, root))
         if known is not None:
             return known
         key = self._signing_key()
         final = self._chain.latest_final
         if final is None or size > final[0]:
-            raise AttestationRefused("not_final", f"size {size} is not final here yet")
+            raise AttestationRefused("not_final", f"size {size} is not final at this validator yet")
         if size < 1 or self._chain.root_at(size) != root:
             raise AttestationRefused("other_root", f"our tree of {size} entries has another root")
         if not isinstance(parse_entry(self._chain.entry(size - 1)), BlockRecord):
@@ -168,7 +168,7 @@ class AttestationService:
         why = self._context.objection()
         if why is not None or self._key is None or self._name not in self._context.voters():
             raise AttestationRefused(
-                "signs_nothing", why or f"{self._name} is not a validator whose signature is valid here"
+                "signs_nothing", why or f"{self._name} is not a validator whose signature is valid in this network"
             )
         return self._key
 
@@ -184,7 +184,9 @@ class AttestationService:
         There are as many as the policy requires or, if `party` is given, one from that authority.
         """
         if party and party not in {member.party for member in self._context.voters().values()}:
-            raise AttestationRefused("unknown_authority", f"no authority here is called {party[:MAX_DETAIL_CHARS]}")
+            raise AttestationRefused(
+                "unknown_authority", f"no authority in this network is called {party[:MAX_DETAIL_CHARS]}"
+            )
         size, root = final.size, final.root
         query = peer_pb2.AttestationQuery(receipt=peer_pb2.ReceiptQuery(size=size, root=root))
 
@@ -264,7 +266,9 @@ class AttestationService:
         )
         refused = ["the movement is gone"] if now is None else objections(now)
         if refused:
-            raise AttestationRefused("may_not_pass", f"as executed here, not final yet: {'; '.join(refused)}")
+            raise AttestationRefused(
+                "may_not_pass", f"as executed by this validator, not final yet: {'; '.join(refused)}"
+            )
         return (await self._run_signer(partial(sign_pass, self._signing_key(), facts)))[1]
 
     async def _sign_peer_facts(self, payload: bytes) -> bytes:

@@ -123,8 +123,8 @@ class FinalStateViews:
             each.close()
 
     async def latest(self, at_least: int = 0) -> FinalBlock:
-        """Wait for a final checkpoint of at least a given size, and return the newest with its state. Raises
-        FinalStateUnavailable.
+        """Wait for a final checkpoint of at least a given size, and return the newest with the ledger state at that
+        point. Raises FinalStateUnavailable.
         """
         self._wanted_until_s = self._clock.monotonic_s() + WANTED_S
         deadline_s = self._clock.monotonic_s() + WAIT_S

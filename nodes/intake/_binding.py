@@ -1,6 +1,6 @@
-"""Refuses statements that may be replays from another ledger, before they are ordered.
+"""Refuses statements that may be replays from another ledger, before they are proposed for the Raft log.
 
-Anybody can resend what a participant signed on a rehearsal. If such statements were ordered and rejected, they would
+Anybody can resend what a participant signed on a rehearsal. If such statements were committed and rejected, they would
 count against that participant's limits, and the replay would lock it out.
 """
 

@@ -1,7 +1,7 @@
 """Gives each participant a budget of accepted statements and bytes, so that one looping program cannot fill the ledger.
 
 A budget may be spent all at once, and refills evenly within a day. Its size depends on the participant's roles
-(`Tuning`). Once it is spent, the validator refuses the participant's statements before they are ordered.
+(`Tuning`). Once it is spent, the validator refuses the participant's statements before they reach the Raft log.
 
 Only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with forged or
 replayed statements. Every validator charges all that it executes, so using another gateway does not help.
@@ -31,6 +31,8 @@ _DEVICES = frozenset({ESEAL, TERMINAL, TRUCK})
 
 @dataclass(slots=True)
 class _Account:
+    """One sender's rate limits and current usage."""
+
     at_ms: int
     statements_limit: int = 1
     bytes_limit: int = 1

@@ -2,7 +2,7 @@
 
 A statement stays queued until this validator has executed it. After a change of leader or a timeout, it is forwarded
 again, so it may appear in the Raft log twice; execution applies it once. The sender gets a response within a limited
-time: the result, or that nothing can be ordered now and which authority is missing.
+time: the result, or that nothing can be committed now and which authority is missing.
 
 The leader proposes at most one block per `block_interval_ms`, with at most `blocks_in_flight` blocks not yet executed.
 While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. So under load,
@@ -45,7 +45,7 @@ REJECTION_CACHE_SIZE = 20_000
 
 @dataclass(frozen=True, slots=True)
 class TemporaryRefusal:
-    """A temporary refusal: the statement was not ordered, or is not known to have been."""
+    """A temporary refusal: the statement is not in the Raft log, or is not known to be."""
 
     overloaded: bool
     detail: str
@@ -57,6 +57,8 @@ Waiter = Callable[[object], None]
 
 
 class _Pending:
+    """A queued statement, and the callers that wait for its result."""
+
     __slots__ = ("answered", "forwarded_s", "origin", "proposed", "raw", "since", "submitted_s", "waiters")
 
     def __init__(self, raw: bytes, origin: str, since: int, now_s: float) -> None:
@@ -80,7 +82,7 @@ def _was_forwarded_unchecked(result: object) -> bool:
 
 
 class StatementQueue:
-    """The queue of statements waiting to be ordered. Use on the event loop. `applied` returns the executed Raft
+    """The queue of statements waiting for the Raft log. Use on the event loop. `applied` returns the executed Raft
     index.
     """
 
@@ -159,7 +161,7 @@ class StatementQueue:
         oldest = next(iter(self._pending.values()), None)
         if oldest is not None and not oldest.answered and len(self._pending) > tuning.block_max_statements:
             waited_ms = (self._clock.monotonic_s() - oldest.submitted_s) * 1000
-            # Statements arrive faster than they are ordered: refuse early, while the delay is a second or two.
+            # Statements arrive faster than they are committed: refuse early, while the delay is a second or two.
             if waited_ms > tuning.order_timeout_ms / 2:
                 return TemporaryRefusal(True, f"{len(self._pending)} statements wait to be ordered", 500)
         stuck = self._stuck_since_s

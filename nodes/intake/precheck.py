@@ -1,10 +1,11 @@
-"""Refuses a declaration before it is ordered, if its own content shows that the contracts will reject it.
+"""Refuses a declaration before it is proposed for the Raft log, if its own content shows that the contracts will reject
+it.
 
-Every ordered statement stays in the Raft logs of both authorities for days, even if it is rejected. That would expose
+Every proposed statement stays in the Raft logs of both authorities for days, even if it is rejected. That would expose
 the names and prices of a declaration that never existed, or a hidden name that a correction revealed by mistake.
 
 Only what the contracts reject in the current state is refused, and only if the payload itself is invalid or reveals a
-hidden field. Any other statement is ordered, because a pending statement may change its result.
+hidden field. Any other statement is proposed, because a pending statement may change its result.
 
 The check writes nothing and does not replace execution. It cannot see entries that this validator has not executed yet,
 so a validator that is behind must not refuse a statement permanently because of it.
@@ -41,7 +42,7 @@ PAYLOAD_OUTCOMES = frozenset(
 
 def precheck_payload(chain: Chain, statement: Statement) -> Rejected | None:
     """Return the rejection of a correctly signed statement whose payload is invalid, or None if it should be
-    ordered.
+    proposed for the Raft log.
     """
     if not statement.kind.startswith("declaration.") or statement.payload.keys().isdisjoint(("content", "figures")):
         return None

@@ -2,7 +2,7 @@
 
 A rejected statement leaves no trace on the ledger (docs/design.md#rejected-statements-leave-no-trace), but takes space
 in a block and in every validator's Raft log. So each participant has a token bucket of rejections. When it is empty,
-the validator refuses further statements before they are ordered, and says how long to wait.
+the validator refuses further statements before they reach the Raft log, and says how long to wait.
 
 A participant without a recent rejection is never limited. Every validator counts all rejections that it executes, so
 using another gateway does not help. Anyone who has a rejected statement can resend it, so repetitions have a separate
@@ -31,6 +31,8 @@ _REPEATS = " (repeats)"
 
 @dataclass(slots=True)
 class _Bucket:
+    """A token bucket that limits rejected statements."""
+
     tokens: float
     at_ms: int
     ids: dict[bytes, None] = field(default_factory=dict)  # of the latest rejected statements, oldest first
@@ -54,7 +56,7 @@ class RejectionLimits:
         return statement.iss + _REPEATS if bucket is not None and statement.id in bucket.ids else statement.iss
 
     def charge(self, statement: Statement, at_ms: int | None = None) -> None:
-        """Count a statement that was rejected in a block of this time, or now, before it was ordered."""
+        """Count a statement that was rejected in a block of this time, or now, before it reached the Raft log."""
         account = self.account_of(statement)
         self.rejected(account, self._clock.now_ms() if at_ms is None else at_ms)
         if account == statement.iss:
@@ -75,7 +77,7 @@ class RejectionLimits:
         self._buckets.move_to_end(participant)
 
     def rejected_here(self, participant: str) -> None:
-        """Count a rejection that happened before ordering."""
+        """Count a rejection that happened before the statement reached the Raft log."""
         self.rejected(participant, self._clock.now_ms())
 
     def wait_ms(self, participant: str) -> int:

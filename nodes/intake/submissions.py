@@ -1,7 +1,7 @@
 """Handles the statements that gateways submit, until each is executed or refused.
 
 Each statement gets one response on its stream: immediately if it is malformed, has an invalid signature or is already
-on the ledger; otherwise when it is executed here, or after a timeout if it cannot be ordered. If its key is unknown,
+on the ledger; otherwise when it is executed here, or after a timeout if it cannot be committed. If its key is unknown,
 the enrolment may be pending, so the check is retried briefly before the statement is refused. A permanent refusal that
 depends on this validator's state is given only once that state is confirmed (`nodes.intake.freshness_check`).
 
@@ -44,7 +44,7 @@ KEY_RETRIES_MAX = 4
 RETRYING_MAX_STATEMENTS = 1024
 # The number of the final attempt, which uses state that a majority has confirmed.
 CONFIRMED = KEY_RETRIES_MAX + 1
-# The retry delay for a statement that could be neither ordered nor refused.
+# The retry delay for a statement that could be neither committed to the Raft log nor refused.
 RETRY_MS = 2000
 
 
@@ -82,7 +82,7 @@ class _Traces(Protocol):
 
 
 class SubmissionHandler:
-    """Checks submitted statements and queues the valid ones for ordering.
+    """Checks submitted statements and queues the valid ones for the Raft log.
 
     `readiness` returns whether this validator believes it is up to date, and what it is waiting for. `confirm` waits
     until it has executed everything committed (`nodes.ordering.read_index`).
@@ -190,9 +190,9 @@ class SubmissionHandler:
         part.clear()
 
     def _checked(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
-        """Refuse or order a checked statement. An internal error becomes a temporary refusal."""
+        """Refuse a checked statement or propose it for the Raft log. An internal error becomes a temporary refusal."""
         try:
-            self._refuse_or_order(tag, checked, replies, looked)
+            self._refuse_or_propose(tag, checked, replies, looked)
         except Exception:
             self._failed(tag, replies)
 
@@ -201,7 +201,7 @@ class SubmissionHandler:
         self._log.error("submission_failed", exc_info=True)
         replies.put(to_result(tag, TemporaryRefusal(False, "this validator could not process the statement", 1000)))
 
-    def _refuse_or_order(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
+    def _refuse_or_propose(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
         if checked.malformed is not None:
             self._checks.forget([checked.raw])
             self._metrics.refused.labels("malformed").inc()
@@ -236,7 +236,7 @@ class SubmissionHandler:
     def _order(
         self, tag: int, raw: bytes, statement: Statement, replies: ReplyQueue, looked: int, *, is_new: bool
     ) -> None:
-        """Queue a correctly signed statement for ordering, unless its issuer has reached a limit."""
+        """Queue a correctly signed statement for the Raft log, unless its issuer has reached a limit."""
         if is_new and self._binding.is_missing(statement):
             self._refuse_unbound(tag, statement, replies, looked)
             return
@@ -253,7 +253,7 @@ class SubmissionHandler:
             self._checks.forget([raw])
             again = partial(self._order, tag, raw, statement, replies, CONFIRMED, is_new=True)
             if self._may_refuse(tag, replies, looked, again, issuer):
-                # Count it as if it had been ordered and rejected.
+                # Count it as if it had been committed and rejected.
                 self._rejections.charge(statement)
                 self._metrics.refused.labels(wrong.outcome.fact).inc()
                 replies.put(to_result(tag, wrong))
@@ -328,7 +328,7 @@ class SubmissionHandler:
     def _unknown_key(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
         """Retry briefly, then refuse, a statement whose key is unknown. Its enrolment may be pending.
 
-        It is never ordered: its signature is unchecked, and whatever is ordered is stored on every validator.
+        It is never proposed: its signature is unchecked, and the Raft log is stored on every validator.
         """
         self._checks.forget([checked.raw])
 

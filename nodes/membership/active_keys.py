@@ -113,8 +113,9 @@ class ActiveKeys:
         found = []
         if ours.isdisjoint(counting):
             found.append(
-                f"none of our log keys is valid since height {present.from_height}: checkpoints are cosigned here "
-                f"without the log's signature; give {_short(present.value)} as keys.log and start again"
+                f"none of our log keys is valid since height {present.from_height}: checkpoints are cosigned "
+                f"by this validator without the log's signature; give {_short(present.value)} as keys.log and "
+                "start again"
             )
         elif present.value not in ours:
             found.append(

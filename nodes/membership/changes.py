@@ -1,4 +1,4 @@
-"""Gets a signed membership change ordered, and applies it to all components of this validator.
+"""Proposes a signed membership change for the Raft log, and applies it to all components of this validator.
 
 A submitted change goes to the leader, and the caller waits for the result. Whenever the membership changes, the
 transport learns which peers to connect to and trust, finality learns whose cosignatures count, and ordering learns
@@ -186,7 +186,7 @@ class MembershipCoordinator:
     # --- submitting a change ------------------------------------------------------------------------------------------
 
     async def submit(self, note: bytes) -> ChangeResult:
-        """Submit a signed change for ordering, and wait for the outcome. Works on any validator."""
+        """Propose a signed membership change for the Raft log, and wait for the outcome. Works on any validator."""
         number = 0
         try:
             change, _ = split_change(note[: MAX_CHANGE_BYTES + 1])

@@ -1,9 +1,9 @@
 """Derives from the membership this validator's role, its peers, and whose cosignatures make an entry final.
 
-Only this module distinguishes the roles. A voter orders, executes and cosigns. An observer executes and serves reads;
-it has no vote, and its cosignature does not count. A neutral voter (role `witness`) votes, keeps the Raft log and
-executes for itself; it neither proposes blocks nor cosigns. A newcomer that no change has added yet starts following as
-soon as a peer sends it anything.
+Only this module distinguishes the roles. A voter votes in Raft, executes and cosigns. An observer executes and serves
+reads; it has no vote, and its cosignature does not count. A neutral voter (role `witness`) votes, keeps the Raft log
+and executes for itself; it neither proposes blocks nor cosigns. A newcomer that no change has added yet starts
+following as soon as a peer sends it anything.
 
 A peer's address in the configuration overrides the one in the change that added the peer, because each authority knows
 its own network. `nodes.membership.roster` tracks the membership itself.

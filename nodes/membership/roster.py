@@ -13,7 +13,7 @@ Guarantees:
 
 Signed notes are self-authenticating, so they are also accepted from any other validator (`learn`). From them, a
 validator that was offline for long learns who may connect, and a removed one learns of its removal. But a signed change
-may never have been ordered: two may have been signed for the same position, and one of them lost. So a change from a
+may never have been committed: two may have been signed for the same position, and one of them lost. So a change from a
 peer is only a *hint* about whom to connect to. It counts as committed, and stops a validator that it removes, only when
 a member of *every* authority has reported it, since one of them is honest. Of two different changes with the same
 number, the one that more authorities report is used.
@@ -412,7 +412,9 @@ class Roster:
                     (placed.register for placed in self._placed if placed.register.digest == document.present), None
                 )
             if register is None:
-                raise ChangeRefused("out_of_turn", "the change is for a membership that was never in force here")
+                raise ChangeRefused(
+                    "out_of_turn", "the change is for a membership that was never in force in this network"
+                )
             joint = membership.outgoing is not None and not change.recovery
             if joint or configuration_of(register) != membership.incoming:
                 raise ChangeRefused("out_of_turn", "the change is for another membership than the one in force")

@@ -58,7 +58,7 @@ GAUGES = {
     "final_size": "Entries that are final",
     "final_lag_seconds": "How long the oldest executed entry has been waiting to become final",
     "pending_statements": "Statements waiting to be ordered and executed",
-    "blocks_in_flight": "Blocks proposed and not executed here",
+    "blocks_in_flight": "Blocks proposed and not yet executed by this validator",
     "unchecked_or_unexecuted_statements": "Statements whose signatures are checked or being checked",
     "peers_connected": "Validators with an open stream",
     "peers_unreachable": "Validators that cannot be reached: comity status says why",

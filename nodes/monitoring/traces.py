@@ -15,7 +15,7 @@ from comity.nodes.execution.executor import Accepted, ExecutedBlock
 if TYPE_CHECKING:
     from comity.api.runtime.spans import Tracer
 
-# The most statements tracked while they wait to be ordered or final. The oldest are dropped.
+# The most statements tracked while they wait to be committed or final. The oldest are dropped.
 MAX_OPEN = 10_000
 
 

@@ -221,8 +221,8 @@ class RaftOrdering:
             return None
         ahead_s = min(self._peer_clocks.ahead_ms(time_ms, name) for name in refusers) // 1000
         return (
-            f"our clock is {ahead_s} s ahead of those of {', '.join(refusers)}: no blocks are proposed here "
-            "until the wrong clock is corrected"
+            f"our clock is {ahead_s} s ahead of those of {', '.join(refusers)}: no blocks are proposed by "
+            "this validator until the wrong clock is corrected"
         )
 
     async def take(self, after: int) -> list[tuple[int, bytes]]:

@@ -115,5 +115,7 @@ class ReadBarrier:
                     self._awaited = True
                     await self._advanced.wait()
         except TimeoutError as error:
-            raise ReadNotConfirmed(f"{index - self._applied()} blocks are still to be executed here") from error
+            raise ReadNotConfirmed(
+                f"{index - self._applied()} blocks are still to be executed by this validator"
+            ) from error
         return index

@@ -170,8 +170,8 @@ class FoundingCeremony:
         if terms.time_ms > now_ms + CLOCK_TOLERANCE_MS:
             raise Untrue(
                 "clock_behind",
-                f"the terms are of {(terms.time_ms - now_ms) / 1000:.0f} s after now, by this machine's clock: set it, "
-                "or have them made again by a machine whose clock is right",
+                f"the terms are dated {(terms.time_ms - now_ms) / 1000:.0f} s after now, by this machine's "
+                "clock: set it, or have them made again by a machine whose clock is right",
             )
         return Agreement.of(terms, [self.part, *parts])
 

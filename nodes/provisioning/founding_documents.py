@@ -401,15 +401,16 @@ def _check_reachable(validators: Sequence[Member]) -> None:
     if here and len(here) < len(validators):
         raise Untrue(
             "not_reachable",
-            f"{here[0].name} is said to be at {here[0].address}, which is every machine's own address: the others do "
-            f"not find it there; {here[0].party} makes its part again, with --validator HOST:PORT as others reach it",
+            f"{here[0].name} is listed at {here[0].address}, which is every machine's own address: the others "
+            f"do not find it there; {here[0].party} makes its part again, with --validator HOST:PORT as "
+            "others reach it",
         )
 
 
 def _check_independent(one: AuthorityPart, other: AuthorityPart) -> None:
     """Check that two authorities share no country, key, CA or address."""
     if one.country == other.country:
-        raise Untrue("not_apart", f"{one.name} and {other.name} are both of {one.country}: expected two countries")
+        raise Untrue("not_apart", f"{one.name} and {other.name} are both from {one.country}: expected two countries")
     shared = {key.public_key: key.name for key in one.keys}
     for key in other.keys:
         if key.public_key in shared:

@@ -106,7 +106,9 @@ def make_new_validator(
     neutral = party is not None and party not in authorities
     owner = party if neutral and party is not None else like.authority
     if party is not None and not neutral and party != like.authority:
-        raise ConfigError(f"{party}: expected the folder of a validator of its own, got one of {like.authority}")
+        raise ConfigError(
+            f"{party}: expected the folder of a validator of its own, got one that belongs to {like.authority}"
+        )
     ca, files = _authority(authority_directory, owner, new=neutral)
     trusted = {entry.name: _certificates(entry) for entry in like.authorities if entry.name in authorities}
     if not neutral and certificates.certificate_sha256(ca.certificate_pem) not in trusted[owner]:

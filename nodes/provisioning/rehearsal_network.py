@@ -416,7 +416,8 @@ def _resolve(host: str) -> tuple[int, str]:
         found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError) as error:
         raise ConfigError(
-            f"{host}: does not resolve here, so no free port can be looked for: give --listen-host, or --base-port"
+            f"{host}: does not resolve on this machine, so no free port can be looked for: give "
+            "--listen-host, or --base-port"
         ) from error
     family, _, _, _, address = found[0]
     return family, str(address[0])
@@ -461,7 +462,7 @@ def check_node_name(name: str) -> None:
 
 def network_toml(network: Network) -> str:
     head = {"origin": network.origin, "listen_host": network.listen_host}
-    parts = ["# What there is here.\n", toml_text({key: value for key, value in head.items() if value})]
+    parts = ["# The contents of this folder.\n", toml_text({key: value for key, value in head.items() if value})]
     for authority in network.authorities:
         parts += ["\n[[authorities]]\n", toml_text({"name": authority.name, "country": authority.country})]
     for validator in network.validators:

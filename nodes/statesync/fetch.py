@@ -338,7 +338,7 @@ class SnapshotFetcher:
             await self._make_room()
 
     async def _make_room(self) -> None:
-        """Discard the staged snapshot if its state filled the disk, so that the Raft log has room to continue.
+        """Discard the staged snapshot if its records filled the disk, so that the Raft log has room to continue.
 
         The state is checked against its root only at the end, so a dishonest peer can send any amount. A full store
         cannot accept deletions either, so the whole staging store is removed, including the entries.

@@ -127,7 +127,7 @@ def verify_by_reexecution(
 
 def _check_network(first: bytes, genesis: Genesis) -> None:
     if first != genesis.encode():
-        raise Misuse("the archive is of another network than the validator: their genesis records differ")
+        raise Misuse("the archive is from another network than the validator: their genesis records differ")
 
 
 def _check_known(config: ValidatorConfig, identity: ValidatorIdentity, note: bytes) -> None:

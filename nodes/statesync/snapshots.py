@@ -182,7 +182,7 @@ class SnapshotService:
         membership, changes = membership_from_bytes(data), membership_change_count(data)
         register = self._stores.roster.knows(changes)
         if register is None:
-            raise PeerFailed(f"membership change {changes} is not known here yet")
+            raise PeerFailed(f"membership change {changes} is not known to this validator yet")
         if configuration_of(register) != membership.incoming:
             raise Untrue(
                 "other_membership", f"the snapshot's membership differs from the membership after change {changes}"

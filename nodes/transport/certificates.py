@@ -261,7 +261,7 @@ class PeerDirectory:
         certificate, name = self._parse_with_name(pem)
         authority = self._members.get(name)
         if authority is None:
-            raise PeerAuthenticationFailed(f"{name!r} is not a member here")
+            raise PeerAuthenticationFailed(f"{name!r} is not a member of this network")
         if not self._is_issued_by(certificate, authority):
             raise PeerAuthenticationFailed(f"certificate of {name!r} is not issued by the CA of {authority}")
         return name

@@ -27,6 +27,8 @@ BACKOFF_RESET_S = 600.0
 
 @dataclass(slots=True)
 class _Record:
+    """One peer's offences, and the time until which it is cut off."""
+
     offences: float = 0.0
     at_s: float = 0.0
     total: int = 0

@@ -108,6 +108,8 @@ class MembershipExchange:
 
 @dataclass(slots=True)
 class _Outgoing:
+    """The queue of messages to one peer."""
+
     entry: PeerEntry
     queue: collections.deque[tuple[peer_pb2.Envelope, int]] = field(default_factory=collections.deque)
     queued_bytes: int = 0

@@ -78,7 +78,7 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     erased = must("erase", "KZ26-000001", "--yes", "--gateway", gateways["cn-gacc"], *officer)
     assert f"kept     envelope  {digest}" in erased
     back = run("attachment", "put", "lodge.envelope", "--kind", "envelope", "--gateway", gateways["cn-gacc"], *officer)
-    assert (back.exit_code, "was deleted here" in back.output) == (EXIT_FAILED, True)
+    assert (back.exit_code, "was deleted at this gateway" in back.output) == (EXIT_FAILED, True)
     of_declarant = must("erase", "kz/declarant/agro", "--yes", "--gateway", gateways["kz-kgd"], *registrar)
     assert "about KZ26-000002" in of_declarant  # its goods list
     gone = run("attachment", "get", digest, "--gateway", gateways["cn-gacc"], *officer, "--out", "none")

@@ -221,7 +221,9 @@ class _Reader:
             raise FormatError("too_many", message, where=elements[MAX_ITEMS].path)
         count = self._root.find("GoodsQuantity")
         if count.integer("items") not in (None, len(elements)):
-            count.fault("items", f"expected {count.text} GDGoodsItemDetails, as declared here, got {len(elements)}")
+            count.fault(
+                "items", f"expected {count.text} GDGoodsItemDetails, as this element declares, got {len(elements)}"
+            )
         count.derive("items", "checked against the number of items")
         declaration.items = [self._item(element, index) for index, element in enumerate(elements)]
         for document in declaration.documents:

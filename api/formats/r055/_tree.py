@@ -65,7 +65,7 @@ class Node:
             self._tree.etree.SubElement(self.element(), self._tree.qualified(name), attributes).text = text
             return True
         if text:
-            self.missing(local, f"a value that R.055 allows here, in place of {text!r:.400}")
+            self.missing(local, f"a value that R.055 allows in this element, in place of {text!r:.400}")
         elif needed:
             self.missing(local, needed)
         return False

@@ -60,6 +60,8 @@ class Line:
 
 @dataclass(slots=True)
 class Listing:
+    """The goods lines and totals that were read from a table."""
+
     lines: list[Line]
     totals: dict[str, Any]
 

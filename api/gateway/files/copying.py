@@ -96,6 +96,8 @@ class RateLimiter:
 
 
 class _Outcome(Enum):
+    """The result of one attempt to copy an attachment."""
+
     DONE = auto()  # stored, or no longer wanted
     MISSING = auto()  # the sources answered, and have no good copy
     INTERRUPTED = auto()  # some source could not be asked
@@ -103,6 +105,8 @@ class _Outcome(Enum):
 
 @dataclass(slots=True)
 class _Source:
+    """Another gateway that attachments are copied from, and whether it is reachable."""
+
     url: str
     client: AsyncClient
     failed: asyncio.Event
@@ -290,7 +294,7 @@ class AttachmentCopier:
                 purpose = f"{self._config.name}, to copy attachments"
                 await asyncio.to_thread(self._request_enrolment, name, key, (COPIER_ROLE,), purpose, "gateway")
                 self._enrolment_requested_s = now_s
-            raise Problem("key_unknown", f"the registrar has yet to enrol {name} with key {key.kid.hex()}")
+            raise Problem("key_unknown", f"the registrar has not yet enrolled {name} with key {key.kid.hex()}")
         roles = await access.roles_of(name)
         if roles != {COPIER_ROLE}:
             got = ", ".join(sorted(roles))

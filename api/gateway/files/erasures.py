@@ -93,7 +93,7 @@ class ErasureRequests(SignedRequests):
         store = require_store(self._store)
         for sha256 in erased:
             if not await asyncio.to_thread(store.is_deleted, sha256):
-                raise Problem("not_erased", f"{sha256.hex()} is not deleted here")
+                raise Problem("not_erased", f"{sha256.hex()} has not been deleted at this gateway")
 
 
 def erasure_view(kept: StoredRequest) -> dict[str, Any]:

@@ -113,7 +113,7 @@ class LegalHolds(SignedRequests):
         elif len(standing) >= MAX_HOLDS:
             raise Problem("overloaded", f"{MAX_HOLDS} holds are in force on {subject}", retry_after_ms=60_000)
         elif not await self._is_known(subject):
-            raise Problem("bad_hold", f"nothing is known here about {subject!r:.140}: check the spelling")
+            raise Problem("bad_hold", f"nothing is known at this gateway about {subject!r:.140}: check the spelling")
 
     async def _is_known(self, subject: str) -> bool:
         """Return whether the subject has a record, or has files of a declaration that was never lodged."""

@@ -23,7 +23,7 @@ class AttachmentAbout(Model):
 
     sha256: Hex32
     kind: Literal["telemetry", "envelope", "photo", "goods", "document"] | None = Field(
-        description="null if the file is not complete here, and no statement names its kind."
+        description="null if this gateway does not have the complete file, and no statement names its kind."
     )
     state: Literal["kept", "damaged", "deleted", "absent"]
     on_ledger: bool = Field(description="A final statement about the subject names it.")

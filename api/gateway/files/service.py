@@ -242,7 +242,7 @@ class AttachmentService:
         """Return the answer for a reader who is entitled to a file that has not arrived, and fetch that file next."""
         detail = f"{kind.name} {sha256.hex()} has not been copied to this gateway yet"
         if self._copier is None:
-            detail += "; it copies nothing by itself (`[attachments.copy]` in gateway.toml)"
+            detail += "; it copies nothing automatically (`[attachments.copy]` in gateway.toml)"
         else:
             await self._copier.request(sha256, kind, subject)
         return Problem("attachment_not_copied", detail, retry_after_ms=_NOT_COPIED_RETRY_MS)
@@ -431,7 +431,7 @@ class AttachmentService:
         for sha256 in missing:
             if sha256 not in earlier:
                 # The same answer whether it is absent or another declaration's.
-                detail = f"there is no document {sha256.hex()} about {subject!r:.80} here"
+                detail = f"there is no document {sha256.hex()} about {subject!r:.80} at this gateway"
                 raise Problem("document_missing", detail, statement_id=signed.id.hex())
 
     def _has_document(self, sha256: bytes, subject: str) -> bool:

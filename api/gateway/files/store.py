@@ -101,7 +101,7 @@ class AttachmentStore:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError as error:
             self._lock.close()
-            raise DirectoryLocked(f"{self._root}: another gateway keeps its attachments here") from error
+            raise DirectoryLocked(f"{self._root}: another gateway keeps its attachments in this directory") from error
         for name in (PARTIAL, DAMAGED):
             (self._root / name).mkdir(exist_ok=True, mode=DIRECTORY_MODE)
         self._index = AttachmentIndex(self._root / INDEX)
@@ -225,7 +225,7 @@ class AttachmentStore:
             if sha256 in self._entries:
                 return False
             if self._index.is_deleted(sha256):
-                raise AttachmentDeleted(f"{sha256.hex()} was deleted here, and cannot be uploaded again")
+                raise AttachmentDeleted(f"{sha256.hex()} was deleted at this gateway, and cannot be uploaded again")
             self._check_quota(entry, is_copy=is_copy)
             subject = subject_in(kind, data) or about
             # Index first: the next start removes the row of a file that was never written.

@@ -199,8 +199,8 @@ def _headers_of(entry: AttachmentInfo) -> dict[str, str]:
     description=(
         "For customs and auditors: every file that a final statement about the subject names, of all "
         "versions; envelopes and goods lists about it that no statement names; and, for a participant, the "
-        "files that it uploaded. Never a file that belongs to another subject. `state`: `kept`, `damaged` (never "
-        "served), `deleted` (for ever), `absent` (not uploaded or copied here yet)."
+        "files that it uploaded. Never a file that belongs to another subject. `state`: `kept`, `damaged` "
+        "(never served), `deleted` (permanently), `absent` (not yet uploaded or copied to this gateway)."
     ),
     response_model=AttachmentsAbout,
     responses={
@@ -267,7 +267,7 @@ async def delete_attachment(
     gateway: GatewayDep,
     caller: CallerDep,
     absent: Annotated[
-        bool, Query(description="Also if the file is not here: then nobody can upload it later.")
+        bool, Query(description="Also if this gateway does not have the file: then nobody can upload it later.")
     ] = False,
 ) -> Response:
     await gateway.attaching.delete(caller, attachment_hash(sha256), absent=absent)

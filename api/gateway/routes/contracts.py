@@ -122,7 +122,7 @@ async def list_outcomes() -> Response:
     "/v1/outcomes/{number}",
     operation_id="getOutcome",
     summary="One outcome: what it means and what to do",
-    description="`help` in a problem document links here.",
+    description="`help` in a problem document links to this route.",
     responses={
         200: example(outcome_document(Outcome.DECLARATION_NOT_RELEASED)),
         **problems("bad_request", "not_found"),

@@ -44,9 +44,9 @@ _EXAMPLE = {
     summary="Ask this authority to delete files about a subject, or answer such a request",
     description=(
         "An officer or registrar of either authority sends a request. It deletes nothing: a person of this "
-        "authority must do that. Only officers and registrars of this authority can answer it: that it was done, "
-        "for files that are deleted here, or why it is refused. When the gateway answers, the statement is on its "
-        "disk. You may send it again."
+        "authority must do that. Only officers and registrars of this authority can answer it: that it was "
+        "done, for files that are deleted at this gateway, or why it is refused. When the gateway answers, "
+        "the statement is on its disk. You may send it again."
     ),
     openapi_extra=signed_body(
         "A signed `erasure.request`, `erasure.done` or `erasure.refuse`, as `comity erase` makes them."

@@ -268,7 +268,7 @@ async def get_goods_items(
         if data is None and not await asyncio.to_thread(gateway.attaching.store.is_deleted, listed.sha256):
             raise await gateway.attaching.not_copied(listed.sha256, GOODS, ucr)
         if data is None:
-            raise Problem("not_found", f"goods list {listed.sha256.hex()} was deleted here")
+            raise Problem("not_found", f"goods list {listed.sha256.hex()} was deleted at this gateway")
         items = [dict(item) for item in (await asyncio.to_thread(parse_goods_list, data)).items]
     return json_response({"subject": ucr, "version": record.version, "items": items}, 200, NO_STORE)
 

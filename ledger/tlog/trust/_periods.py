@@ -33,6 +33,8 @@ UPDATE_ADVICE = "if keys have changed since this trust file was updated, run: co
 
 @dataclass(frozen=True, slots=True)
 class _Period:
+    """The policy for one set of voters, and the point at which their period ended, if it has."""
+
     voters: Policy  # without a log
     end: Pin | None
 

@@ -79,7 +79,7 @@ class KeyHistory:
 
     @property
     def version(self) -> tuple[int, int]:
-        """Orders the histories of one ledger: a later one never has fewer changes or lines."""
+        """A sort key for the key histories of one ledger: a later one never has fewer changes or lines."""
         return self.number, len(self.decisions) + len(self.pins)
 
     def pin(self, subject: str) -> Pin | None:

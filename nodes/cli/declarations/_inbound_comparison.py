@@ -48,7 +48,7 @@ _KINDS = {
     "key_paths",
     multiple=True,
     type=click.Path(path_type=Path, dir_okay=False),
-    help="An authority's private envelope key: open the sealed values here. Repeat for older keys.",
+    help="An authority's private envelope key: open the sealed values on this machine. Repeat for older keys.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the comparison as JSON.")
 def compare(

@@ -192,8 +192,8 @@ def attachment_mirror(
             click.echo(
                 f"{done.copied} copied ({done.copied_bytes} bytes), {done.there} already present, "
                 f"{done.missing} missing, {done.unsent} photos never uploaded, {done.refused} refused, "
-                f"{done.deleted} deleted here; the next round begins at entry {done.next}; {len(waiting)} "
-                "earlier entries still lack a file"
+                f"{done.deleted} deleted at the destination; the next round begins at entry {done.next}; "
+                f"{len(waiting)} earlier entries still lack a file"
             )
         if done.full:
             click.echo(

@@ -171,7 +171,7 @@ def _unknown_subject_message(subject: str) -> str:
 
     meant = canonical(KINDS["ucr"], subject) or in_latin_letters(KINDS["ucr"], subject)
     advice = f"did you mean {meant}?" if meant else "check the spelling"
-    return f"nothing is known here about {subject!r:.140}: {advice}"
+    return f"nothing is known at this gateway about {subject!r:.140}: {advice}"
 
 
 def _stop_if_held(client: Client, subjects: list[str]) -> None:

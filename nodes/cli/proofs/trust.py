@@ -50,7 +50,7 @@ def create(genesis_path: Path, authority: str, majority: bool, further: bool, ou
     try:
         genesis = Genesis.decode(read_small_file(genesis_path))
     except LedgerError as error:
-        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_USAGE)
+        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_USAGE)
     try:
         created = TrustFile(genesis, authority, majority, further)
         write_new_file(out, created.encode())
@@ -76,7 +76,7 @@ def create(genesis_path: Path, authority: str, majority: bool, further: bool, ou
     metavar="URL|FOLDER",
     help="A gateway of either authority, or an archive (a folder, or a web server that serves one).",
 )
-@click.option("--out", type=_FILE, help="Write the result here, and leave FILE as it is.")
+@click.option("--out", type=_FILE, help="Write the result to this file, and leave FILE as it is.")
 @click.option(
     "--wait",
     "wait_s",

@@ -115,7 +115,9 @@ governance.add_command(require_binding)
     help="File with the witness lines of all extra cosigners that a checkpoint needs. An empty file removes them all.",
 )
 @click.option("--membership", type=_FILE, help="A membership change, written by `comity membership propose`.")
-@click.option("--changes", type=_FILE, help="JSON file with an array of changes, for changes that have no option here.")
+@click.option(
+    "--changes", type=_FILE, help="JSON file with an array of changes, for changes that have no option of their own."
+)
 @click.option(
     "--height", type=click.IntRange(1), help="Block height at which it takes effect; as early as possible if not given."
 )

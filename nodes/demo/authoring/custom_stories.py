@@ -243,6 +243,8 @@ class _Teller:
 
 
 class _ToldDeclaration(_Teller):
+    """Builds the script steps of a declaration from its custom steps."""
+
     def __init__(self, scenario: Scenario, declaration: Declaration, lodging: Callable[[Authority], Payload]) -> None:
         super().__init__(scenario, scenario.authority(declaration.home), declaration.ucr, "declaration")
         self._declaration = declaration
@@ -302,6 +304,8 @@ def custom_declaration_story(
 
 
 class _ToldCrossing(_Teller):
+    """Builds the script steps of a crossing from its custom steps."""
+
     def __init__(self, scenario: Scenario, crossing: Crossing) -> None:
         departs, arrives = scenario.departure(crossing), scenario.destination(crossing)
         super().__init__(scenario, scenario.authority(departs.authority), crossing.mrn, "escort")
@@ -358,7 +362,7 @@ class _ToldCrossing(_Teller):
         if side == "seal":
             device = next((seal.device for seal in self._crossing.seals if seal.number == instrument), None)
             if device is None:
-                raise ValueError(f"by: expected an electronic seal of this crossing, got {instrument!r}")
+                raise ValueError(f"by: expected an electronic seal used in this crossing, got {instrument!r}")
             return device, self.ground()
         actor, authority = super().actor(by)
         return actor, self.ground() if actor in self.scenario.trucks else authority
@@ -466,6 +470,8 @@ def custom_crossing_story(scenario: Scenario, crossing: Crossing) -> Story:
 
 
 class _ToldRegistration(_Teller):
+    """Builds the script steps of a participant's registration from its custom steps."""
+
     def __init__(self, scenario: Scenario, registration: Registration) -> None:
         participant = scenario.participants[registration.participant]
         super().__init__(scenario, scenario.authority(participant.authority), participant.id, "registry")
@@ -484,6 +490,8 @@ def custom_registration_story(scenario: Scenario, registration: Registration) ->
 
 
 class _ToldProposal(_Teller):
+    """Builds the script steps of a governance proposal from its custom steps."""
+
     def __init__(self, scenario: Scenario, proposal: Proposal) -> None:
         super().__init__(scenario, scenario.authority(proposal.authority), proposal.id, "governance")
         self._proposal = proposal

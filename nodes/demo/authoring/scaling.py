@@ -29,7 +29,7 @@ def with_crossings(scenario: Scenario, crossings: int) -> Scenario:
 
 
 def _by_weight(scenario: Scenario) -> list[str]:
-    """Order the movements by priority for keeping: first one of each special case and direction."""
+    """Sort the movements by priority for keeping: first one of each special case and direction."""
     shown: set[str] = set()
     first: list[str] = []
     rest: list[str] = []

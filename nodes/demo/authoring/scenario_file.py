@@ -508,7 +508,7 @@ class _Reader:
             return None
         electronic = [seal.number for seal in crossing.seals if seal.device is not None]
         broken = SealBroken(
-            self._known(table, "seal", "electronic seal of this crossing", electronic),
+            self._known(table, "seal", "electronic seal used in this crossing", electronic),
             table.number("after_positions", 0, crossing.positions_before_border),
             self._seals(table.tables("replacement", at_least=1), authority),
         )

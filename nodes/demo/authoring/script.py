@@ -278,7 +278,7 @@ class _Crossing:
             "note": "Goods found complete, sealed anew",
             "photo_sha256": photo(self._crossing.mrn, "new seal"),
         }
-        self._say(self._home.officer, self._home, "resume", "sealed anew, going on", resume, remark="sealed anew")
+        self._say(self._home.officer, self._home, "resume", "resealed, continuing", resume, remark="resealed")
 
     def _reach_border(self) -> None:
         crossing, at = self._crossing, self._from

@@ -115,7 +115,7 @@ def check_exactly_once(archive: Path, signed: Iterable[bytes], turned_away: Iter
     require(not refused, f"rejected statements are on the log: {', '.join(refused[:3])}")
     require(not doubled, f"{len(doubled)} statements are there twice: {', '.join(doubled[:3])}")
     require(not lost, f"{len(lost)} of {len(expected)} signed statements are lost: {', '.join(lost[:3])}")
-    require(not foreign, f"{len(foreign)} statements that nobody here signed: {', '.join(foreign[:3])}")
+    require(not foreign, f"{len(foreign)} statements that nobody in this demo signed: {', '.join(foreign[:3])}")
     return len(counted)
 
 

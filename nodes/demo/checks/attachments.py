@@ -84,7 +84,7 @@ def verify_batches(run: DemoRun) -> None:
                 "telemetry", "verify", str(file), "--statement", statement, "--proof", proof, "--policy", policy,
                 "--json",
             )  # fmt: skip
-            require(ended.status == 0, f"comity telemetry verify ended with {ended.status}: {ended.said()}")
+            require(ended.status == 0, f"comity telemetry verify exited with status {ended.status}: {ended.said()}")
         found = ended.report()
         raw = bytearray(file.read_bytes())
         raw[-1] ^= 1

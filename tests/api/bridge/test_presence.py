@@ -37,7 +37,7 @@ async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let
     truck_reports(link)
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
-    assert gate.told[0] == f"{VEHICLE} has left the weighbridge; the barrier was not opened for it here"
+    assert gate.told[0] == f"{VEHICLE} has left the weighbridge; the barrier was not opened for it by this bridge"
     gate.restart()
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["reach_border"], 0)

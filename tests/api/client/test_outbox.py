@@ -122,7 +122,7 @@ def test_a_flipped_byte_stops_the_device_instead_of_sending_something_else(tmp_p
 
 def test_a_final_marker_for_an_unknown_statement_is_corruption(tmp_path: Path) -> None:
     (tmp_path / "kz~truck~t-001.final").write_bytes(b"x" * 32)
-    with pytest.raises(OutboxDamaged, match="never signed here"):
+    with pytest.raises(OutboxDamaged, match="never signed in this outbox"):
         Outbox(tmp_path, NAME)
 
 

@@ -137,7 +137,7 @@ def test_a_kazakh_import_is_read_and_its_release_number_is_not_taken_for_a_decis
 @pytest.mark.parametrize(
     ("data", "message"),
     [
-        (example("cn-export.xml"), "expected an import declaration, got one of export"),
+        (example("cn-export.xml"), "expected an import declaration, got one with direction export"),
         (example("cn-import.xml", ("1001990001", "")), "item 1: expected a tariff code"),
         (example("cn-import.xml", ("<GQty>33", "<GQty>3,3")), "GQty: expected a number"),
         (example("cn-import.xml", (">USD<", ">XXX<")), "TradeCurr: expected a code"),

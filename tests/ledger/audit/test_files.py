@@ -15,7 +15,7 @@ def test_files_left_by_a_file_manager_are_distinguished_from_other_unexpected_fi
     faults = FaultList()
     FileCheck(str(tmp_path), faults).check(0)
     told = {fault.file: fault.message for fault in faults.faults}
-    left = "does not belong to an archive: a file manager has left it here; delete it"
+    left = "does not belong to an archive: a file manager has left it in the archive; delete it"
     assert told == {
         ".DS_Store": left,
         "tile/._0": left,

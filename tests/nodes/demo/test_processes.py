@@ -92,7 +92,7 @@ def test_a_crashed_node_is_reported_with_its_status_and_log_tail(tmp_path: Path)
     with NodeProcesses([process]) as nodes:
         _started(process)
         process.wait(time.monotonic() + 5)
-        with pytest.raises(CheckFailed, match=r"kz-kgd-1 ended by itself with status 3(.|\n)*something is wrong"):
+        with pytest.raises(CheckFailed, match=r"kz-kgd-1 exited unexpectedly with status 3(.|\n)*something is wrong"):
             nodes.check_running()
 
 

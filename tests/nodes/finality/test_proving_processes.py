@@ -111,7 +111,7 @@ async def _receipts(client: AsyncClient, network: Any, statement: Statement) -> 
     for authority in ("kz-kgd", "cn-gacc"):
         alone = parse_receipt(await client.receipt(statement.id_hex, authority=authority))
         assert alone.signer.startswith(authority)
-    with pytest.raises(ProblemError, match="no authority here"):
+    with pytest.raises(ProblemError, match="no authority in this network"):
         await client.receipt(statement.id_hex, authority="xx-none")
 
 

@@ -191,7 +191,7 @@ def test_two_authorities_share_no_country_no_key_no_ca_and_no_address() -> None:
     place = Side("cn-gacc", "CN", "kz.example")
     cosigner = replace(CN.part.validators[1], cosigner_key=KZ.part.log_key)
     for part, match in (
-        (other.part, "both of KZ"),
+        (other.part, "both from KZ"),
         (place.part, "kz-kgd-1 and cn-gacc-1 are both at kz.example:7000"),
         (replace(CN.part, ca_certificate=KZ.part.ca_certificate), "the same CA"),
         (replace(CN.part, registrar_key=KZ.part.registrar_key), "kz-kgd/registrar and cn-gacc/registrar have the same"),
@@ -287,5 +287,5 @@ def test_fingerprints_are_stable_across_releases() -> None:
 def test_a_loopback_address_is_allowed_only_if_all_validators_have_one() -> None:
     here, there = Side("kz-kgd", "KZ", "127.0.0.1"), Side("cn-gacc", "CN", "127.0.0.2")
     assert Agreement.of(TERMS, [here.part, there.part]).parts
-    with pytest.raises(Untrue, match=r"kz-kgd-1 is said to be at 127\.0\.0\.1:7000, .*kz-kgd makes its part again"):
+    with pytest.raises(Untrue, match=r"kz-kgd-1 is listed at 127\.0\.0\.1:7000, .*kz-kgd makes its part again"):
         Agreement.of(TERMS, [here.part, CN.part])

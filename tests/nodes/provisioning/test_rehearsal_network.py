@@ -294,7 +294,8 @@ def test_a_network_can_require_a_majority_of_each_side_from_genesis(tmp_path: Pa
 
 
 @pytest.mark.parametrize(
-    ("host", "says"), [("validator.invalid", "does not resolve here"), ("192.0.2.1", "no address of this machine")]
+    ("host", "says"),
+    [("validator.invalid", "does not resolve on this machine"), ("192.0.2.1", "no address of this machine")],
 )
 def test_a_remote_host_fails_immediately_when_free_ports_are_searched(
     monkeypatch: pytest.MonkeyPatch, host: str, says: str

@@ -295,7 +295,7 @@ def test_a_validator_that_has_started_or_has_a_ledger_or_is_of_another_network_i
     assert (started.exit_code, "has started before" in started.output) == (EXIT_USAGE, True)
     other = init_network(tmp_path / "other", origin=ORIGIN, authorities=AUTHORITIES)
     elsewhere = run("restore", corridor.archive, "--config", other.validators[0].config, *options[2:])
-    assert (elsewhere.exit_code, "of another network" in elsewhere.output) == (EXIT_USAGE, True)
+    assert (elsewhere.exit_code, "from another network" in elsewhere.output) == (EXIT_USAGE, True)
 
 
 def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_membership_changes(

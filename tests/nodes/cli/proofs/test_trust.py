@@ -69,7 +69,9 @@ def test_an_update_over_http(trust, archive, tmp_path, folder):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         url = f"http://127.0.0.1:{server.server_port}"
         try:
-            assert "is no gateway or archive" in run("trust", "update", trust, "--from", f"{url}/none", status=3)
+            assert "is neither a gateway nor an archive" in run(
+                "trust", "update", trust, "--from", f"{url}/none", status=3
+            )
             run("trust", "update", trust, "--from", f"{url}/archive/" if folder == "archive" else url)
         finally:
             server.shutdown()

@@ -59,7 +59,7 @@ def test_lost_duplicated_unexpected_and_rejected_statements_are_distinguished(tm
     archive = _archive(tmp_path / "archive", [item.raw for item in STATEMENTS])
     with pytest.raises(CheckFailed, match=f"1 of 301 signed statements are lost: {_statement(999).id_hex}"):
         check_exactly_once(archive, [*ids, _statement(999).id])
-    with pytest.raises(CheckFailed, match=f"1 statements that nobody here signed: {ids[5].hex()}"):
+    with pytest.raises(CheckFailed, match=f"1 statements that nobody in this demo signed: {ids[5].hex()}"):
         check_exactly_once(archive, [identity for identity in ids if identity != ids[5]])
     with pytest.raises(CheckFailed, match=f"rejected statements are on the log: {ids[7].hex()}"):
         check_exactly_once(archive, ids, turned_away=[ids[7]])
