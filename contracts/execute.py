@@ -68,7 +68,7 @@ R = TypeVar("R")
 
 
 @dataclass(frozen=True, slots=True)
-class _Event:
+class _EventDispatch:
     """Precomputed dispatch data for one statement kind."""
 
     contract: Contract
@@ -80,13 +80,13 @@ class _Event:
     creates: Transition | None
 
 
-def _events_of(contract: Contract) -> dict[str, _Event]:
+def _events_of(contract: Contract) -> dict[str, _EventDispatch]:
     events = {}
     for machine in contract.machines:
         for name in dict.fromkeys(event for _, event in machine.transitions):
             who = next(row.who for (_, event), row in machine.transitions.items() if event == name)
             kind = f"{contract.name}.{name}"
-            events[kind] = _Event(
+            events[kind] = _EventDispatch(
                 contract,
                 machine,
                 name,
@@ -102,20 +102,20 @@ _EVENTS = {key: _events_of(contract) for key, contract in CONTRACTS.items()}
 
 
 @dataclass(frozen=True, slots=True)
-class _Rules:
+class _ActiveContracts:
     """The contract versions in force for a block, and their events by statement kind."""
 
     contracts: dict[str, Contract]
-    events: dict[str, _Event]
+    events: dict[str, _EventDispatch]
     unknown: frozenset[str]  # contracts in a version that this program does not support
     checks_binding: bool
 
 
 @lru_cache(RULES_CACHE_SIZE)
-def _rules_of(records: tuple[bytes | None, ...]) -> _Rules:
+def _rules_of(records: tuple[bytes | None, ...]) -> _ActiveContracts:
     """Build a block's rules from the state values at `_CONTRACT_KEYS`, each a contract's version or None."""
     contracts: dict[str, Contract] = {}
-    events: dict[str, _Event] = {}
+    events: dict[str, _EventDispatch] = {}
     unknown = set()
     for name, raw in zip(CONTRACT_NAMES, records, strict=True):
         row = None if raw is None else row_of(contract_key(name), raw)
@@ -128,7 +128,7 @@ def _rules_of(records: tuple[bytes | None, ...]) -> _Rules:
         else:
             unknown.add(name)
     checks_binding = "governance" in contracts and contracts["governance"].version >= SINCE_VERSION
-    return _Rules(contracts, events, frozenset(unknown), checks_binding)
+    return _ActiveContracts(contracts, events, frozenset(unknown), checks_binding)
 
 
 @lru_cache(SUBJECT_CACHE_SIZE)
@@ -326,7 +326,7 @@ class BlockExecution:
             return Outcome.SIGNATURE_INVALID
         return None
 
-    def _transact(self, event: _Event, statement: Statement, issuer: Participant) -> Outcome:
+    def _transact(self, event: _EventDispatch, statement: Statement, issuer: Participant) -> Outcome:
         if event.roles.isdisjoint(issuer.roles):
             return Outcome.ROLE_NOT_ALLOWED
         contract, machine = event.contract, event.machine
@@ -376,7 +376,7 @@ class BlockExecution:
         self.late = late
         return Outcome.STATE_LIMIT_REACHED
 
-    def _apply(self, event: _Event, row: Transition, ctx: Context, age_ms: int) -> None:
+    def _apply(self, event: _EventDispatch, row: Transition, ctx: Context, age_ms: int) -> None:
         record = row.effect(ctx)
         reached = event.machine.state_of(record, ctx.payload)
         if reached not in row.to:

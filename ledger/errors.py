@@ -17,7 +17,7 @@ class LedgerError(Exception):
     """Base class of the exceptions that the ledger package raises. Catch it to handle all of them."""
 
 
-class _Coded(LedgerError):
+class _CodedError(LedgerError):
     """An error with a stable `code` for programs and a message for people."""
 
     def __init__(self, code: str, message: str) -> None:
@@ -27,12 +27,12 @@ class _Coded(LedgerError):
     def __str__(self) -> str:
         return f"{self.code}: {self.args[0]}"
 
-    def __reduce__(self) -> tuple[type[_Coded], tuple[str, str]]:
+    def __reduce__(self) -> tuple[type[_CodedError], tuple[str, str]]:
         # The audit runs in several processes; default pickling would keep only the message and lose the code.
         return type(self), (self.code, self.args[0])
 
 
-class Malformed(_Coded):
+class Malformed(_CodedError):
     """The input does not follow its format: it is truncated, too large, not canonical or of the wrong kind.
 
     `str(error)` is the code, a colon and the message.
@@ -43,7 +43,7 @@ class Malformed(_Coded):
     """
 
 
-class Untrue(_Coded):
+class Untrue(_CodedError):
     """The input is well formed but fails verification: for example, a signature is invalid or a root hash differs.
 
     `str(error)` is the code, a colon and the message.

@@ -10,7 +10,7 @@ import dataclasses
 from typing import Any
 
 from comity.api.formats.model import Address, Declaration, Item, Party, Producer, Valuation
-from comity.api.formats.report import Fate, Report
+from comity.api.formats.report import Report, ValueDisposition
 
 _MERGED_BY_FIELD = (Party, Address, Valuation, Producer)
 
@@ -67,7 +67,7 @@ def _merge_documents(first: Declaration, listed: Declaration, list_report: Repor
         moved[f"documents[{index}]"] = f"documents[{known.index((document.kind, document.number))}]"
     for value in list_report.values:
         head, dot, rest = value.to.partition(".")
-        if value.fate is not Fate.NOT_CARRIED and head in moved:
+        if value.fate is not ValueDisposition.NOT_CARRIED and head in moved:
             value.to = f"{moved[head]}{dot}{rest}"
 
 

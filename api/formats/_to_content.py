@@ -12,7 +12,7 @@ from typing import Any
 from comity.api.formats.codes import CodeTable, CodeTables
 from comity.api.formats.model import MAX_ITEMS, Charge, Declaration, Document, Item, Money, Party, Valuation, plain
 from comity.api.formats.registry import document_table
-from comity.api.formats.report import Fate, Report, Value, parent_field
+from comity.api.formats.report import Report, Value, ValueDisposition, parent_field
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.declaration.quantities import DECIMALS
 from comity.contracts.declaration.v3.content_rules import consistency_fault, mass_fault
@@ -167,7 +167,9 @@ class ContentBuilder:
     def _problem(self, field: str, message: str) -> None:
         """Report a problem at the element or cell that the field came from, if there is one."""
         if self._sources is None:
-            self._sources = {value.to: value for value in reversed(self._report.values) if value.fate is Fate.MAPPED}
+            self._sources = {
+                value.to: value for value in reversed(self._report.values) if value.fate is ValueDisposition.MAPPED
+            }
         source = field
         while source and source not in self._sources:
             source = parent_field(source)

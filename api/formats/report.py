@@ -26,7 +26,7 @@ _DECIMAL = re.compile(r"\+?(\d{1,18}(\.\d{0,10})?|\.\d{1,10})", re.ASCII)
 _DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)(?:[T Z+-].*|\d{6})?", re.ASCII)
 
 
-class Fate(enum.StrEnum):
+class ValueDisposition(enum.StrEnum):
     """What a conversion did with one value of the input."""
 
     MAPPED = "mapped"
@@ -62,27 +62,27 @@ class Value:
         self.line = line
         # Editors indent and wrap text, and macOS decomposes letters. Neither may change the declaration.
         self.text = unicodedata.normalize("NFC", " ".join(text.split())) if text else ""
-        self.fate = Fate.NOT_CARRIED
+        self.fate = ValueDisposition.NOT_CARRIED
         self.to = ""
         self.why = NO_PLACE
 
     def take(self, to: str) -> str:
         """Return the text and mark it as mapped."""
-        self._mark(Fate.MAPPED, to, "")
+        self._mark(ValueDisposition.MAPPED, to, "")
         return self.text
 
     def derive(self, to: str, why: str) -> str:
         """Return the text and record that it helped to decide a field, as a unit or a flag does."""
-        self._mark(Fate.DERIVED, to, why)
+        self._mark(ValueDisposition.DERIVED, to, why)
         return self.text
 
     def skip(self, why: str) -> None:
         """Record why the value is not carried."""
-        self._mark(Fate.NOT_CARRIED, "", why)
+        self._mark(ValueDisposition.NOT_CARRIED, "", why)
 
     def fault(self, to: str, message: str) -> None:
         """Record a problem here. Word the message as "expected ..., got ..."."""
-        self.fate, self.to, self.why = Fate.FAULT, to, message
+        self.fate, self.to, self.why = ValueDisposition.FAULT, to, message
         self.report.problem(message, to, self.path, self.line)
 
     def decimal(self, to: str) -> Decimal | None:
@@ -122,8 +122,8 @@ class Value:
             self.fault(to, f"expected a code from the table {table.name}, got {self.text!r:.60}")
         return standard
 
-    def _mark(self, fate: Fate, to: str, why: str) -> None:
-        if self.fate is not Fate.FAULT:
+    def _mark(self, fate: ValueDisposition, to: str, why: str) -> None:
+        if self.fate is not ValueDisposition.FAULT:
             self.fate, self.to, self.why = fate, to, why
 
     def as_dict(self) -> dict[str, Any]:
@@ -185,12 +185,12 @@ class Report:
         self._problems = {each: None for each in self._problems if not _is_within(each.field, fields)}
         for value in self.values:
             if value.to and _is_within(value.to, fields):
-                value.fate, value.to, value.why = Fate.NOT_CARRIED, "", why
+                value.fate, value.to, value.why = ValueDisposition.NOT_CARRIED, "", why
 
     def approximate(self, fields: Collection[str], why: str) -> None:
         """Mark the values that went into these fields as derived, because they are not carried exactly."""
         for value in self.values if fields else ():
-            if value.fate is Fate.MAPPED and value.to in fields:
+            if value.fate is ValueDisposition.MAPPED and value.to in fields:
                 value.derive(value.to, why)
 
     def absorb(self, other: Report, prefix: str) -> None:
@@ -205,7 +205,7 @@ class Report:
 
     def counts(self) -> dict[str, int]:
         counted = Counter(value.fate for value in self.values)
-        return {fate.value: counted[fate] for fate in Fate}
+        return {fate.value: counted[fate] for fate in ValueDisposition}
 
 
 def parent_field(field: str) -> str:

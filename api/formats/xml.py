@@ -1,7 +1,7 @@
 """Reads untrusted XML into elements that record how they were used.
 
-Any encoding that `ledger.parsing.xml_text` knows is accepted. A document type declaration is refused before lxml sees
-the file, so no entity is expanded and nothing is fetched. The limits below are checked while parsing. Comments and
+Any encoding that `ledger.parsing.xml_encoding` knows is accepted. A document type declaration is refused before lxml
+sees the file, so no entity is expanded and nothing is fetched. The limits below are checked while parsing. Comments and
 processing instructions are ignored. Elements are looked up by local name, because namespaces change with each version
 of a format and some systems omit them.
 """
@@ -17,7 +17,7 @@ from xml.parsers import expat
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.report import Report, Value
 from comity.ledger.parsing.text import UnparsableInput, detect_utf
-from comity.ledger.parsing.xml_text import xml_to_utf8
+from comity.ledger.parsing.xml_encoding import xml_to_utf8
 
 MAX_XML_BYTES = 16 * 1024 * 1024
 MAX_DEPTH = 32

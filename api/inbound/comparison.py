@@ -32,7 +32,7 @@ class ImportSide:
 
 
 @dataclass(frozen=True, slots=True)
-class Gap:
+class UncomparedItem:
     """Something that could not be compared. `exported` and `imported` show what each side has, if that helps.
 
     `reason` is `no_import`, `no_figures`, `sealed`, `not_stated`, `other_unit` or `other_currency`.
@@ -56,18 +56,20 @@ def comparison_report(
     current = [each for each in imports if each.state != CANCELLED]
     figures = [each.figures for each in current if each.figures is not None]
     gaps = [
-        Gap("all", "no_figures", f"{each.number} is recorded without figures, so the imported totals leave it out")
+        UncomparedItem(
+            "all", "no_figures", f"{each.number} is recorded without figures, so the imported totals leave it out"
+        )
         for each in current
         if each.figures is None
     ]
     if not current:
-        gaps.append(Gap("all", "no_import", "no import declaration is recorded"))
+        gaps.append(UncomparedItem("all", "no_import", "no import declaration is recorded"))
     if figures:
         gaps += _quantity_gaps(export, figures)
         sealed = [("the export", export_sealed_because)] if has_sealed_values(export) else []
         sealed += [(each.number, each.sealed_because) for each in current if has_sealed_values(each.figures or {})]
         gaps += [
-            Gap("value", "sealed", f"the values of {whose} are sealed" + (f": {why}" if why else ""))
+            UncomparedItem("value", "sealed", f"the values of {whose} are sealed" + (f": {why}" if why else ""))
             for whose, why in sealed
         ]
         if not sealed:
@@ -103,7 +105,7 @@ def _difference_view(difference: Difference) -> dict[str, Any]:
     return view
 
 
-def _quantity_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[Gap]:
+def _quantity_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[UncomparedItem]:
     items = [item for each in figures for item in each["goods"]]
     exported = declared_totals(export)
     digits = min(map(len, exported), default=HS_DIGITS)
@@ -114,13 +116,13 @@ def _quantity_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[
             continue
         shown = [" and ".join(f"{from_millionths(n)} {unit}" for unit, n in side.items()) for side in (ours, theirs)]
         if ours and theirs:
-            yield Gap("quantity", "other_unit", "the two sides have no unit in common", hs, *shown)
+            yield UncomparedItem("quantity", "other_unit", "the two sides have no unit in common", hs, *shown)
         else:
             detail = f"the {'import' if ours else 'export'} states no quantity for all items of this code"
-            yield Gap("quantity", "not_stated", detail, hs, shown[0] or None, shown[1] or None)
+            yield UncomparedItem("quantity", "not_stated", detail, hs, shown[0] or None, shown[1] or None)
 
 
-def _value_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[Gap]:
+def _value_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[UncomparedItem]:
     ours, theirs = _totals([export]), _totals(figures)
     if ours is not None and theirs is not None and len(ours) == 1 and ours.keys() == theirs.keys():
         return
@@ -139,9 +141,9 @@ def _value_gaps(export: _Declared, figures: Sequence[_Declared]) -> Iterator[Gap
     ]
     if ours is None or theirs is None:
         detail = f"the {'export' if ours is None else 'import'} states no value for some or all of its goods"
-        yield Gap("value", "not_stated", detail, "", *shown)
+        yield UncomparedItem("value", "not_stated", detail, "", *shown)
     else:
-        yield Gap("value", "other_currency", "the currencies differ, and are not converted", "", *shown)
+        yield UncomparedItem("value", "other_currency", "the currencies differ, and are not converted", "", *shown)
 
 
 def _currencies(holder: _Declared) -> dict[str, int]:

@@ -18,7 +18,7 @@ from typing import Any
 from xml.parsers import expat
 
 from comity.ledger.parsing.text import UnparsableInput
-from comity.ledger.parsing.xml_text import xml_to_utf8
+from comity.ledger.parsing.xml_encoding import xml_to_utf8
 
 METADATA_NAMESPACE = "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"
 DECLARATION_NAMESPACE = "urn:wco:datamodel:WCO:DEC-DMS:2"

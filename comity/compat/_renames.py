@@ -115,7 +115,7 @@ MODULES: Final[dict[str, str]] = {
     "ledger.by_hand.table": "ledger.parsing.table",
     "ledger.by_hand.text": "ledger.parsing.text",
     "ledger.by_hand.toml_text": "ledger.parsing.toml_text",
-    "ledger.by_hand.xml_text": "ledger.parsing.xml_text",
+    "ledger.by_hand.xml_text": "ledger.parsing.xml_encoding",
     "ledger.calendar": "ledger.time_format",
     "ledger.chain.increment_building": "ledger.chain.increment_builder",
     "ledger.chain.snapshot_building": "ledger.chain.snapshot_builder",
@@ -1236,7 +1236,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "utf_of": "detect_utf",
         "written_for": "look_alike_error",
     },
-    "ledger.parsing.xml_text": {
+    "ledger.parsing.xml_encoding": {
         "utf8_of_xml": "xml_to_utf8",
     },
     "ledger.safe_text": {
@@ -1453,7 +1453,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Run": "DemoRun",
     },
     "nodes.demo.dashboard": {
+        "AuthorityLine": "AuthorityStatusRow",
         "Board": "Dashboard",
+        "TruckLine": "TruckStatusRow",
     },
     "nodes.demo.delivery": {
         "NotNow": "TemporaryFailure",

@@ -44,7 +44,7 @@ Key = TypeVar("Key")
 F = TypeVar("F", bound=Callable[..., Any])
 
 
-class _KeyPlaceType(click.ParamType[KeyLocation]):
+class _KeyLocationType(click.ParamType[KeyLocation]):
     """The parameter type of `--key` and similar options: a file path or a PKCS #11 URI."""
 
     name = "key"
@@ -72,7 +72,7 @@ class _KeyPlaceType(click.ParamType[KeyLocation]):
         return place
 
 
-KEY = _KeyPlaceType()
+KEY = _KeyLocationType()
 
 
 def read_pem(path: Path, parse: Callable[[bytes], Key]) -> Key:

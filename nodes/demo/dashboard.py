@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 
 @dataclass(slots=True)
-class TruckLine:
+class TruckStatusRow:
     """One truck's row on the dashboard, identified by its movement."""
 
     mrn: str
@@ -25,7 +25,7 @@ class TruckLine:
 
 
 @dataclass(slots=True)
-class AuthorityLine:
+class AuthorityStatusRow:
     """One customs authority's row on the dashboard."""
 
     name: str
@@ -38,8 +38,8 @@ class AuthorityLine:
 @dataclass(slots=True)
 class Dashboard:
     title: str = ""
-    trucks: dict[str, TruckLine] = field(default_factory=dict)
-    authorities: dict[str, AuthorityLine] = field(default_factory=dict)
+    trucks: dict[str, TruckStatusRow] = field(default_factory=dict)
+    authorities: dict[str, AuthorityStatusRow] = field(default_factory=dict)
     size: int = 0
     final_size: int = 0
     final_lag_ms: int = 0

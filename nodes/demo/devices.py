@@ -54,7 +54,7 @@ class DeliveryDeferred(ClientError):
         self.reason = reason
 
 
-class _Link:
+class _GatewayConnection:
     """A device's connection to the gateway of its current side. It records each attempt."""
 
     def __init__(self, device: Device) -> None:
@@ -96,7 +96,7 @@ class Device:
         self._genesis_sha256 = genesis_sha256
         self.clock_ahead_s = 0  # of the time, while it signs
         self._onboard = self._switched_on()
-        self._link = _Link(self)
+        self._link = _GatewayConnection(self)
         self._last_fix_ms = 0
         self._senders: dict[str, asyncio.Task[None]] = {}
         self._waiters: dict[bytes, asyncio.Future[Delivery]] = {}

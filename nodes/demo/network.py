@@ -16,7 +16,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.nodes.config import Address
-from comity.nodes.demo.dashboard import AuthorityLine, Dashboard
+from comity.nodes.demo.dashboard import AuthorityStatusRow, Dashboard
 from comity.nodes.demo.gateway_links import SENT_AT_ONCE_MAX
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, comity_command
 from comity.nodes.demo.steps import CheckFailed
@@ -58,7 +58,9 @@ class RunningNetwork:
         }
         self.readers: dict[str, AsyncClient] = {}
         for authority in network.authorities:
-            board.authorities[authority.name] = AuthorityLine(authority.name, len(self.validators_of(authority.name)))
+            board.authorities[authority.name] = AuthorityStatusRow(
+                authority.name, len(self.validators_of(authority.name))
+            )
 
     async def __aenter__(self) -> RunningNetwork:
         return self

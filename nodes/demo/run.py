@@ -70,7 +70,7 @@ class DemoOptions:
     verbose: bool = False
 
 
-class _Misuse(Exception):
+class _InvalidOptions(Exception):
     """The options are invalid."""
 
 
@@ -81,7 +81,7 @@ def run_demo(options: DemoOptions) -> int:
     try:
         scenario = _scenario(options)
         root, temporary = _root(options)
-    except (_Misuse, ScenarioError) as error:
+    except (_InvalidOptions, ScenarioError) as error:
         complaints.print(f"error: {error}")
         return EXIT_MISUSE
     console = Console(file=unfiltered(sys.stdout), soft_wrap=True, highlight=False)
@@ -102,12 +102,12 @@ def run_demo(options: DemoOptions) -> int:
 
 def _scenario(options: DemoOptions) -> Scenario:
     if options.bridge and options.scenario is not None:
-        raise _Misuse("--bridge works only with the default scenario")
+        raise _InvalidOptions("--bridge works only with the default scenario")
     if options.bridge and mosquitto_program() is None:
-        raise _Misuse("--bridge needs an MQTT broker: apt-get install mosquitto")
+        raise _InvalidOptions("--bridge needs an MQTT broker: apt-get install mosquitto")
     scenario = load_scenario(_scenario_file(options.scenario))
     if options.trucks is not None and not 1 <= options.trucks <= TRUCKS_MAX:
-        raise _Misuse(f"--trucks: expected 1 to {TRUCKS_MAX}, got {options.trucks}")
+        raise _InvalidOptions(f"--trucks: expected 1 to {TRUCKS_MAX}, got {options.trucks}")
     trucks = options.trucks
     if options.short:
         trucks = trucks or min(SHORT_TRUCKS, len(scenario.crossings))
@@ -120,7 +120,7 @@ def _scenario(options: DemoOptions) -> Scenario:
     try:
         return with_crossings(scenario, trucks)
     except ValueError as error:
-        raise _Misuse(f"--trucks: {error}") from error
+        raise _InvalidOptions(f"--trucks: {error}") from error
 
 
 def _scenario_file(named: Path | None) -> Path:
@@ -136,11 +136,11 @@ def _root(options: DemoOptions) -> tuple[Path, bool]:
         return Path(tempfile.mkdtemp(prefix="comity-demo-")), True
     out = options.out.resolve()
     if out.exists() and (not out.is_dir() or any(out.iterdir())):
-        raise _Misuse(f"--out: {out} is there already and is not an empty directory")
+        raise _InvalidOptions(f"--out: {out} is there already and is not an empty directory")
     try:
         out.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
     except OSError as error:
-        raise _Misuse(f"--out: {out} cannot be made: {error.strerror or error}") from error
+        raise _InvalidOptions(f"--out: {out} cannot be made: {error.strerror or error}") from error
     return out, False
 
 

@@ -16,7 +16,7 @@ from comity.ledger.cbor import Value
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
 from comity.nodes.demo.authoring.story import ACCEPTED, SPEED_MM_S, ScriptStep, Story
-from comity.nodes.demo.dashboard import Dashboard, TruckLine
+from comity.nodes.demo.dashboard import Dashboard, TruckStatusRow
 from comity.nodes.demo.delivery import Delivery, PermanentFailure
 from comity.nodes.demo.devices import DeliveryLog, Device
 from comity.nodes.demo.position_reporters import TRACK, ReportingTruck, signed_for
@@ -116,7 +116,7 @@ class ScriptPlayer:
         """Play all crossings, with staggered departures."""
         for number, story in enumerate(self.script.crossings):
             crossing = self.scenario.crossings[number]
-            self._board.trucks[story.subject] = TruckLine(
+            self._board.trucks[story.subject] = TruckStatusRow(
                 mrn=story.subject, truck=crossing.truck, direction=crossing.route, planned=self._planned(story)
             )
         interval_s = self.scenario.pace.departure_interval_ms / 1000
@@ -226,7 +226,7 @@ class ScriptPlayer:
                 f"{step.kind} of {step.subject}: the resent statement was not reported as a duplicate",
             )
 
-    async def _until_heard(self, step: ScriptStep, story: Story, line: TruckLine | None) -> None:
+    async def _until_heard(self, step: ScriptStep, story: Story, line: TruckStatusRow | None) -> None:
         """Wait until all of the truck's reports are final, repeating its position meanwhile."""
         truck = self.devices[step.actor]
         for _ in range(STILL_HERE_MAX):
@@ -246,7 +246,7 @@ class ScriptPlayer:
             if line is not None:
                 line.planned += sum(each.statement.kind == TRACK for each in signed)
 
-    def _show(self, line: TruckLine | None, played: Iterable[tuple[ScriptStep, Delivery]]) -> None:
+    def _show(self, line: TruckStatusRow | None, played: Iterable[tuple[ScriptStep, Delivery]]) -> None:
         if line is not None:
             deliveries = [delivery for _, delivery in played]
             line.final = sum(delivery.final for delivery in deliveries)

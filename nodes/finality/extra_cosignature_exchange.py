@@ -28,7 +28,7 @@ from comity.nodes.transport import codec as wire
 from comity.nodes.transport._interface import Transport
 
 
-class _Machine(Protocol):
+class _WitnessEnvironment(Protocol):
     """The part of `nodes.environment.Environment` that is needed to contact witnesses."""
 
     @property
@@ -181,7 +181,7 @@ def make_extra_cosignature_exchange(
     identity: ValidatorIdentity,
     chain: Chain,
     store: Store,
-    environment: _Machine,
+    environment: _WitnessEnvironment,
     transport: Transport,
     present: Callable[[], Policy | None],
     members: Callable[[], Policy],

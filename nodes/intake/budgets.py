@@ -30,7 +30,7 @@ _DEVICES = frozenset({ESEAL, TERMINAL, TRUCK})
 
 
 @dataclass(slots=True)
-class _Account:
+class _BudgetAccount:
     """One sender's rate limits and current usage."""
 
     at_ms: int
@@ -52,7 +52,7 @@ class Budgets:
         self._clock = clock
         self._get = get
         # Only enrolled participants get here, so the registry bounds this.
-        self._accounts: dict[str, _Account] = {}
+        self._accounts: dict[str, _BudgetAccount] = {}
         self._log = structlog.get_logger().bind(part="service")
 
     def charge(self, participant: str, size_bytes: int, at_ms: int) -> None:
@@ -101,10 +101,10 @@ class Budgets:
         account.pending_statements -= 1
         account.pending_bytes -= size_bytes
 
-    def _account(self, participant: str, now_ms: int) -> _Account:
+    def _account(self, participant: str, now_ms: int) -> _BudgetAccount:
         account = self._accounts.get(participant)
         if account is None:
-            account = self._accounts[participant] = _Account(now_ms)
+            account = self._accounts[participant] = _BudgetAccount(now_ms)
         if now_ms > account.limits_expire_ms:
             account.statements_limit, account.bytes_limit = self._limits(participant)
             account.limits_expire_ms = now_ms + _ROLES_CACHED_MS

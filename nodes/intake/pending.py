@@ -56,7 +56,7 @@ class TemporaryRefusal:
 Waiter = Callable[[object], None]
 
 
-class _Pending:
+class _PendingStatement:
     """A queued statement, and the callers that wait for its result."""
 
     __slots__ = ("answered", "forwarded_s", "origin", "proposed", "raw", "since", "submitted_s", "waiters")
@@ -113,9 +113,9 @@ class StatementQueue:
         self._due_ms = due_ms
         self._on_garbage = on_garbage
         self._log = structlog.get_logger().bind(part="proposing")
-        self._pending: dict[bytes, _Pending] = {}
-        self._unproposed: collections.deque[_Pending] = collections.deque()
-        self._to_forward: list[_Pending] = []
+        self._pending: dict[bytes, _PendingStatement] = {}
+        self._unproposed: collections.deque[_PendingStatement] = collections.deque()
+        self._to_forward: list[_PendingStatement] = []
         self._bytes = 0
         self._of_origin: collections.Counter[str] = collections.Counter()
         self._rejected: collections.OrderedDict[bytes, int] = collections.OrderedDict()
@@ -198,14 +198,14 @@ class StatementQueue:
             fresh.append(raw)
         return fresh
 
-    def _add(self, raw: bytes, origin: str, since: int) -> _Pending:
-        pending = self._pending[raw] = _Pending(raw, origin, since, self._clock.monotonic_s())
+    def _add(self, raw: bytes, origin: str, since: int) -> _PendingStatement:
+        pending = self._pending[raw] = _PendingStatement(raw, origin, since, self._clock.monotonic_s())
         self._bytes += len(raw)
         self._of_origin[origin] += 1
         self._route(pending)
         return pending
 
-    def _route(self, pending: _Pending) -> None:
+    def _route(self, pending: _PendingStatement) -> None:
         if self._ordering.leading:
             self._unproposed.append(pending)
             self._wake.set()
@@ -288,7 +288,7 @@ class StatementQueue:
             self._route(pending)
         self._wake.set()
 
-    def _drop(self, raw: bytes, pending: _Pending) -> None:
+    def _drop(self, raw: bytes, pending: _PendingStatement) -> None:
         del self._pending[raw]
         self._bytes -= len(raw)
         self._of_origin[pending.origin] -= 1
@@ -372,8 +372,8 @@ class StatementQueue:
         crowded_ms = math.sqrt(self._last_count * FULL_LOAD_MS_PER_STATEMENT * tuning.block_interval_max_ms)
         return max(tuning.block_interval_ms, min(crowded_ms, tuning.block_interval_max_ms / 2))
 
-    def _take_batch(self) -> list[_Pending]:
-        taken: list[_Pending] = []
+    def _take_batch(self) -> list[_PendingStatement]:
+        taken: list[_PendingStatement] = []
         size = 0
         while self._unproposed and len(taken) < self._tuning.block_max_statements:
             pending = self._unproposed[0]
@@ -385,7 +385,7 @@ class StatementQueue:
                 size += len(pending.raw)
         return taken
 
-    def _propose(self, taken: Sequence[_Pending]) -> None:
+    def _propose(self, taken: Sequence[_PendingStatement]) -> None:
         self._proposed_s = self._clock.monotonic_s()
         time_ms = max(self._last_time_ms, self._clock.now_ms())
         try:

@@ -75,7 +75,7 @@ async def _always_confirmed() -> None:
     """Confirm immediately. This is the default for a ledger with no other writer."""
 
 
-class _Traces(Protocol):
+class _TraceStarter(Protocol):
     """Starts the trace of a submitted statement. Implemented in `nodes.monitoring.traces`."""
 
     def taken(self, raw: bytes) -> None: ...
@@ -96,7 +96,7 @@ class SubmissionHandler:
         rejections: RejectionLimits,
         metrics: Metrics,
         readiness: Callable[[], tuple[bool, str]],
-        traces: _Traces | None = None,
+        traces: _TraceStarter | None = None,
         confirm: Callable[[], Awaitable[object]] = _always_confirmed,
         budgets: Budgets | None = None,
     ) -> None:

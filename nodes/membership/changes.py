@@ -70,7 +70,7 @@ def _refused(number: int, code: str, detail: str) -> ChangeResult:
     return ChangeResult(ChangeState.REFUSED, number, code, detail)
 
 
-class _Ordering(Protocol):
+class _RaftReconfigurer(Protocol):
     """The part of `nodes.ordering.raft_ordering.RaftOrdering` that changes the Raft configuration."""
 
     @property
@@ -89,7 +89,7 @@ class ChangeDependencies:
     """What membership changes need from the rest of the validator."""
 
     name: str
-    ordering: _Ordering
+    ordering: _RaftReconfigurer
     transport: Transport
     versions: ProtocolVersions
     offences: MisbehaviourTracker

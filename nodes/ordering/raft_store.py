@@ -53,7 +53,7 @@ class LogNotReadable(StoreUnavailable, NotReadable):
 
 
 @dataclass(frozen=True, slots=True)
-class _Base:
+class _LogBase:
     """The entry just before the start of the log. If `until` is set, all entries up to it are being discarded."""
 
     index: int
@@ -132,7 +132,7 @@ def membership_from_bytes(data: bytes) -> Membership:
         raise Malformed("bad_membership", f"membership cannot be read: {error!r}") from error
 
 
-def _encode_base(base: _Base) -> bytes:
+def _encode_base(base: _LogBase) -> bytes:
     return cbor.encode(
         {
             "index": base.index,
@@ -143,10 +143,10 @@ def _encode_base(base: _Base) -> bytes:
     )
 
 
-def _decode_base(data: bytes) -> _Base:
+def _decode_base(data: bytes) -> _LogBase:
     try:
         value: Any = cbor.decode(data, max_bytes=MAX_BASE_BYTES)
-        base = _Base(value["index"], value["term"], decode_membership(value["membership"]), value["until"])
+        base = _LogBase(value["index"], value["term"], decode_membership(value["membership"]), value["until"])
         if not all(isinstance(number, int) for number in (base.index, base.term, base.until)):
             raise ValueError("index, term and until must be integers")
     except (Malformed, ValueError, KeyError, TypeError, AttributeError) as error:
@@ -189,7 +189,7 @@ class RaftStore:
         self._hard_state = _decode_state(store.get(_STATE))
         self._promise = store.get(_PROMISE)
         stored = store.get(_BASE)
-        self._base = _Base(0, 0, membership) if stored is None else _decode_base(stored)
+        self._base = _LogBase(0, 0, membership) if stored is None else _decode_base(stored)
         self._finish_deleting()
         self._load_bounds()
 
@@ -342,7 +342,7 @@ class RaftStore:
             return
         if index > self._last:
             raise Misuse(f"cannot compact beyond the end of the log: expected at most {self._last}, got {index}")
-        self._set_base(_Base(index, self.term(index), self.membership_at(index)))
+        self._set_base(_LogBase(index, self.term(index), self.membership_at(index)))
 
     def install(self, metadata: SnapshotMetadata) -> None:
         """Replace the log up to a snapshot's index with that snapshot.
@@ -365,10 +365,10 @@ class RaftStore:
                 f"raft log: committed up to {state.commit}, which conflicts with a snapshot that ends at "
                 f"{metadata.index}"
             )
-        base = _Base(metadata.index, metadata.term, metadata.membership, until)
+        base = _LogBase(metadata.index, metadata.term, metadata.membership, until)
         self._set_base(base, replace(state, commit=commit))
 
-    def _set_base(self, base: _Base, hard_state: HardState | None = None) -> None:
+    def _set_base(self, base: _LogBase, hard_state: HardState | None = None) -> None:
         # Include the first deletions in this batch: usually there are no more, which saves a sync.
         batch = next(self._deletions(base), {})
         batch[_BASE] = _encode_base(base)
@@ -400,7 +400,7 @@ class RaftStore:
             self._base = replace(base, until=0)
             self._store.write({_BASE: _encode_base(self._base), _DELETED: _INDEX.pack(base.index)}, sync=True)
 
-    def _deletions(self, base: _Base) -> Iterator[dict[bytes, bytes | None]]:
+    def _deletions(self, base: _LogBase) -> Iterator[dict[bytes, bytes | None]]:
         """Yield the remaining deletions for this base in small batches. Write each batch before taking the next."""
         stored = self._store.get(_DELETED)
         if stored is not None and len(stored) != _INDEX.size:

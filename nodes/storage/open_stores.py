@@ -31,7 +31,7 @@ from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER
 from comity.nodes.storage.signing_watermark import WatermarkRecord
 
 
-class _Disk(Protocol):
+class _StorageEnvironment(Protocol):
     """The part of `nodes.environment.Environment` that opens stores and files."""
 
     @property
@@ -86,7 +86,7 @@ class Stores:
         self.order.check()
 
 
-def open_stores(config: ValidatorConfig, identity: ValidatorIdentity, environment: _Disk) -> Stores:
+def open_stores(config: ValidatorConfig, identity: ValidatorIdentity, environment: _StorageEnvironment) -> Stores:
     """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError."""
     open_store, files = environment.open_store, environment.files
     if files.exists(config.data / ROLLBACK_MARKER):

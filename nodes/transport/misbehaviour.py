@@ -26,7 +26,7 @@ BACKOFF_RESET_S = 600.0
 
 
 @dataclass(slots=True)
-class _Record:
+class _OffenceRecord:
     """One peer's offences, and the time until which it is cut off."""
 
     offences: float = 0.0
@@ -42,13 +42,13 @@ class MisbehaviourTracker:
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
-        self._records: dict[str, _Record] = {}
+        self._records: dict[str, _OffenceRecord] = {}
         self._log = structlog.get_logger().bind(part="offences")
 
     def add(self, peer: str, what: str) -> None:
         """Record one offence. Too many in a short time cut the peer off."""
         now_s = self._clock.monotonic_s()
-        record = self._records.setdefault(peer, _Record(at_s=now_s))
+        record = self._records.setdefault(peer, _OffenceRecord(at_s=now_s))
         idle_s = now_s - record.at_s
         if idle_s > BACKOFF_RESET_S:
             record.next_s = CUT_OFF_FIRST_S

@@ -107,7 +107,7 @@ class MembershipExchange:
 
 
 @dataclass(slots=True)
-class _Outgoing:
+class _PeerSendQueue:
     """The queue of messages to one peer."""
 
     entry: PeerEntry
@@ -157,7 +157,7 @@ class PeerTransport:
         self._key = config.certificate_key.read_bytes()
         self._unreachable = ReachabilityTracker(self._log)
         self._server: grpc.aio.Server | None = None
-        self._outgoing: dict[str, _Outgoing] = {}
+        self._outgoing: dict[str, _PeerSendQueue] = {}
         self._last_received_s: dict[str, float] = {}
         self._cas = {authority.name: authority.ca_certificate.read_bytes() for authority in config.authorities}
         self._directory = PeerDirectory({}, self._cas)
@@ -193,14 +193,14 @@ class PeerTransport:
                 self._cancel_connection(outgoing)
         for name, peer in wanted.items():
             if name not in self._outgoing:
-                self._outgoing[name] = outgoing = _Outgoing(peer)
+                self._outgoing[name] = outgoing = _PeerSendQueue(peer)
                 if self._server is not None:
                     self._connect(outgoing)
 
-    def _connect(self, outgoing: _Outgoing) -> None:
+    def _connect(self, outgoing: _PeerSendQueue) -> None:
         outgoing.task = asyncio.create_task(self._keep_connected(outgoing), name=f"peer {outgoing.entry.name}")
 
-    def _cancel_connection(self, outgoing: _Outgoing) -> None:
+    def _cancel_connection(self, outgoing: _PeerSendQueue) -> None:
         if outgoing.task is not None:
             outgoing.task.cancel()
             self._leaving.add(outgoing.task)
@@ -361,7 +361,7 @@ class PeerTransport:
 
     # --- outgoing -------------------------------------------------------------------------------------------------
 
-    async def _keep_connected(self, outgoing: _Outgoing) -> None:
+    async def _keep_connected(self, outgoing: _PeerSendQueue) -> None:
         peer = outgoing.entry
         backoff = BACKOFF_FIRST_S
         while True:
@@ -397,7 +397,7 @@ class PeerTransport:
         why = str(error) if isinstance(error, PeerAuthenticationFailed | IncompatibleVersions) else ""
         self._unreachable.failed(peer.name, str(peer.address), detail_of(error), self._clock.monotonic_s(), why)
 
-    async def _stream(self, outgoing: _Outgoing, stub: Any) -> None:
+    async def _stream(self, outgoing: _PeerSendQueue, stub: Any) -> None:
         peer = outgoing.entry
         call = stub.Exchange()
         try:
@@ -473,7 +473,7 @@ class PeerTransport:
             raise PeerAuthenticationFailed(f"{name}: {error}") from error
         self._on_announced(name, announcement)
 
-    async def _pump(self, outgoing: _Outgoing, call: Any, ended: asyncio.Future[Any]) -> None:
+    async def _pump(self, outgoing: _PeerSendQueue, call: Any, ended: asyncio.Future[Any]) -> None:
         ended.add_done_callback(lambda _: outgoing.wake.set())
         while not ended.done():
             if not outgoing.queue:
@@ -489,7 +489,7 @@ class PeerTransport:
                 batch.envelopes.append(envelope)
             await call.write(batch)
 
-    def _disconnected(self, outgoing: _Outgoing) -> None:
+    def _disconnected(self, outgoing: _PeerSendQueue) -> None:
         outgoing.queue.clear()
         outgoing.queued_bytes = 0
         if outgoing.connected:

@@ -30,7 +30,7 @@ from comity.ledger.parsing.json_text import parse_json_text
 from comity.ledger.parsing.table import parse_csv_table
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
-from comity.ledger.parsing.xml_text import xml_to_utf8
+from comity.ledger.parsing.xml_encoding import xml_to_utf8
 from comity.ledger.statement import parse_statement_sequence
 from comity.ledger.tlog.entry import parse_entry
 from comity.ledger.tlog.note import format_note, parse_note

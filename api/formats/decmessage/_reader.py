@@ -14,7 +14,7 @@ from comity.api.formats.decmessage import _form as form
 from comity.api.formats.decmessage._form import CHINA, national_name
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
-from comity.api.formats.report import Fate, Report
+from comity.api.formats.report import Report, ValueDisposition
 from comity.api.formats.xml import Element
 from comity.contracts.declaration.v3.payloads import MAX_DESCRIPTION_CHARS, MAX_NATIONAL_FIELDS
 from comity.contracts.identify import normalise_identifier
@@ -125,7 +125,7 @@ class _Reader:
         present = {child.name for child in parent.children if child.text}
         for name in filter(present.__contains__, names):
             element = parent.find(name)
-            if not element.text or element.fate is not Fate.NOT_CARRIED or element.why == _ZERO:
+            if not element.text or element.fate is not ValueDisposition.NOT_CARRIED or element.why == _ZERO:
                 continue
             if len(fields) >= MAX_NATIONAL_FIELDS or len(element.text) > MAX_DESCRIPTION_CHARS:
                 element.skip("the national fields have no room for it")

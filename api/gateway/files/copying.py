@@ -95,7 +95,7 @@ class RateLimiter:
         self._free_at_s += size_bytes / self._bytes_per_s
 
 
-class _Outcome(Enum):
+class _CopyOutcome(Enum):
     """The result of one attempt to copy an attachment."""
 
     DONE = auto()  # stored, or no longer wanted
@@ -104,7 +104,7 @@ class _Outcome(Enum):
 
 
 @dataclass(slots=True)
-class _Source:
+class _SourceGateway:
     """Another gateway that attachments are copied from, and whether it is reachable."""
 
     url: str
@@ -149,7 +149,7 @@ class AttachmentCopier:
         self._limiter = RateLimiter(settings.rate_bytes_per_s)
         self._part_bytes = min(_PART_BYTES, settings.rate_bytes_per_s)
         self._metrics = metrics
-        self._sources: list[_Source] = []
+        self._sources: list[_SourceGateway] = []
         self._active: set[bytes] = set()
         self._choosing = asyncio.Lock()
         self._wake = asyncio.Event()
@@ -234,7 +234,7 @@ class AttachmentCopier:
 
     # ---- the sources
 
-    def _connect(self, source: CopySource, tls: ssl.SSLContext) -> _Source:
+    def _connect(self, source: CopySource, tls: ssl.SSLContext) -> _SourceGateway:
         signer = TokenSigner(
             self._settings.key,
             participant=self._settings.participant,
@@ -244,9 +244,9 @@ class AttachmentCopier:
         )
         client = AsyncClient(source.url, signer=signer, retry=Retry(attempts=1), verify=tls)
         self._metrics.source_up.labels(source.url).set(0)
-        return _Source(source.url, client, asyncio.Event())
+        return _SourceGateway(source.url, client, asyncio.Event())
 
-    async def _watch(self, source: _Source) -> None:
+    async def _watch(self, source: _SourceGateway) -> None:
         """Keep `source.is_up` true while the source answers and accepts the copier's token."""
         pause_s = _PROBE_DOWN_S[0]
         while True:
@@ -263,7 +263,7 @@ class AttachmentCopier:
             await asyncio.sleep(pause_s)
             pause_s = min(2 * pause_s, _PROBE_DOWN_S[1])
 
-    async def _serve(self, source: _Source) -> bool:
+    async def _serve(self, source: _SourceGateway) -> bool:
         """Let the workers use a source until the next probe is due. Return False if it failed before that."""
         source.failed.clear()
         if not source.is_up:
@@ -277,7 +277,7 @@ class AttachmentCopier:
                 await source.failed.wait()
         return source.is_up
 
-    def _mark_down(self, source: _Source, error: Exception) -> None:
+    def _mark_down(self, source: _SourceGateway, error: Exception) -> None:
         reason = str(error) or type(error).__name__
         if reason != source.last_error:
             log.warning("copy_source_down", url=source.url, error=reason[:300])
@@ -328,10 +328,10 @@ class AttachmentCopier:
                     async with asyncio.timeout(_IDLE_S):
                         await self._wake.wait()
 
-    async def _finish(self, file: WantedFile, outcome: _Outcome) -> None:
+    async def _finish(self, file: WantedFile, outcome: _CopyOutcome) -> None:
         now_ms = _now_ms()
         age_ms = now_ms - file.since_ms
-        is_abandoned = outcome is _Outcome.MISSING and age_ms > _GIVE_UP_MS
+        is_abandoned = outcome is _CopyOutcome.MISSING and age_ms > _GIVE_UP_MS
         if is_abandoned:
             self._metrics.failures.labels("abandoned").inc()
         # Checked again: it may have been erased while a part was on its way.
@@ -339,41 +339,41 @@ class AttachmentCopier:
             await asyncio.to_thread(self.forget, file.sha256)
             return
         delay_ms = min(max(_RETRY_MS[0], age_ms // 2), _RETRY_MS[1])
-        interrupted = outcome is _Outcome.INTERRUPTED
+        interrupted = outcome is _CopyOutcome.INTERRUPTED
         await asyncio.to_thread(self._queue.postpone, file, now_ms, delay_ms, interrupted=interrupted)
 
-    async def _copy(self, file: WantedFile) -> _Outcome:
-        outcome = _Outcome.MISSING
+    async def _copy(self, file: WantedFile) -> _CopyOutcome:
+        outcome = _CopyOutcome.MISSING
         for source in self._sources:
-            tried = await self._copy_from(source, file) if source.is_up else _Outcome.INTERRUPTED
-            if tried is _Outcome.DONE:
+            tried = await self._copy_from(source, file) if source.is_up else _CopyOutcome.INTERRUPTED
+            if tried is _CopyOutcome.DONE:
                 return tried
-            if tried is _Outcome.INTERRUPTED:
+            if tried is _CopyOutcome.INTERRUPTED:
                 outcome = tried
         return outcome
 
-    async def _copy_from(self, source: _Source, file: WantedFile) -> _Outcome:
+    async def _copy_from(self, source: _SourceGateway, file: WantedFile) -> _CopyOutcome:
         try:
             data = await self._fetch(source, file)
             if data is not None:
                 await self._keep(file, data)
         except NotFound:
-            return _Outcome.MISSING
+            return _CopyOutcome.MISSING
         except (ClientError, TimeoutError, Malformed) as error:
             of_file = isinstance(error, ProblemError) and error.status in _FILE_STATUSES
             if of_file or isinstance(error, UnexpectedAnswer | Malformed):
                 self._metrics.failures.labels("bad_copy").inc()
                 log.warning("copy_refused", url=source.url, attachment=file.sha256.hex(), error=str(error)[:300])
                 await asyncio.to_thread(self._partial.discard, file.sha256, source.tag)
-                return _Outcome.MISSING
+                return _CopyOutcome.MISSING
             self._metrics.failures.labels("source").inc()
             self._mark_down(source, error)
-            return _Outcome.INTERRUPTED
+            return _CopyOutcome.INTERRUPTED
         except Problem:  # the owner of the file is not indexed yet
-            return _Outcome.INTERRUPTED
-        return _Outcome.DONE
+            return _CopyOutcome.INTERRUPTED
+        return _CopyOutcome.DONE
 
-    async def _fetch(self, source: _Source, file: WantedFile) -> bytes | None:
+    async def _fetch(self, source: _SourceGateway, file: WantedFile) -> bytes | None:
         """Download and verify a file, resuming from its partial download. Return None if it is no longer wanted."""
         data = bytearray(await asyncio.to_thread(self._partial.read, file.sha256, source.tag))
         while await asyncio.to_thread(self._is_wanted, file.sha256):
@@ -390,7 +390,7 @@ class AttachmentCopier:
             await asyncio.to_thread(self._partial.append, file.sha256, source.tag, part)
         return None
 
-    async def _fetch_part(self, source: _Source, file: WantedFile, offset: int) -> tuple[bytes, int]:
+    async def _fetch_part(self, source: _SourceGateway, file: WantedFile, offset: int) -> tuple[bytes, int]:
         await self._limiter.acquire(_REQUEST_BYTES)
         async with asyncio.timeout(_PART_TIMEOUT_S):
             part, size_bytes = await source.client.attachment_part(file.sha256.hex(), offset, self._part_bytes)

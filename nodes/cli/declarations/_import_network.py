@@ -32,7 +32,7 @@ class Network:
 
 
 @dataclass(frozen=True, slots=True)
-class Lodged:
+class LodgedDeclaration:
     """A declaration that is on the ledger already, or earlier in this run."""
 
     ucr: str
@@ -57,7 +57,7 @@ class Gateway:
             return Network()
         return Network(authorities, versions.get("declaration"))
 
-    def find_lodged(self, subjects: Sequence[str], openings: bytes = b"") -> Lodged | None:
+    def find_lodged(self, subjects: Sequence[str], openings: bytes = b"") -> LodgedDeclaration | None:
         """Return the declaration under the first of these UCRs that the caller can see.
 
         Its sealed fields are opened with `openings` if those are its own, or else by the gateway if it will.
@@ -73,7 +73,7 @@ class Gateway:
                     continue
                 statement = content_statement(client, ucr, record)
                 content = with_items(ucr, statement.payload["content"], gateway_fetch(client, statement))
-                return Lodged(ucr, _opened(client, ucr, content, openings))
+                return LodgedDeclaration(ucr, _opened(client, ucr, content, openings))
         return None
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:

@@ -22,7 +22,7 @@ from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement
 from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.declarations._import_json import json_bytes
-from comity.nodes.cli.declarations._import_network import Gateway, Lodged
+from comity.nodes.cli.declarations._import_network import Gateway, LodgedDeclaration
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import STATEMENT_SUFFIX, read_small_file, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
@@ -37,7 +37,7 @@ _MAX_NAMED_FIELDS = 12
 
 
 @dataclass(frozen=True, slots=True)
-class Signing:
+class SigningOptions:
     """Who signs, and how fields and files are protected."""
 
     key: KeyLocation
@@ -49,7 +49,7 @@ class Signing:
 
 
 @dataclass(slots=True)
-class Job:
+class ImportJob:
     """One file on its way to the ledger. `result` is None if it was refused."""
 
     file: Path
@@ -60,7 +60,7 @@ class Job:
     statement: Statement | None = None
 
 
-def read_job(file: Path, options: ImportOptions, schemas: Any) -> Job:
+def read_job(file: Path, options: ImportOptions, schemas: Any) -> ImportJob:
     raw = read_small_file(file, MAX_FILE_BYTES)
     try:
         result = import_file(InputFile(raw, file.name), options)
@@ -71,8 +71,8 @@ def read_job(file: Path, options: ImportOptions, schemas: Any) -> Job:
     except (FormatError, XmlRefused) as error:
         if error.code in ("bad_option", "bad_table"):
             stop(f"{file}: {error}", EXIT_USAGE)
-        return Job(file, report={"file": str(file), "ready": False, "refused": error.code, "message": str(error)})
-    return Job(file, result, hashlib.sha256(raw).digest())
+        return ImportJob(file, report={"file": str(file), "ready": False, "refused": error.code, "message": str(error)})
+    return ImportJob(file, result, hashlib.sha256(raw).digest())
 
 
 def _validate(schemas: Any, raw: bytes, document_format: str) -> None:
@@ -86,7 +86,7 @@ def _validate(schemas: Any, raw: bytes, document_format: str) -> None:
         stop(f"--xsd: {error}", EXIT_USAGE)
 
 
-def finish_reports(jobs: list[Job], options: ImportOptions) -> None:
+def finish_reports(jobs: list[ImportJob], options: ImportOptions) -> None:
     """Fill in the reports. A given document that no file declares is a problem of each, unless one was refused."""
     results = [job.result for job in jobs if job.result is not None]
     used = frozenset().union(*(result.used_documents for result in results))
@@ -97,7 +97,9 @@ def finish_reports(jobs: list[Job], options: ImportOptions) -> None:
             job.report = {"file": str(job.file), **job.result.as_dict()}
 
 
-def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None, out: Path | None = None) -> bool:
+def skip_if_lodged(
+    job: ImportJob, earlier: dict[str, LodgedDeclaration], gateway: Gateway | None, out: Path | None = None
+) -> bool:
     """Return whether this declaration is on the ledger or earlier in this run, and say so in its report."""
     result = job.result
     if result is None or result.format == WCO or result.kind != LODGE:
@@ -113,7 +115,7 @@ def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None
         # Two customs numbers are two declarations, however alike. Only a given UCR can then be a conflict.
         lodged = lodged if lodged.ucr == result.subject else None
     if lodged is None:
-        earlier.update(dict.fromkeys(subjects, Lodged(result.subject, result.payload["content"])))
+        earlier.update(dict.fromkeys(subjects, LodgedDeclaration(result.subject, result.payload["content"])))
         return False
     job.report["subject"] = lodged.ucr
     if different := differences(result.payload["content"], lodged.content):
@@ -129,13 +131,13 @@ def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None
     return True
 
 
-def _saved_openings(job: Job, out: Path | None) -> bytes:
+def _saved_openings(job: ImportJob, out: Path | None) -> bytes:
     """Return the openings that an earlier import of a file of this name wrote into the folder, if there are any."""
     path = None if out is None else out / f"{job.file.stem}{OPENINGS_SUFFIX}"
     return read_small_file(path, MAX_OPENINGS_BYTES) if path is not None and path.is_file() else b""
 
 
-def sign(job: Job, signing: Signing, options: ImportOptions, lists: tuple[Path, ...]) -> None:
+def sign(job: ImportJob, signing: SigningOptions, options: ImportOptions, lists: tuple[Path, ...]) -> None:
     """Seal and sign a job that is ready."""
     result = job.result
     if result is None:
@@ -164,7 +166,7 @@ def sign(job: Job, signing: Signing, options: ImportOptions, lists: tuple[Path, 
 
 
 def _files_to_attach(
-    job: Job, result: ImportResult, signing: Signing, options: ImportOptions, lists: tuple[Path, ...]
+    job: ImportJob, result: ImportResult, signing: SigningOptions, options: ImportOptions, lists: tuple[Path, ...]
 ) -> list[Document]:
     """Return the original file and those given with it, or nothing if they cannot travel."""
     version = options.contract_version or 0
@@ -204,7 +206,7 @@ def _unchanged(path: Path, sha256: bytes) -> Document:
     return document
 
 
-def output_files(job: Job) -> dict[str, bytes]:
+def output_files(job: ImportJob) -> dict[str, bytes]:
     """Return what is written for a job, by the suffix of the file's name."""
     files = {REPORT_SUFFIX: json_bytes(job.report)}
     # A payload that is only too large may fit once it is sealed.

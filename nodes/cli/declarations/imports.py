@@ -29,9 +29,9 @@ from comity.nodes.cli.declarations import _import_run
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.declarations._import_json import json_bytes
 from comity.nodes.cli.declarations._import_mapping import write_mapping
-from comity.nodes.cli.declarations._import_network import Gateway, Lodged, Network
+from comity.nodes.cli.declarations._import_network import Gateway, LodgedDeclaration, Network
 from comity.nodes.cli.declarations._import_report import show
-from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, Job, Signing
+from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, ImportJob, SigningOptions
 from comity.nodes.cli.files.envelope import keys_to_seal_to
 from comity.nodes.cli.keys import KEY, write_all_or_none
 from comity.nodes.cli.offline import progress_bar, read_small_file, stop
@@ -323,7 +323,11 @@ def _schemas(folder: Path | None) -> Any:
 
 
 def _sign(
-    jobs: list[Job], arguments: _Arguments, options: ImportOptions, documents: dict[str, Path], gateway: Gateway | None
+    jobs: list[ImportJob],
+    arguments: _Arguments,
+    options: ImportOptions,
+    documents: dict[str, Path],
+    gateway: Gateway | None,
 ) -> None:
     ready = [job for job in jobs if job.report["ready"]]
     if arguments.key is None or arguments.iss is None or not ready:
@@ -332,15 +336,17 @@ def _sign(
     if arguments.named_keys or arguments.policy_path is not None:
         url = None if arguments.named_keys else arguments.gateway
         keys = keys_to_seal_to(url, arguments.policy_path, arguments.iss, arguments.key, arguments.named_keys)
-    signing = Signing(arguments.key, arguments.iss, keys, arguments.in_the_open, arguments.attachments, documents)
+    signing = SigningOptions(
+        arguments.key, arguments.iss, keys, arguments.in_the_open, arguments.attachments, documents
+    )
     reachable = gateway if options.authorities else None
-    earlier: dict[str, Lodged] = {}
+    earlier: dict[str, LodgedDeclaration] = {}
     for job in ready:
         if not _import_run.skip_if_lodged(job, earlier, reachable, arguments.out):
             _import_run.sign(job, signing, options, arguments.goods)
 
 
-def _write(folder: Path, jobs: list[Job]) -> None:
+def _write(folder: Path, jobs: list[ImportJob]) -> None:
     """Write all files or none, so that the same command can be run again after a mistake is corrected."""
     try:
         folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
@@ -355,7 +361,7 @@ def _write(folder: Path, jobs: list[Job]) -> None:
     )
 
 
-def _submit(gateway: Gateway, jobs: list[Job], out: Path | None) -> bool:
+def _submit(gateway: Gateway, jobs: list[ImportJob], out: Path | None) -> bool:
     batch = [(job.report, job.statement, job.lodgement.uploads) for job in jobs if job.statement and job.lodgement]
     try:
         return bool(batch) and gateway.submit(batch)

@@ -117,7 +117,7 @@ class InvalidStep(Exception):
         self.message = message
 
 
-class _Teller:
+class _CustomStoryBuilder:
     """Base class that converts a scenario's custom steps into script steps."""
 
     def __init__(self, scenario: Scenario, home: Authority, subject: str, contract: str) -> None:
@@ -242,7 +242,7 @@ class _Teller:
         return False
 
 
-class _ToldDeclaration(_Teller):
+class _DeclarationStoryBuilder(_CustomStoryBuilder):
     """Builds the script steps of a declaration from its custom steps."""
 
     def __init__(self, scenario: Scenario, declaration: Declaration, lodging: Callable[[Authority], Payload]) -> None:
@@ -298,12 +298,12 @@ def recognition_of(scenario: Scenario, version: int, reason: str) -> dict[str, A
 def custom_declaration_story(
     scenario: Scenario, declaration: Declaration, lodging: Callable[[Authority], Payload]
 ) -> Story:
-    teller = _ToldDeclaration(scenario, declaration, lodging)
+    teller = _DeclarationStoryBuilder(scenario, declaration, lodging)
     teller.tell(declaration.steps)
     return Story(declaration.ucr, tuple(teller.steps), declaration.ends, recognition=declaration.recognition)
 
 
-class _ToldCrossing(_Teller):
+class _CrossingStoryBuilder(_CustomStoryBuilder):
     """Builds the script steps of a crossing from its custom steps."""
 
     def __init__(self, scenario: Scenario, crossing: Crossing) -> None:
@@ -462,14 +462,14 @@ class _ToldCrossing(_Teller):
 
 
 def custom_crossing_story(scenario: Scenario, crossing: Crossing) -> Story:
-    teller = _ToldCrossing(scenario, crossing)
+    teller = _CrossingStoryBuilder(scenario, crossing)
     teller.tell(crossing.steps)
     home, partner = teller.home.name, teller.partner.name
     custody = partner if crossing.custody == "partner" else home
     return Story(crossing.mrn, tuple(teller.steps), crossing.ends, custody=custody)
 
 
-class _ToldRegistration(_Teller):
+class _RegistrationStoryBuilder(_CustomStoryBuilder):
     """Builds the script steps of a participant's registration from its custom steps."""
 
     def __init__(self, scenario: Scenario, registration: Registration) -> None:
@@ -484,12 +484,12 @@ class _ToldRegistration(_Teller):
 
 
 def custom_registration_story(scenario: Scenario, registration: Registration) -> Story:
-    teller = _ToldRegistration(scenario, registration)
+    teller = _RegistrationStoryBuilder(scenario, registration)
     teller.tell(registration.steps)
     return Story(registration.participant, tuple(teller.steps), "enrolled")
 
 
-class _ToldProposal(_Teller):
+class _ProposalStoryBuilder(_CustomStoryBuilder):
     """Builds the script steps of a governance proposal from its custom steps."""
 
     def __init__(self, scenario: Scenario, proposal: Proposal) -> None:
@@ -507,6 +507,6 @@ class _ToldProposal(_Teller):
 
 
 def custom_proposal_story(scenario: Scenario, proposal: Proposal) -> Story:
-    teller = _ToldProposal(scenario, proposal)
+    teller = _ProposalStoryBuilder(scenario, proposal)
     teller.tell(proposal.steps)
     return Story(proposal.id, tuple(teller.steps), proposal.ends)

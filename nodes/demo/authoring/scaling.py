@@ -25,7 +25,7 @@ def with_crossings(scenario: Scenario, crossings: int) -> Scenario:
     if crossings <= len(scenario.crossings):
         chosen = set(_by_weight(scenario)[:crossings])
         return replace(scenario, crossings=tuple(item for item in scenario.crossings if item.mrn in chosen))
-    return _Copier(scenario).grown_to(crossings)
+    return _CrossingCopier(scenario).grown_to(crossings)
 
 
 def _by_weight(scenario: Scenario) -> list[str]:
@@ -49,7 +49,7 @@ def _branches(crossing: Crossing) -> set[str]:
     return branches
 
 
-class _Copier:
+class _CrossingCopier:
     """Copies crossings in turn, giving each copy unused identifiers."""
 
     def __init__(self, scenario: Scenario) -> None:

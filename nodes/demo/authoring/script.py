@@ -54,7 +54,9 @@ def write_script(scenario: Scenario) -> Script:
     script = Script(
         declarations=tuple(_declaration(scenario, item) for item in scenario.declarations.values()),
         crossings=tuple(
-            custom_crossing_story(scenario, item) if item.steps else _Crossing(scenario, item, number).story()
+            custom_crossing_story(scenario, item)
+            if item.steps
+            else _StandardCrossingBuilder(scenario, item, number).story()
             for number, item in enumerate(scenario.crossings)
         ),
         refusals=tuple(_refusals(scenario)),
@@ -156,7 +158,9 @@ def _refusals(scenario: Scenario) -> Iterator[Story]:
             continue
         mrn = _unused_mrn(crossing.mrn, used)
         used.add(mrn)
-        plan = _Crossing(scenario, crossing, 0).plan(mrn, [declaration.ucr], list(declaration.containers))
+        plan = _StandardCrossingBuilder(scenario, crossing, 0).plan(
+            mrn, [declaration.ucr], list(declaration.containers)
+        )
         yield Story(mrn, (plan,), "")
 
 
@@ -173,7 +177,7 @@ def _home(scenario: Scenario, crossing: Crossing) -> Authority:
     return scenario.authority(scenario.departure(crossing).authority)
 
 
-class _Crossing:
+class _StandardCrossingBuilder:
     """Builds the story of one crossing."""
 
     def __init__(self, scenario: Scenario, crossing: Crossing, number: int) -> None:

@@ -128,12 +128,12 @@ def test_steps_are_timed_reported_and_stop_at_the_first_failure() -> None:
 def test_live_and_plain_displays_draw_a_run_in_full(capsys: pytest.CaptureFixture[str]) -> None:
     from rich.console import Console
 
-    from comity.nodes.demo.dashboard import AuthorityLine, Dashboard, TruckLine
+    from comity.nodes.demo.dashboard import AuthorityStatusRow, Dashboard, TruckStatusRow
 
     board = Dashboard(title="a corridor", state="waiting for cn-gacc")
     for number in range(30):
-        board.trucks[str(number)] = TruckLine(str(number), f"truck {number}", "eastbound", 20, waiting=number % 3)
-    board.authorities["cn-gacc"] = AuthorityLine("cn-gacc", 2, 0, remark="away")
+        board.trucks[str(number)] = TruckStatusRow(str(number), f"truck {number}", "eastbound", 20, waiting=number % 3)
+    board.authorities["cn-gacc"] = AuthorityStatusRow("cn-gacc", 2, 0, remark="away")
     for make in (LiveDisplay, PlainDisplay):
         with make(board, Console(force_terminal=make is LiveDisplay, width=160)) as display:
             step = Step("cross", "Trucks set out")

@@ -7,7 +7,7 @@ import pytest
 from comity.api.formats import model
 from comity.api.formats.content import to_content
 from comity.api.formats.errors import FormatError
-from comity.api.formats.report import Fate
+from comity.api.formats.report import ValueDisposition
 from tests.api.formats.decmessage.support import SHARED, example, needs_shared, read
 
 
@@ -31,7 +31,7 @@ def test_an_export_is_read_and_can_be_lodged():
     paste = declaration.items[1]
     assert (paste.origin, paste.tariff_codes, paste.net_mass_kg) == ("CN", {"CN": "2002901900"}, 2700)
     assert paste.quantities[0] == model.Quantity(Decimal("2.7"), "TNE", "commercial")
-    assert [each.path for each in report.values if each.fate is Fate.NOT_CARRIED] == []
+    assert [each.path for each in report.values if each.fate is ValueDisposition.NOT_CARRIED] == []
 
 
 def test_on_an_import_the_parties_and_the_item_countries_change_sides():

@@ -11,7 +11,7 @@ from comity.api.formats.codes import CodeTables
 from comity.api.formats.content import from_content, to_content
 from comity.api.formats.decmessage import FORMAT
 from comity.api.formats.interface import WriteOptions
-from comity.api.formats.report import Fate
+from comity.api.formats.report import ValueDisposition
 from tests.api.formats.decmessage.support import SHARED, example, needs_shared, read
 from tests.contracts import corridor as c
 from tests.contracts.declaration.v3.samples import wheat
@@ -222,6 +222,6 @@ def messages(draw):
 @given(messages())
 def test_import_followed_by_export_keeps_every_value_in_its_element(data):
     written, report = through_the_ledger(data)
-    assert [each.path for each in report.values if each.fate is Fate.NOT_CARRIED] == []
+    assert [each.path for each in report.values if each.fate is ValueDisposition.NOT_CARRIED] == []
     kept = {(each.path, each.text) for each in read(written)[1].values}
     assert {(each.path, each.text) for each in report.values} <= kept

@@ -6,7 +6,7 @@ import pytest
 
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import Declaration, Item, Money, Quantity
-from comity.api.formats.report import Fate
+from comity.api.formats.report import ValueDisposition
 from tests.api.formats.tabular.sheets import (
     BEEF,
     GOODS,
@@ -198,7 +198,7 @@ def test_an_invoice_and_its_packing_list_are_combined():
     declaration, report = read(data)
     assert (declaration, report.problems) == (EXPECTED, [])
     assert report.warnings == ["the sheet 'Notes' is not read"]
-    assert (report.values[-1].path, report.values[-1].fate) == ("Notes!A1", Fate.NOT_CARRIED)
+    assert (report.values[-1].path, report.values[-1].fate) == ("Notes!A1", ValueDisposition.NOT_CARRIED)
 
 
 def test_sheets_that_contradict_each_other_are_refused():
