@@ -40,7 +40,7 @@ up: setup
 
 # The quick tests, of every package. make test TESTS="tests/ledger -k proof"
 test: setup
-	$(BIN)/pytest -q -n 2 --dist worksteal -m 'not slow and not soak' $(TESTS)
+	$(BIN)/pytest -q -n 3 --dist worksteal -m 'not slow and not soak' $(TESTS)
 
 # The quick tests, then the slow ones: real processes, browsers, long simulations. These mostly wait, so three run at once.
 test-all: test
@@ -122,5 +122,5 @@ lock: setup
 	echo 'python-pkcs11>=0.10' | $(LOCK) $(AS_TESTED) - -o requirements/pkcs11.txt
 	$(LOCK) $(AS_TESTED) --extra tracing pyproject.toml -o requirements/tracing.txt
 	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) - -o requirements/build.txt
-	printf '%s\n' 'mkdocs>=1.6,<2' 'mkdocs-material>=9.7' 'mkdocstrings-python>=2.0' | $(LOCK) $(AS_TESTED) - -o requirements/docs.txt
+	printf '%s\n' 'mkdocs>=1.6,<2' 'mkdocs-material>=9.7' 'mkdocstrings-python>=2.0' | $(LOCK) $(AS_TESTED) --fork-strategy fewest - -o requirements/docs.txt
 	echo 'atheris>=3,<3.1' | $(LOCK) - -o requirements/fuzz.txt
