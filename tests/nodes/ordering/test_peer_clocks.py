@@ -10,10 +10,10 @@ NOW_MS = 1_800_000_000_000
 
 def test_a_peers_clock_estimate_advances_independently_of_our_wall_clock() -> None:
     clock = HandClock(NOW_MS)
+    clock.monotonic_s = lambda: 1000.0  # type: ignore[method-assign]
     clocks = PeerClocks(clock)
     clocks.heard("cn-gacc-1", NOW_MS)
-    steady_s = clock.monotonic_s()
-    clock.monotonic_s = lambda: steady_s + 60  # type: ignore[method-assign]
+    clock.monotonic_s = lambda: 1060.0  # type: ignore[method-assign]
     assert clocks.ahead_ms(NOW_MS + 60_000, "cn-gacc-1") == 0
     assert clocks.ahead_ms(NOW_MS + 3_660_000, "cn-gacc-1") == 3_600_000
     assert clocks.ahead_ms(NOW_MS, "cn-gacc-1") == -60_000
