@@ -21,7 +21,7 @@ def test_every_listed_test_exists(name):
 def test_the_quarantine_is_short_and_names_single_tests():
     entries = read_list("quarantine.txt")
     assert len(entries) <= 5
-    assert all("::" in entry for entry in entries)
+    assert all("::test_" in entry for entry in entries)
 
 
 def test_an_entry_does_not_match_a_longer_name():

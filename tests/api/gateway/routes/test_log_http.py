@@ -57,6 +57,8 @@ async def test_a_tile_covered_by_the_status_is_reported_as_pending_and_never_as_
     # The gateway polls the status, so it may predate the last entries.
     lanes = running.gateway.pool.lanes
     await until(lambda: all(lane.status is not None and lane.status.final_size == 5 for lane in lanes))
+    # The gateway would notice that it is behind, and catch up in the middle of the test.
+    running.gateway.pool.finality.advance = lambda _size, _checkpoint: None
     running.gateway.pool.finality.size = 3
     named = (await running.http.get("/v1/status")).json()["final_size"]
     assert named == 5
