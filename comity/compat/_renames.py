@@ -41,7 +41,7 @@ MODULES: Final[dict[str, str]] = {
     "api.gateway.parts": "api.gateway.supervisor",
     "api.gateway.proof_questions": "api.gateway.upstream.proof_batcher",
     "api.gateway.refusals": "api.gateway.rejection_filter",
-    "api.gateway.streams": "api.gateway.upstream.streams",
+    "api.gateway.streams": "api.gateway.upstream.submit_streams",
     "api.gateway.submission": "api.gateway.upstream.submission",
     "api.gateway.traces": "api.gateway.upstream.traces",
     "api.gateway.validators": "api.gateway.upstream.pool",
@@ -58,6 +58,7 @@ MODULES: Final[dict[str, str]] = {
     "api.wco.places": "api.wco.field_locations",
     "api.wco.reading": "api.wco.xml_reader",
     "api.wco.reference": "nodes.docgen.tables",
+    "contracts.archived_state": "contracts.state_from_archive",
     "contracts.audit_figures": "contracts.queries.audit_figures",
     "contracts.corridor": "contracts.queries.route_deviation",
     "contracts.declaration.contract": "contracts.declaration.v1.contract",
@@ -66,6 +67,7 @@ MODULES: Final[dict[str, str]] = {
     "contracts.declaration.payloads_2": "contracts.declaration.v2.payloads",
     "contracts.declaration.sealed": "contracts.declaration.sealed_field_rules",
     "contracts.documents.crossing_story": "contracts.documents.crossing_history",
+    "contracts.documents.verification": "contracts.documents.verifier_types",
     "contracts.documents.verifying": "contracts.documents.file_verifier",
     "contracts.documents.verifying_evidence": "contracts.documents.evidence_verifier",
     "contracts.documents.verifying_kinds": "contracts.documents.proof_verifiers",
@@ -118,6 +120,7 @@ MODULES: Final[dict[str, str]] = {
     "ledger.by_hand.xml_text": "ledger.parsing.xml_encoding",
     "ledger.calendar": "ledger.time_format",
     "ledger.chain.increment_building": "ledger.chain.increment_builder",
+    "ledger.chain.layout": "ledger.chain.store_keys",
     "ledger.chain.snapshot_building": "ledger.chain.snapshot_builder",
     "ledger.evidence.making": "ledger.evidence.builder",
     "ledger.keys.places": "ledger.keys.loader",
@@ -613,15 +616,15 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Ask": "FetchProofs",
         "ProofQuestions": "ProofBatcher",
     },
-    "api.gateway.upstream.streams": {
-        "GATHER_MAX_S": "BATCH_DELAY_MAX_S",
-        "GATHER_PART": "BATCH_DELAY_FRACTION",
-        "STREAMS_DOWN_PATIENCE_S": "STREAMS_DOWN_TIMEOUT_S",
-    },
     "api.gateway.upstream.submission": {
         "Batch": "SubmissionBatch",
         "Signed": "IncomingStatement",
         "Submitted": "SubmissionResult",
+    },
+    "api.gateway.upstream.submit_streams": {
+        "GATHER_MAX_S": "BATCH_DELAY_MAX_S",
+        "GATHER_PART": "BATCH_DELAY_FRACTION",
+        "STREAMS_DOWN_PATIENCE_S": "STREAMS_DOWN_TIMEOUT_S",
     },
     "api.gateway.viewers": {
         "RECORDS_AT_ONCE": "RECORDS_PER_QUERY",
@@ -799,7 +802,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "OF_A_STATUS": "STATUS_NOT_CHECKED",
         "OF_RECEIPTS": "RECEIPT_NOT_CHECKED",
     },
-    "contracts.documents.verification": {
+    "contracts.documents.verifier_types": {
         "Checks": "CheckList",
     },
     "contracts.escort.incidents": {
@@ -1185,9 +1188,6 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "is_taking_over": "is_merge_unfinished",
         "take_over": "merge_increment",
     },
-    "ledger.chain.layout": {
-        "TAKING_OVER": "MERGE_MARKER",
-    },
     "ledger.chain.snapshot": {
         "Descriptor": "SnapshotDescriptor",
     },
@@ -1195,6 +1195,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "JudgeNote": "LogKeyCheck",
         "MAKING": "STAGING_PREFIX",
         "Progress": "BuildProgress",
+    },
+    "ledger.chain.store_keys": {
+        "TAKING_OVER": "MERGE_MARKER",
     },
     "ledger.evidence.builder": {
         "Roots": "RootSource",
@@ -1458,6 +1461,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "TruckLine": "TruckStatusRow",
     },
     "nodes.demo.delivery": {
+        "Delivery": "StatementDelivery",
         "NotNow": "TemporaryFailure",
         "PostOffice": "StatementSender",
         "TurnedAway": "PermanentFailure",

@@ -6,7 +6,7 @@ from the real one, so without them the report says that this was not checked.
 
 from __future__ import annotations
 
-from comity.contracts.documents.verification import Context, Verification
+from comity.contracts.documents.verifier_types import Context, Verification
 from comity.ledger.tlog.proof_check import Check, Verdict
 
 NOT_CHECKED = (

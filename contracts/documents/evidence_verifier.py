@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from comity.contracts.documents.verification import Verification
+from comity.contracts.documents.verifier_types import Verification
 from comity.ledger.evidence.check import NOT_CHECKED, check_evidence
 
 

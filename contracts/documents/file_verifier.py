@@ -16,7 +16,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from comity.contracts.documents._retired_keys import check_against_pin
-from comity.contracts.documents.verification import CheckList, Context, Verification
+from comity.contracts.documents.verifier_types import CheckList, Context, Verification
 
 __all__ = ["KINDS", "CheckList", "Context", "FileKind", "Verification", "all_not_checked", "kind_of", "verify_file"]
 

@@ -26,7 +26,7 @@ from comity.contracts.documents.crossing_pass import (
     verify_signatures,
 )
 from comity.contracts.documents.pass_code import decode_pass_code
-from comity.contracts.documents.verification import CheckList, Context, Verification
+from comity.contracts.documents.verifier_types import CheckList, Context, Verification
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id, parse_ucr
 from comity.ledger import time_format
 from comity.ledger.errors import Malformed, Untrue

@@ -21,7 +21,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from comity.ledger import cbor
-from comity.ledger.chain.layout import (
+from comity.ledger.chain.store_keys import (
     BLOCK_AT,
     BLOCK_BY_HEIGHT,
     ENTRY,

@@ -22,8 +22,8 @@ from collections.abc import Iterable, Iterator, Mapping
 import cbor2
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import ENTRY, HEAD, MERGE_MARKER, STATE, numbered_key
 from comity.ledger.chain.snapshot_builder import PROGRESS, STAGING_PREFIX, BuildProgress, SnapshotBuilder, bundle_key
+from comity.ledger.chain.store_keys import ENTRY, HEAD, MERGE_MARKER, STATE, numbered_key
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity.ledger.state.statechange import StateUpdater

@@ -24,7 +24,7 @@ from dataclasses import dataclass
 
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import STATE
+from comity.ledger.chain.store_keys import STATE
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH
 from comity.ledger.state.statepages import StateParts, differing_parts

@@ -35,7 +35,8 @@ from typing import Protocol
 
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import (
+from comity.ledger.chain.snapshot import SnapshotDescriptor
+from comity.ledger.chain.store_keys import (
     BLOCK_BY_HEIGHT,
     CHUNK,
     ENTRY,
@@ -51,7 +52,6 @@ from comity.ledger.chain.layout import (
     subject_key,
     tile_key,
 )
-from comity.ledger.chain.snapshot import SnapshotDescriptor
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash, verify_consistency
 from comity.ledger.state.statemap import StateMap

@@ -53,7 +53,7 @@ class StatementSender(Protocol):
 
 
 @dataclass(slots=True)
-class Delivery:
+class StatementDelivery:
     """The delivery record of one statement. Times are in seconds of the monotonic clock."""
 
     statement: Statement
@@ -105,7 +105,7 @@ class Latency:
         }
 
 
-def latency(deliveries: Iterable[Delivery]) -> Latency:
+def latency(deliveries: Iterable[StatementDelivery]) -> Latency:
     """Return nearest-rank latency percentiles of the final deliveries."""
     times_ms = sorted(
         (item.final_at_s - item.first_sent_at_s) * 1000

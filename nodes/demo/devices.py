@@ -22,7 +22,7 @@ from comity.contracts.telemetry import Fix
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import Encodable
 from comity.ledger.statement import Statement, parse_statement
-from comity.nodes.demo.delivery import Delivery, PermanentFailure, Receipt, StatementSender, TemporaryFailure
+from comity.nodes.demo.delivery import PermanentFailure, Receipt, StatementDelivery, StatementSender, TemporaryFailure
 
 RETRY_FIRST_S: Final = 0.25
 RETRY_MAX_S: Final = 3.0
@@ -36,7 +36,7 @@ class DeliveryLog:
     """The delivery records of every statement that the run signed, by id, in signing order."""
 
     def __init__(self) -> None:
-        self.deliveries: dict[bytes, Delivery] = {}
+        self.deliveries: dict[bytes, StatementDelivery] = {}
         self.final = 0
         self.resent = 0
         self.failure: Exception | None = None
@@ -99,7 +99,7 @@ class Device:
         self._link = _GatewayConnection(self)
         self._last_fix_ms = 0
         self._senders: dict[str, asyncio.Task[None]] = {}
-        self._waiters: dict[bytes, asyncio.Future[Delivery]] = {}
+        self._waiters: dict[bytes, asyncio.Future[StatementDelivery]] = {}
 
     def _switched_on(self) -> OnboardDevice:
         return OnboardDevice(
@@ -119,7 +119,7 @@ class Device:
         """The number of recorded positions that are not signed yet."""
         return self._onboard.fixes
 
-    def sign(self, kind: str, subject: str, payload: Mapping[str, Encodable]) -> Delivery:
+    def sign(self, kind: str, subject: str, payload: Mapping[str, Encodable]) -> StatementDelivery:
         """Sign a statement, store it on disk, and start sending it."""
         return self._signed(self._onboard.sign(kind, subject, {name: payload[name] for name in payload}))
 
@@ -129,7 +129,7 @@ class Device:
         self._onboard.record(subject, Fix(self._last_fix_ms, latitude_udeg, longitude_udeg, speed_mm_s))
         self._onboard.flush()
 
-    def close_batch(self) -> Delivery | None:
+    def close_batch(self) -> StatementDelivery | None:
         """Sign the track as one batch and start sending both. Return None if the track is empty."""
         statement = self._onboard.close_batch()
         if statement is None:
@@ -137,13 +137,13 @@ class Device:
         self._begin(BATCHES, self._send_batches)
         return self._signed(statement)
 
-    def _signed(self, statement: Statement) -> Delivery:
-        delivery = Delivery(statement, self.authority, time.monotonic())
+    def _signed(self, statement: Statement) -> StatementDelivery:
+        delivery = StatementDelivery(statement, self.authority, time.monotonic())
         self._records.deliveries[statement.id] = delivery
         self._send_about(statement.sub)
         return delivery
 
-    async def until_final(self, delivery: Delivery) -> Delivery:
+    async def until_final(self, delivery: StatementDelivery) -> StatementDelivery:
         """Wait until the statement is final. Raises if it failed permanently."""
         if delivery.turned_away is not None:
             raise delivery.turned_away
@@ -155,7 +155,7 @@ class Device:
             self._waiters[delivery.statement.id] = waiter
         return await asyncio.shield(waiter)
 
-    async def send_again(self, delivery: Delivery) -> Receipt:
+    async def send_again(self, delivery: StatementDelivery) -> Receipt:
         """Resend a final statement, as a device does when the response was lost."""
         while True:
             try:
@@ -263,7 +263,7 @@ class Device:
             raise RuntimeError(f"{self.participant} has a batch, but no gateway to upload it to")
         return await self._leave_attachment(self.authority, media_type, data)
 
-    def _answer(self, delivery: Delivery) -> None:
+    def _answer(self, delivery: StatementDelivery) -> None:
         waiter = self._waiters.pop(delivery.statement.id, None)
         if waiter is None or waiter.done():
             return

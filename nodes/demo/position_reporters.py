@@ -19,7 +19,7 @@ from comity.ledger.errors import Malformed
 from comity.ledger.statement import Statement
 from comity.nodes.demo.authoring.scenario import Position
 from comity.nodes.demo.authoring.story import ScriptStep
-from comity.nodes.demo.delivery import Delivery, Receipt, TemporaryFailure
+from comity.nodes.demo.delivery import Receipt, StatementDelivery, TemporaryFailure
 from comity.nodes.demo.devices import DeliveryLog
 
 POLL_S: Final = 0.2
@@ -58,7 +58,7 @@ class ReportingTruck:
         self._receipt_of = receipt_of
         self._records = records
         self._at_border: set[str] = set()
-        self._signed: dict[bytes, Delivery] = {}
+        self._signed: dict[bytes, StatementDelivery] = {}
         self._taken = 0
 
     def report(self, movement: str, place: Position, *, at_border: bool) -> None:
@@ -97,7 +97,7 @@ class ReportingTruck:
         with suppress(FileNotFoundError, Malformed):  # no file yet, or a partly written statement
             for statement in read_signed_statements(self._bridge.outbox_of(self.participant)):
                 if statement.id not in self._signed:
-                    delivery = Delivery(statement, self.authority, time.monotonic())
+                    delivery = StatementDelivery(statement, self.authority, time.monotonic())
                     self._signed[statement.id] = self._records.deliveries[statement.id] = delivery
         waiting = [each for each in self._signed.values() if not each.final]
         if waiting:
@@ -109,7 +109,7 @@ class ReportingTruck:
             delivery.receipt, delivery.final_at_s = receipt, time.monotonic()
             self._records.final += 1
 
-    def since(self) -> list[Delivery]:
+    def since(self) -> list[StatementDelivery]:
         """Return the truck's final statements that earlier calls did not return."""
         final = [each for each in self._signed.values() if each.final]
         new, self._taken = final[self._taken :], len(final)
@@ -125,7 +125,7 @@ class ReportingTruck:
         """Do nothing: this truck has no open files."""
 
 
-def signed_for(step: ScriptStep, delivery: Delivery) -> ScriptStep:
+def signed_for(step: ScriptStep, delivery: StatementDelivery) -> ScriptStep:
     """Return the step as the bridge signed it, with many positions in one track."""
     statement = delivery.statement
     return replace(step, kind=statement.kind, driving=False, batch=statement.kind == TRACK)
@@ -136,5 +136,5 @@ def _places_in(statement: Statement) -> int:
     return 0 if batch is None else int(batch["fixes"])
 
 
-def _is_border(delivery: Delivery) -> bool:
+def _is_border(delivery: StatementDelivery) -> bool:
     return delivery.statement.kind == BORDER

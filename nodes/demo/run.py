@@ -34,7 +34,7 @@ from comity.nodes.demo.checks.after_shutdown import run_offline
 from comity.nodes.demo.checks.online import run_online
 from comity.nodes.demo.context import DemoRun, RunDirectories
 from comity.nodes.demo.dashboard import Dashboard
-from comity.nodes.demo.delivery import Delivery, latency
+from comity.nodes.demo.delivery import StatementDelivery, latency
 from comity.nodes.demo.display import choose_display
 from comity.nodes.demo.steps import StepFailed, StepRecorder, format_count
 from comity.nodes.demo.timeline import timeline_table
@@ -225,7 +225,7 @@ def _latency(run: DemoRun) -> dict[str, Any]:
     """Compute the latency to finality, also without the outage, whose length would dominate it."""
     final = [item for item in run.records.deliveries.values() if item.final]
     outage = run.outage
-    undisturbed: list[Delivery] = final
+    undisturbed: list[StatementDelivery] = final
     if outage is not None:
         undisturbed = [item for item in final if not item.overlaps(outage.killed_at_s, outage.back_at_s)]
     return {

@@ -17,7 +17,7 @@ from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
 from comity.nodes.demo.authoring.story import ACCEPTED, SPEED_MM_S, ScriptStep, Story
 from comity.nodes.demo.dashboard import Dashboard, TruckStatusRow
-from comity.nodes.demo.delivery import Delivery, PermanentFailure
+from comity.nodes.demo.delivery import PermanentFailure, StatementDelivery
 from comity.nodes.demo.devices import DeliveryLog, Device
 from comity.nodes.demo.position_reporters import TRACK, ReportingTruck, signed_for
 from comity.nodes.demo.steps import CheckFailed, require
@@ -56,7 +56,7 @@ class ScriptPlayer:
         self._board = board
         self._refresh = refresh
         self._state_of = state_of
-        self.played: dict[str, list[tuple[ScriptStep, Delivery]]] = {}
+        self.played: dict[str, list[tuple[ScriptStep, StatementDelivery]]] = {}
 
     def trucks_driving(self, such: Callable[[str], bool] = lambda truck: True) -> int:
         """Count the trucks on the road that still have positions to report, optionally only those that match."""
@@ -176,7 +176,7 @@ class ScriptPlayer:
     def _only_reports(self, participant: str) -> bool:
         return isinstance(self.devices.get(participant), ReportingTruck)
 
-    def _say(self, step: ScriptStep, story: Story) -> Delivery | None:
+    def _say(self, step: ScriptStep, story: Story) -> StatementDelivery | None:
         """Sign a step. Return None for a bridged truck, which only reports it."""
         device = self.devices[step.actor]
         if not isinstance(device, ReportingTruck):
@@ -185,7 +185,7 @@ class ScriptPlayer:
             device.report(step.subject, step.fix, at_border=not step.driving)
         return None
 
-    def _sign(self, device: Device, step: ScriptStep, story: Story) -> Delivery:
+    def _sign(self, device: Device, step: ScriptStep, story: Story) -> StatementDelivery:
         device.authority = step.authority
         if step.driving and story.keeps_track and step.fix is not None:
             device.record(step.subject, step.fix.latitude_udeg, step.fix.longitude_udeg, SPEED_MM_S)
@@ -207,7 +207,7 @@ class ScriptPlayer:
         self.played[story.subject].append((step, delivery))
         return delivery
 
-    async def _until_answered(self, step: ScriptStep, delivery: Delivery) -> None:
+    async def _until_answered(self, step: ScriptStep, delivery: StatementDelivery) -> None:
         """Wait for the outcome that the script expects. Raises CheckFailed for any other."""
         try:
             await self.device(step.actor).until_final(delivery)
@@ -246,7 +246,7 @@ class ScriptPlayer:
             if line is not None:
                 line.planned += sum(each.statement.kind == TRACK for each in signed)
 
-    def _show(self, line: TruckStatusRow | None, played: Iterable[tuple[ScriptStep, Delivery]]) -> None:
+    def _show(self, line: TruckStatusRow | None, played: Iterable[tuple[ScriptStep, StatementDelivery]]) -> None:
         if line is not None:
             deliveries = [delivery for _, delivery in played]
             line.final = sum(delivery.final for delivery in deliveries)

@@ -11,7 +11,7 @@ from comity.nodes.demo.authoring.custom_stories import DEFAULT_REASONS
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
 from comity.nodes.demo.authoring.story import ScriptStep, Story
-from comity.nodes.demo.delivery import Delivery
+from comity.nodes.demo.delivery import StatementDelivery
 from comity.nodes.demo.transition_coverage import DEADLINE_EVENT
 
 # Frequent machine reports appear only in the timelines.
@@ -29,7 +29,7 @@ _OTHERS = {
     "phytosanitary.refuse": "Plant health certificate refused",
     "phytosanitary.use_up": "Plant health certificate used up",
 }
-Played = Mapping[str, Sequence[tuple[ScriptStep, Delivery]]]
+Played = Mapping[str, Sequence[tuple[ScriptStep, StatementDelivery]]]
 
 
 def shift_log(scenario: Scenario, script: Script, played: Played, movements: Sequence[Any]) -> Iterator[str]:
@@ -61,7 +61,7 @@ def _title(scenario: Scenario, story: Story) -> str:
     return titles.get(story.subject, "")
 
 
-def _happened(story: Story, played: Sequence[tuple[ScriptStep, Delivery]]) -> Iterator[str]:
+def _happened(story: Story, played: Sequence[tuple[ScriptStep, StatementDelivery]]) -> Iterator[str]:
     """Format a story's statements, interleaved with the deadlines that expired."""
     for step in story.steps:
         if step.wait:
@@ -69,12 +69,12 @@ def _happened(story: Story, played: Sequence[tuple[ScriptStep, Delivery]]) -> It
         yield from (_line(pair) for pair in played if pair[0] is step and _told(pair))
 
 
-def _told(pair: tuple[ScriptStep, Delivery]) -> bool:
+def _told(pair: tuple[ScriptStep, StatementDelivery]) -> bool:
     step, delivery = pair
     return delivery.answered and (step.kind not in _LEFT_OUT or bool(step.remark))
 
 
-def _line(pair: tuple[ScriptStep, Delivery]) -> str:
+def _line(pair: tuple[ScriptStep, StatementDelivery]) -> str:
     step, delivery = pair
     statement, receipt, no = delivery.statement, delivery.receipt, delivery.turned_away
     time_ms = statement.iat_s * 1000 if receipt is None else receipt.block_time_ms

@@ -12,7 +12,7 @@ from rich.text import Text
 
 from comity.api.certificates.translations import payload_details
 from comity.api.client.http import StatementRecord
-from comity.nodes.demo.delivery import Delivery
+from comity.nodes.demo.delivery import StatementDelivery
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +48,7 @@ class TimelineEntry:
         }
 
 
-def timeline_entry(delivery: Delivery, record: StatementRecord, remark: str) -> TimelineEntry:
+def timeline_entry(delivery: StatementDelivery, record: StatementRecord, remark: str) -> TimelineEntry:
     statement = delivery.statement
     sent_s, final_s = delivery.first_sent_at_s, delivery.final_at_s
     return TimelineEntry(

@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from threading import Lock
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import STATE
+from comity.ledger.chain.store_keys import STATE
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.state.status_proof import StatusProof

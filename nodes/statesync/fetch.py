@@ -32,9 +32,9 @@ import structlog
 from comity.consensus import Membership
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder, open_increment
-from comity.ledger.chain.layout import HEAD
 from comity.ledger.chain.snapshot import SnapshotDescriptor
 from comity.ledger.chain.snapshot_builder import STAGING_PREFIX, STATE_BEGUN, SnapshotBuilder
+from comity.ledger.chain.store_keys import HEAD
 from comity.ledger.errors import LedgerError, Malformed, Misuse, UnknownDurableState, Untrue
 from comity.ledger.merkle import INCONSISTENT, TILE_WIDTH
 from comity.ledger.store.interface import Store, StoreUnavailable, flush

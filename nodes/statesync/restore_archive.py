@@ -25,7 +25,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.archive.entries import read_entries
 from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import BLOCK_AT, HEAD, encode_head
+from comity.ledger.chain.store_keys import BLOCK_AT, HEAD, encode_head
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.value_cache import StateCache
 from comity.ledger.statement import Statement

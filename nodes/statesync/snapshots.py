@@ -18,8 +18,8 @@ from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder
-from comity.ledger.chain.layout import STATE
 from comity.ledger.chain.snapshot_builder import LogKeyCheck, SnapshotBuilder
+from comity.ledger.chain.store_keys import STATE
 from comity.ledger.errors import Untrue
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store

@@ -16,7 +16,7 @@ from pathlib import Path
 
 import structlog
 
-from comity.ledger.chain.layout import MERGE_MARKER
+from comity.ledger.chain.store_keys import MERGE_MARKER
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.store.checksummed import CHECKSUM_BYTES, ChecksummedStore, has_valid_checksum, remove_checksums
 from comity.ledger.store.leveldb import DISK_RESERVE_BYTES, WRITE_BUFFER_BYTES, LevelDBStore

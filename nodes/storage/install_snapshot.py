@@ -31,7 +31,7 @@ from comity.consensus.messages import SnapshotMetadata
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import BASE, base_of, is_merge_unfinished, merge_increment
-from comity.ledger.chain.layout import HEAD, NOTE
+from comity.ledger.chain.store_keys import HEAD, NOTE
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.store.interface import Store, flush
 from comity.ledger.store.overlay import OverlayStore

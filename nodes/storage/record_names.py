@@ -1,6 +1,6 @@
 """Human-readable names for the records in a validator's two stores, used in damage, scrub and repair messages.
 
-The keys are defined in `ledger.chain.layout`, `ledger.state.statemap` and `nodes.ordering.raft_store`.
+The keys are defined in `ledger.chain.store_keys`, `ledger.state.statemap` and `nodes.ordering.raft_store`.
 """
 
 from __future__ import annotations
@@ -8,25 +8,25 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from comity.ledger.chain import layout
+from comity.ledger.chain import store_keys
 
 LEDGER = "ledger"
 ORDER = "order"
 MAX_NAME_CHARS = 80
 
 _NUMBERED = {
-    layout.ENTRY: "entry",
-    layout.BLOCK_BY_HEIGHT: "index of block",
-    layout.BLOCK_AT: "index of the block record at entry",
-    layout.NOTE: "final checkpoint of size",
+    store_keys.ENTRY: "entry",
+    store_keys.BLOCK_BY_HEIGHT: "index of block",
+    store_keys.BLOCK_AT: "index of the block record at entry",
+    store_keys.NOTE: "final checkpoint of size",
 }
 _NAMED = {
-    layout.STATEMENT: "index of the statement with id",
-    layout.CTI: "index of the cti",
-    layout.SUBJECT: "index of a subject, key",
-    layout.STATE + b"r": "root of the state map",
-    layout.STATE + b"p": "page of the state map at",
-    layout.STATE + b"v": "value of the state map at",
+    store_keys.STATEMENT: "index of the statement with id",
+    store_keys.CTI: "index of the cti",
+    store_keys.SUBJECT: "index of a subject, key",
+    store_keys.STATE + b"r": "root of the state map",
+    store_keys.STATE + b"p": "page of the state map at",
+    store_keys.STATE + b"v": "value of the state map at",
 }
 
 
@@ -37,14 +37,14 @@ def _readable(key: bytes) -> str:
 
 def describe_ledger_record(key: bytes) -> str:
     """Describe the ledger record with this key."""
-    if key == layout.HEAD:
+    if key == store_keys.HEAD:
         return "record of where the ledger ends"
-    if key == layout.MERGE_MARKER:
+    if key == store_keys.MERGE_MARKER:
         return "marker of an unfinished increment merge"
     for prefix, name in _NUMBERED.items():
         if key.startswith(prefix) and len(key) == len(prefix) + 8:
-            return f"{name} {layout.read_number(key)}"
-    for prefix in (layout.TILE, layout.CHUNK):
+            return f"{name} {store_keys.read_number(key)}"
+    for prefix in (store_keys.TILE, store_keys.CHUNK):
         if key.startswith(prefix) and len(key) >= len(prefix) + 9:
             at = len(prefix) + 1
             return f"tile {int.from_bytes(key[at : at + 8], 'big')} of level {key[at - 1]}"

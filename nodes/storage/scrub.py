@@ -23,7 +23,7 @@ from dataclasses import dataclass
 
 import structlog
 
-from comity.ledger.chain import layout
+from comity.ledger.chain import store_keys
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, Frontier, leaf_hash
@@ -85,7 +85,7 @@ def _entries(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     frontier = Frontier()
     pending: list[bytearray] = [bytearray()]
     size = height = applied = 0
-    blocks = store.iterate(layout.BLOCK_AT, layout.BLOCK_AT + _LAST)
+    blocks = store.iterate(store_keys.BLOCK_AT, store_keys.BLOCK_AT + _LAST)
     next_block, position = next(blocks, _NO_MORE)
     for index, raw in enumerate(chain.entries(0, head.size)):
         leaf = leaf_hash(raw)
@@ -96,10 +96,10 @@ def _entries(store: Store, chain: Chain) -> Iterator[ScrubStep]:
             if len(pending[level]) == TILE_WIDTH * HASH_BYTES:
                 tile = (frontier.size >> TILE_HEIGHT * level) // TILE_WIDTH - 1
                 size += len(pending[level])
-                if store.get(layout.tile_key(level, tile)) != bytes(pending[level]):
+                if store.get(store_keys.tile_key(level, tile)) != bytes(pending[level]):
                     raise _inconsistency(f"tile {tile} of level {level} does not match the entries")
                 pending[level].clear()
-        if next_block == layout.block_at_key(index):
+        if next_block == store_keys.block_at_key(index):
             record = BlockRecord.decode(raw)
             height += 1
             # Empty if the block was copied from a peer rather than executed here.
@@ -108,10 +108,10 @@ def _entries(store: Store, chain: Chain) -> Iterator[ScrubStep]:
             applied = int.from_bytes(position, "big") or applied
             if record.height != height:
                 raise _inconsistency(f"entry {index} is the record of block {record.height}, expected {height}")
-            key, name = layout.numbered_key(layout.BLOCK_BY_HEIGHT, height), f"index of block {height}"
+            key, name = store_keys.numbered_key(store_keys.BLOCK_BY_HEIGHT, height), f"index of block {height}"
             next_block, position = next(blocks, _NO_MORE)
         else:
-            key, name = layout.STATEMENT + leaf, f"index of the statement at entry {index}"
+            key, name = store_keys.STATEMENT + leaf, f"index of the statement at entry {index}"
         if index and store.get(key) != index.to_bytes(8, "big"):
             raise _inconsistency(f"{name} is missing or wrong")
         size += len(raw)
@@ -142,22 +142,22 @@ def _indexes(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     """Check that the indexes have no extra records; `_entries` has already checked for missing ones."""
     head = chain.head
     statements = head.size - 1 - head.height
-    yield from _count(store, layout.STATEMENT, "indexes of statements", statements)
-    yield from _count(store, layout.CTI, "indexes of ctis", statements)
-    yield from _count(store, layout.SUBJECT, "indexes of subjects", statements)
-    yield from _count(store, layout.BLOCK_BY_HEIGHT, "indexes of blocks", head.height)
-    yield from _count(store, layout.BLOCK_AT, "indexes of block records", head.height)
+    yield from _count(store, store_keys.STATEMENT, "indexes of statements", statements)
+    yield from _count(store, store_keys.CTI, "indexes of ctis", statements)
+    yield from _count(store, store_keys.SUBJECT, "indexes of subjects", statements)
+    yield from _count(store, store_keys.BLOCK_BY_HEIGHT, "indexes of blocks", head.height)
+    yield from _count(store, store_keys.BLOCK_AT, "indexes of block records", head.height)
     tiles = 0
     level = 0
     while head.size >> TILE_HEIGHT * (level + 1):
         tiles += head.size >> TILE_HEIGHT * (level + 1)
         level += 1
-    yield from _count(store, layout.TILE, "full tiles", tiles)
+    yield from _count(store, store_keys.TILE, "full tiles", tiles)
 
 
 def _notes(store: Store, chain: Chain) -> Iterator[ScrubStep]:
-    for key, note in store.iterate(layout.NOTE, layout.NOTE + _LAST):
-        size = layout.read_number(key)
+    for key, note in store.iterate(store_keys.NOTE, store_keys.NOTE + _LAST):
+        size = store_keys.read_number(key)
         checkpoint = parse_checkpoint(parse_note(note).text)
         if checkpoint.size != size or size > chain.size or checkpoint.root != chain.root_at(size):
             raise _inconsistency(f"the final checkpoint of size {size} does not match this ledger")
@@ -166,38 +166,38 @@ def _notes(store: Store, chain: Chain) -> Iterator[ScrubStep]:
 
 def _state(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     """Rebuild the state's pages and root from its values, and compare them with the stored ones."""
-    builder = StateBuilder(layout.STATE)
+    builder = StateBuilder(store_keys.STATE)
     pages = 0
     # The builder produces values in storage order.
-    values = store.iterate(layout.STATE + b"v", layout.STATE + b"w")
+    values = store.iterate(store_keys.STATE + b"v", store_keys.STATE + b"w")
 
     def compare(writes: dict[bytes, bytes]) -> int:
         size = found = 0
         for key, value in writes.items():
             size += len(key) + len(value)
-            if key.startswith(layout.STATE + b"p"):
+            if key.startswith(store_keys.STATE + b"p"):
                 found += 1
-            stored = next(values, _NO_MORE) if key.startswith(layout.STATE + b"v") else (key, store.get(key))
+            stored = next(values, _NO_MORE) if key.startswith(store_keys.STATE + b"v") else (key, store.get(key))
             if stored != (key, value):
                 raise _inconsistency(f"page {key.hex()} of the state does not match its values")
         nonlocal pages
         pages += found
         return size
 
-    for chunk in state_chunks(store, layout.STATE, SLICE_BYTES // 8):
+    for chunk in state_chunks(store, store_keys.STATE, SLICE_BYTES // 8):
         yield ScrubStep(compare(builder.add(chunk)), f"state, {builder.records} records")
     root, writes = builder.finish()
     if chain.state.root != root:
         raise _inconsistency(f"the state hashes to {root.hex()}, expected {chain.state.root.hex()}")
     if builder.records:
         yield ScrubStep(compare(writes), f"state, all {builder.records} records")
-    yield from _count(store, layout.STATE + b"p", "pages of the state", pages)
+    yield from _count(store, store_keys.STATE + b"p", "pages of the state", pages)
 
 
 def _local_records(store: Store) -> Iterator[ScrubStep]:
     """Read the node's local records, which can be verified only by their checksums."""
     size = 0
-    for number, (key, value) in enumerate(store.iterate(layout.FIRST_FOREIGN_KEY, _LAST * 64)):
+    for number, (key, value) in enumerate(store.iterate(store_keys.FIRST_FOREIGN_KEY, _LAST * 64)):
         size += len(key) + len(value)
         if number % _STEP_RECORDS == 0:
             yield ScrubStep(size, "the node's own records")

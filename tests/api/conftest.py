@@ -19,8 +19,9 @@ from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLi
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
 from comity.api.gateway.serve import ListenAddresses, serve_gateway
-from comity.api.gateway.upstream import channel, streams
+from comity.api.gateway.upstream import channel
 from comity.api.gateway.upstream import pool as validators_module
+from comity.api.gateway.upstream import submit_streams as streams
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.runtime.logs import configure_logs
 from comity.ledger.algorithms import PrivateKey

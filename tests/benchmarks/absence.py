@@ -31,8 +31,8 @@ import structlog
 from comity.contracts.execute import genesis_state
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder
-from comity.ledger.chain.layout import STATE
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
+from comity.ledger.chain.store_keys import STATE
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.nodes.config import load_validator_config

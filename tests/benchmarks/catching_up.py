@@ -28,9 +28,9 @@ import psutil
 
 from comity.contracts.execute import genesis_state
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import STATE
 from comity.ledger.chain.snapshot import SnapshotSource
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
+from comity.ledger.chain.store_keys import STATE
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore
 from comity.nodes.config import load_validator_config

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import STATE
 from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
+from comity.ledger.chain.store_keys import STATE
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.tlog.policy import parse_policy

@@ -19,8 +19,8 @@ from comity.consensus.quorum import Configuration, Membership
 from comity.consensus.raft import Raft
 from comity.consensus.reads import ReadIndexQueue
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import STATE
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
+from comity.ledger.chain.store_keys import STATE
 from comity.ledger.store.checksummed import ChecksummedStore, with_checksum
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.overlay import OverlayStore

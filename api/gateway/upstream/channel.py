@@ -1,7 +1,7 @@
 """The state of a gateway's connection to one validator: its gRPC channel, open stream and in-flight statements.
 
 `ValidatorChannel.rank` orders validators by local state alone, and `Backoff` spreads out reconnection attempts.
-`api.gateway.upstream.streams` opens the streams and delivers the responses.
+`api.gateway.upstream.submit_streams` opens the streams and delivers the responses.
 """
 
 from __future__ import annotations

@@ -4,8 +4,8 @@ Guarantees: a response is used only if its validator has every entry that this g
 query fails.
 
 The pool keeps one stream open to each validator, and polls each one's status every second to detect a validator that is
-connected but unresponsive. It checks no signatures or access rights, and stores nothing. `api.gateway.upstream.streams`
-submits statements.
+connected but unresponsive. It checks no signatures or access rights, and stores nothing.
+`api.gateway.upstream.submit_streams` submits statements.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ from comity.api.gateway.supervisor import keep_running, task_is_cancelled
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, ValidatorChannel, channel_to
 from comity.api.gateway.upstream.finality import FinalityTracker
 from comity.api.gateway.upstream.proof_batcher import ProofBatcher
-from comity.api.gateway.upstream.streams import SubmitStreams
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
+from comity.api.gateway.upstream.submit_streams import SubmitStreams
 from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.gateway.viewers import RECORDS_PER_QUERY
 from comity.api.problems import Problem

@@ -17,8 +17,8 @@ from typing import Any, NamedTuple
 from comity.api.gateway.lookup import LookupPosition, look_up, parse_queries
 from comity.api.gateway.viewers import Principal, Viewers
 from comity.api.problems import Problem
-from comity.contracts.archived_state import ArchivedState
 from comity.contracts.queries.mentions import Mention, mentions
+from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.audit.state import ScratchStore, SpillingCache
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli.offline import read_archive, read_policy, stop

@@ -54,9 +54,9 @@ def trade_command(
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
-    from comity.contracts.archived_state import ArchivedState
     from comity.contracts.queries import trade
     from comity.contracts.queries.dwell import encode_report
+    from comity.contracts.state_from_archive import ArchivedState
 
     months = _months(first, last)
     with ArchivedState() as state:

@@ -30,7 +30,7 @@ from comity.nodes.demo.authoring.story import Story
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.checks.attachments import COPY_POLL_S, COPY_TIMEOUT_S, retry_until_copied
 from comity.nodes.demo.context import DemoRun
-from comity.nodes.demo.delivery import Delivery, Receipt
+from comity.nodes.demo.delivery import Receipt, StatementDelivery
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import CheckFailed, format_count, require
@@ -125,7 +125,7 @@ class NationalDeclarations:
         record = await self._running.readers[authority].statement(statement_id)
         if record.state != "final" or record.raw is None or record.index is None:
             raise CheckFailed(f"statement {statement_id} is {record.state}, not final")
-        delivery = Delivery(parse_statement(record.raw), authority, time.monotonic())
+        delivery = StatementDelivery(parse_statement(record.raw), authority, time.monotonic())
         delivery.receipt = Receipt(record.index, 0, 0)
         self._run.records.deliveries[delivery.statement.id] = delivery
         self._run.records.final += 1

@@ -16,7 +16,7 @@ from comity.api.client.errors import NotCopied
 from comity.contracts.telemetry import check_batch
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import DemoRun
-from comity.nodes.demo.delivery import Delivery
+from comity.nodes.demo.delivery import StatementDelivery
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import require
@@ -27,7 +27,7 @@ COPY_POLL_S = 0.2
 T = TypeVar("T")
 
 
-def batches(run: DemoRun, stage: ScriptPlayer) -> Iterator[tuple[str, Delivery]]:
+def batches(run: DemoRun, stage: ScriptPlayer) -> Iterator[tuple[str, StatementDelivery]]:
     """Return the movement and statement of each accepted batch."""
     for story in run.script.crossings:
         for step, delivery in stage.played[story.subject]:

@@ -18,7 +18,7 @@ from comity.api.client.http import AsyncClient, ClientError
 from comity.contracts.documents.file_verifier import Context, Verification, verify_file
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import DemoRun
-from comity.nodes.demo.delivery import Delivery
+from comity.nodes.demo.delivery import StatementDelivery
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import CheckFailed, require
@@ -100,7 +100,7 @@ async def fetch_crossing_documents(run: DemoRun, running: RunningNetwork, stage:
         step.detail = f"of {mrn}: certificate {len(certificate)} bytes, handover with receipts {len(receipts)} bytes"
 
 
-def _handover(stage: ScriptPlayer) -> tuple[str, Delivery]:
+def _handover(stage: ScriptPlayer) -> tuple[str, StatementDelivery]:
     for story in stage.script.crossings:
         for doing, sent in stage.played[story.subject]:
             if doing.kind in ("escort.accept", "escort.resolve") and sent.final:

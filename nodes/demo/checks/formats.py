@@ -16,7 +16,7 @@ from typing import Any, Final
 from comity.ledger.statement import parse_statement
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import DemoRun
-from comity.nodes.demo.delivery import Delivery, Receipt
+from comity.nodes.demo.delivery import Receipt, StatementDelivery
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.steps import require
 
@@ -53,7 +53,7 @@ def _import(run: DemoRun, running: RunningNetwork, declarant: str, home: str) ->
     (found,) = ended.report()["documents"]
     require(found["state"] == "final", f"{found['subject']}: expected it final, got {found['state']}")
     statement = parse_statement(next(folder.glob("*.cose")).read_bytes())
-    delivery = Delivery(statement, home, time.monotonic())
+    delivery = StatementDelivery(statement, home, time.monotonic())
     delivery.receipt = Receipt(found["index"], 0, 0)
     run.records.deliveries[statement.id] = delivery
     run.records.final += 1

@@ -25,7 +25,7 @@ from comity.nodes.demo.checks.formats import import_declaration
 from comity.nodes.demo.checks.lookup import check_lookups, compare_dwell_times
 from comity.nodes.demo.checks.private_fields import conceal_declarations, open_and_disclose, publish_envelope_keys
 from comity.nodes.demo.context import DemoRun
-from comity.nodes.demo.delivery import Delivery, StatementSender
+from comity.nodes.demo.delivery import StatementDelivery, StatementSender
 from comity.nodes.demo.devices import Device
 from comity.nodes.demo.fleet import bridged_fleet
 from comity.nodes.demo.gateway_links import GrpcSender, HttpSender
@@ -336,7 +336,7 @@ async def _read_timelines(run: DemoRun, running: RunningNetwork, stage: ScriptPl
     with run.steps.step("timelines", "A timeline for each truck, with both sides' times") as step:
         places = asyncio.Semaphore(PARALLEL_REQUESTS)
 
-        async def look_up(doing: ScriptStep, delivery: Delivery) -> None:
+        async def look_up(doing: ScriptStep, delivery: StatementDelivery) -> None:
             async with places:
                 record = await running.readers[delivery.authority].statement(delivery.statement.id_hex)
             statement = delivery.statement
@@ -366,7 +366,7 @@ async def _save_proofs(run: DemoRun, running: RunningNetwork, stage: ScriptPlaye
         run.places.proofs.mkdir()
         count = 0
         for story in run.script.crossings:
-            kept: dict[str, Delivery] = {}
+            kept: dict[str, StatementDelivery] = {}
             for _, delivery in stage.played[story.subject]:
                 name = PROVED_KINDS.get(delivery.statement.kind)
                 if name == "handover" and story.final_state == "returned":

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import BLOCK_AT, CHUNK, ENTRY, HEAD, TILE, block_at_key, numbered_key, tile_key
+from comity.ledger.chain.store_keys import BLOCK_AT, CHUNK, ENTRY, HEAD, TILE, block_at_key, numbered_key, tile_key
 from comity.ledger.errors import Malformed, Misuse, UnknownDurableState
 from comity.ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
 from comity.ledger.state.stateproof import verify_state_proof

@@ -14,8 +14,8 @@ from comity.ledger.chain.increment_builder import (
     merge_increment,
     open_increment,
 )
-from comity.ledger.chain.layout import BLOCK_AT, HEAD
 from comity.ledger.chain.snapshot import SnapshotSource
+from comity.ledger.chain.store_keys import BLOCK_AT, HEAD
 from comity.ledger.errors import LedgerError, UnknownDurableState, Untrue
 from comity.ledger.store.interface import Batch, MemoryStore
 from comity.ledger.store.overlay import OverlayStore

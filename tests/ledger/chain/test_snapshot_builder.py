@@ -10,8 +10,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import BLOCK_AT, CHUNK, FIRST_FOREIGN_KEY, HEAD, NOTE
 from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
+from comity.ledger.chain.store_keys import BLOCK_AT, CHUNK, FIRST_FOREIGN_KEY, HEAD, NOTE
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.merkle import TILE_WIDTH, Frontier, leaf_hash
 from comity.ledger.store.interface import MemoryStore

@@ -17,7 +17,7 @@ from comity.api.client.responses import Receipt as GatewaysReceipt
 from comity.contracts.telemetry import check_batch
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement
-from comity.nodes.demo.delivery import Delivery, PermanentFailure, Receipt, TemporaryFailure, latency
+from comity.nodes.demo.delivery import PermanentFailure, Receipt, StatementDelivery, TemporaryFailure, latency
 from comity.nodes.demo.devices import DeliveryLog, Device
 from comity.nodes.demo.gateway_links import HttpSender, _meaning_of
 from tests.api.fakes import signed_statement
@@ -199,14 +199,16 @@ async def test_percentiles_are_of_the_nearest_rank_and_an_outage_can_be_left_out
     statement = (await device.until_final(device.sign("escort.position", MRN, HERE))).statement
     deliveries = []
     for number in range(1, 101):
-        delivery = Delivery(statement, "kz-kgd", 0.0, first_sent_at_s=10.0 * number, final_at_s=10.0 * number + number)
+        delivery = StatementDelivery(
+            statement, "kz-kgd", 0.0, first_sent_at_s=10.0 * number, final_at_s=10.0 * number + number
+        )
         deliveries.append(delivery)
     assert latency(deliveries).as_report() == {"count": 100, "p50_ms": 50000, "p99_ms": 99000, "max_ms": 100000}
     assert latency([]).as_report() == {"count": 0, "p50_ms": 0, "p99_ms": 0, "max_ms": 0}
     # Statement 2 was on its way from 20 to 22, statement 3 from 30 to 33.
     touched = [number for number, item in enumerate(deliveries, start=1) if item.overlaps(21.0, 31.0)]
     assert touched == [2, 3]
-    unanswered = Delivery(statement, "kz-kgd", 0.0)
+    unanswered = StatementDelivery(statement, "kz-kgd", 0.0)
     assert unanswered.overlaps(0.0, 0.0)
 
 

@@ -6,18 +6,18 @@ from comity.nodes.demo.authoring.scenario import shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.authoring.script import write_script
 from comity.nodes.demo.authoring.story import ACCEPTED, ScriptStep
-from comity.nodes.demo.delivery import Delivery, PermanentFailure, Receipt
+from comity.nodes.demo.delivery import PermanentFailure, Receipt, StatementDelivery
 from comity.nodes.demo.shift_log import shift_log
 from tests.contracts import corridor as c
 
 MIDNIGHT_MS = 1_798_675_200_000
 
 
-def answered(step: ScriptStep, number: int) -> Delivery:
+def answered(step: ScriptStep, number: int) -> StatementDelivery:
     statement = c.fake_statement(
         step.kind, "kz-kgd/officer", step.subject, step.payload_at(0), MIDNIGHT_MS // 1000, c.KEYS["kz-kgd/officer"]
     )
-    delivery = Delivery(statement, step.authority, 0.0)
+    delivery = StatementDelivery(statement, step.authority, 0.0)
     if step.outcome == ACCEPTED:
         delivery.receipt = Receipt(number, number, MIDNIGHT_MS + number * 1000)
     else:

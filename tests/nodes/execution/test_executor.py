@@ -12,7 +12,7 @@ from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel import working_set
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger import cbor
-from comity.ledger.chain.layout import CTI
+from comity.ledger.chain.store_keys import CTI
 from comity.ledger.errors import UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.statement import Statement

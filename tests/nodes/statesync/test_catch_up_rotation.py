@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import HEAD
 from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
+from comity.ledger.chain.store_keys import HEAD
 from comity.ledger.errors import Untrue
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.store.leveldb import LevelDBStore

@@ -16,7 +16,7 @@ import pytest
 
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder
-from comity.ledger.chain.layout import HEAD
+from comity.ledger.chain.store_keys import HEAD
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Batch, Store, StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore

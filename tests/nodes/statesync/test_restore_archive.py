@@ -13,7 +13,7 @@ import pytest
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.archive.export import export_archive
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import BLOCK_AT, FIRST_FOREIGN_KEY, HEAD
+from comity.ledger.chain.store_keys import BLOCK_AT, FIRST_FOREIGN_KEY, HEAD
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import parse_statement
 from comity.ledger.store.interface import Batch, Store

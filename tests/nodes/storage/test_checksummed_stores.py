@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.ledger.chain import layout
+from comity.ledger.chain import store_keys
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.checksummed import DamagedRecord
@@ -57,13 +57,13 @@ def test_the_earlier_release_refuses_a_store_with_checksums(tmp_path: Path) -> N
 @pytest.mark.parametrize(
     ("key", "name"),
     [
-        (layout.HEAD, "record of where the ledger ends"),
-        (layout.numbered_key(layout.ENTRY, 17), "entry 17"),
-        (layout.numbered_key(layout.NOTE, 300), "final checkpoint of size 300"),
-        (layout.tile_key(1, 5), "tile 5 of level 1"),
-        (layout.chunk_key(0, 5, 9), "tile 5 of level 0"),
-        (layout.STATE + b"r", "root of the state map"),
-        (layout.STATE + b"v" + bytes(32), "value of the state map at " + "00" * 32),
+        (store_keys.HEAD, "record of where the ledger ends"),
+        (store_keys.numbered_key(store_keys.ENTRY, 17), "entry 17"),
+        (store_keys.numbered_key(store_keys.NOTE, 300), "final checkpoint of size 300"),
+        (store_keys.tile_key(1, 5), "tile 5 of level 1"),
+        (store_keys.chunk_key(0, 5, 9), "tile 5 of level 0"),
+        (store_keys.STATE + b"r", "root of the state map"),
+        (store_keys.STATE + b"v" + bytes(32), "value of the state map at " + "00" * 32),
         (INTENT_KEY, "record node/intent"),
         (b"\x7f\x00", "record 7f00"),
     ],
@@ -84,7 +84,7 @@ def test_the_store_and_the_record_are_named_when_a_value_was_altered_below_the_c
     filled(store)
     store.close()
     below = LevelDBStore(tmp_path / "ledger")
-    key = layout.numbered_key(layout.ENTRY, 2)
+    key = store_keys.numbered_key(store_keys.ENTRY, 2)
     record = below.get(key) or b""
     below.write({key: record[:5] + bytes((record[5] ^ 1,)) + record[6:]})
     below.close()

@@ -13,7 +13,7 @@ import pytest
 from comity.consensus import Configuration, Membership
 from comity.consensus.messages import Entry, HardState
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import HEAD
+from comity.ledger.chain.store_keys import HEAD
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.store.leveldb import LevelDBStore

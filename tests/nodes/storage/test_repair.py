@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from comity.ledger.chain import layout
+from comity.ledger.chain import store_keys
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
 from comity.ledger.store.checksummed import remove_checksums
 from comity.ledger.store.interface import StoreUnavailable
@@ -95,8 +95,8 @@ def test_an_intact_folder_passes_and_is_unchanged(data: Path) -> None:
 @pytest.mark.parametrize(
     ("part", "key", "verdict", "named"),
     [
-        ("ledger", layout.numbered_key(layout.ENTRY, 7), "repairable", "entry 7 is damaged"),
-        ("ledger", layout.HEAD, "repairable", "where the ledger ends is damaged"),
+        ("ledger", store_keys.numbered_key(store_keys.ENTRY, 7), "repairable", "entry 7 is damaged"),
+        ("ledger", store_keys.HEAD, "repairable", "where the ledger ends is damaged"),
         ("ledger", INTENT_KEY, "repairable", "node/intent is damaged"),
         ("order", b"e" + (3).to_bytes(8, "big"), "replace", "entry 3 of the Raft log is damaged"),
         ("order", b"s", "replace", "term and vote is damaged"),
@@ -143,7 +143,7 @@ def test_damage_in_obsolete_records_is_found_before_compaction_meets_it(tmp_path
 def test_a_lost_ledger_is_set_aside_and_rebuilt_and_nothing_is_signed_twice(data: Path, world: World, how: str) -> None:
     expected = archive(data, world)
     if how == "flipped":
-        flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
+        flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
     elif how == "removed":
         shutil.rmtree(data / "ledger")
     elif how == "emptied":
@@ -181,7 +181,7 @@ def test_a_lost_ledger_is_set_aside_and_rebuilt_and_nothing_is_signed_twice(data
 def test_a_repair_interrupted_between_its_two_steps_can_be_repeated(
     data: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
+    flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
 
     def dies(*_: object) -> None:
         raise OSError("the machine is gone")
@@ -198,7 +198,7 @@ def test_a_repair_interrupted_between_its_two_steps_can_be_repeated(
 
 def test_a_second_damaged_ledger_is_kept_beside_the_first(data: Path, world: World) -> None:
     for number in (1, 2):
-        flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
+        flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
         _, done = repair(data)
         assert done is not None
         assert done.aside == data / f"ledger.damaged-{number}"
@@ -210,7 +210,7 @@ def test_a_second_damaged_ledger_is_kept_beside_the_first(data: Path, world: Wor
 
 def test_a_damaged_raft_log_is_never_repaired_and_nothing_is_touched(data: Path) -> None:
     flip(data, "order", b"e" + (3).to_bytes(8, "big"))
-    flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
+    flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
     before = listing(data)
     with pytest.raises(RepairRefused, match="must not run again under its name"):
         repair(data)
@@ -219,7 +219,7 @@ def test_a_damaged_raft_log_is_never_repaired_and_nothing_is_touched(data: Path)
 
 def test_a_damaged_ledger_without_a_signing_watermark_is_not_repaired(data: Path) -> None:
     below(data, "order", lambda store: store.write({b"p": None}))
-    flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
+    flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
     assert check(data).verdict == "replace"
     with pytest.raises(RepairRefused, match="no other record of what was signed"):
         repair(data)
@@ -273,7 +273,7 @@ def test_no_validator_starts_on_a_folder_while_it_is_checked(data: Path, look: C
     import subprocess
     import sys
 
-    flip(data, "ledger", layout.HEAD)
+    flip(data, "ledger", store_keys.HEAD)
     start = "import sys; from comity.ledger.store.leveldb import LevelDBStore as L; L(sys.argv[1]).close()"
     ended: dict[str, str] = {}
 
@@ -415,7 +415,7 @@ def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: 
     assert code == 0
     assert "ledger  intact" in text
     assert run("repair", str(data)) == (0, f"{data}: intact; nothing to do\n")
-    flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
+    flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
     code, text = run("check", str(data))
     assert code == 1
     assert "entry 7 is damaged" in text

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from comity.ledger.chain import layout
+from comity.ledger.chain import store_keys
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.checksummed import ChecksummedStore
 from comity.ledger.store.interface import MemoryStore, Store
@@ -70,7 +70,7 @@ def test_a_flipped_bit_in_any_kind_of_record_is_found_and_named(filled: dict[str
 
 # What may be missing without a contradiction: notes are asked for again, names only serve lists, versions are heard
 # again, and who has no promise yet writes one.
-DISPENSABLE = (layout.NOTE, b"record/", b"index/", b"node/", b"p", b"s")
+DISPENSABLE = (store_keys.NOTE, b"record/", b"index/", b"node/", b"p", b"s")
 
 
 @pytest.mark.parametrize("name", ["ledger", "order"])
@@ -88,14 +88,14 @@ def test_a_lost_record_of_any_kind_is_found(filled: dict[str, MemoryStore], name
 
 def test_extra_ledger_records_are_found(filled: dict[str, MemoryStore]) -> None:
     strange = {
-        layout.STATEMENT + bytes(32): (5).to_bytes(8, "big"),
-        layout.cti_key("kz/truck/1", bytes(16)): (5).to_bytes(8, "big"),
-        layout.subject_key("kz/truck/1", 5): b"",
-        layout.numbered_key(layout.BLOCK_BY_HEIGHT, 99): (5).to_bytes(8, "big"),
-        layout.block_at_key(5): b"",
-        layout.tile_key(0, 77): bytes(8192),
-        layout.STATE + b"p\x01\x00": bytes(4),
-        layout.STATE + b"v" + bytes(32): b"\x00\x01kv",
+        store_keys.STATEMENT + bytes(32): (5).to_bytes(8, "big"),
+        store_keys.cti_key("kz/truck/1", bytes(16)): (5).to_bytes(8, "big"),
+        store_keys.subject_key("kz/truck/1", 5): b"",
+        store_keys.numbered_key(store_keys.BLOCK_BY_HEIGHT, 99): (5).to_bytes(8, "big"),
+        store_keys.block_at_key(5): b"",
+        store_keys.tile_key(0, 77): bytes(8192),
+        store_keys.STATE + b"p\x01\x00": bytes(4),
+        store_keys.STATE + b"v" + bytes(32): b"\x00\x01kv",
     }
     for key, value in strange.items():
         disk = filled["ledger"].reopen()
@@ -108,7 +108,7 @@ def test_a_value_of_the_state_under_another_path_is_found(filled: dict[str, Memo
     """The order of the values is the same, and so is their root; but execution would not find this one."""
     disk = filled["ledger"].reopen()
     store = ChecksummedStore(disk)
-    key, value = next(store.iterate(layout.STATE + b"v", layout.STATE + b"w"))
+    key, value = next(store.iterate(store_keys.STATE + b"v", store_keys.STATE + b"w"))
     store.write({key: None, key[:-1] + bytes((key[-1] ^ 1,)): value})
     with pytest.raises(UnknownDurableState, match=key.hex()):
         walk("ledger", disk)
@@ -124,7 +124,7 @@ def test_a_record_altered_together_with_its_checksum_is_found_by_cross_checks(
         store = ChecksummedStore(disk)
         value = bytearray(store.get(key) or b"")
         value[-1] ^= 1
-        if key.startswith((layout.CTI, layout.BLOCK_AT)):
+        if key.startswith((store_keys.CTI, store_keys.BLOCK_AT)):
             continue  # where a cti is, and from which position a block came: only the checksum knows
         store.write({key: bytes(value)})
         with pytest.raises(UnknownDurableState):
@@ -174,7 +174,7 @@ async def test_passes_repeat_until_a_fault_is_found(filled: dict[str, MemoryStor
     async with asyncio.timeout(20):
         await until(lambda: scrub.passes >= 2)
     assert (scrub.faults, scrub.last_pass_ms) == (0, 5)
-    key = layout.numbered_key(layout.ENTRY, 17)
+    key = store_keys.numbered_key(store_keys.ENTRY, 17)
     disk.write({key: b"x" + (disk.get(key) or b"")[1:]})
     with pytest.raises(UnknownDurableState, match=f"record {key.hex()} is damaged"):
         async with asyncio.timeout(20):

@@ -10,7 +10,7 @@ from functools import partial
 import pytest
 
 from comity.api.gateway.config import ValidatorEndpoint
-from comity.api.gateway.upstream import streams
+from comity.api.gateway.upstream import submit_streams
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected, Unavailable
@@ -96,7 +96,7 @@ async def test_a_gateway_reconnects_to_a_validator_even_if_logging_fails(
 ) -> None:
     with monkeypatch.context() as full:
         full.setattr("comity.api.gateway.upstream.pool.log", _FullDisk())
-        full.setattr("comity.api.gateway.upstream.streams.log", _FullDisk())
+        full.setattr("comity.api.gateway.upstream.submit_streams.log", _FullDisk())
         full.setattr(pool.unreachable, "_log", _FullDisk())
         for validator in validators:
             await validator.stop()
@@ -128,8 +128,8 @@ async def test_statements_are_batched_while_a_response_is_slow(
 ) -> None:
     gathered, sleep = asyncio.Event(), asyncio.sleep
     await submit(pool, signed_statement().raw)
-    monkeypatch.setattr(streams, "BATCH_DELAY_FRACTION", 1e9)
-    monkeypatch.setattr(streams, "BATCH_DELAY_MAX_S", 77)
+    monkeypatch.setattr(submit_streams, "BATCH_DELAY_FRACTION", 1e9)
+    monkeypatch.setattr(submit_streams, "BATCH_DELAY_MAX_S", 77)
     monkeypatch.setattr(asyncio, "sleep", lambda seconds: gathered.wait() if seconds == 77 else sleep(seconds))
     for validator in validators:
         validator.answer_delay_s = 0.2
