@@ -75,7 +75,7 @@ def _fixes_of(value: object) -> tuple[Fix, ...]:
         raise Malformed("bad_telemetry", f"expected [{FORMAT}, fixes]")
     rows = value[1]
     if not isinstance(rows, list) or not 1 <= len(rows) <= MAX_BATCH_FIXES:
-        raise Malformed("bad_telemetry", f"expected 1 to {MAX_BATCH_FIXES} fixes")
+        raise Malformed("bad_telemetry", f"expected 1 to {MAX_BATCH_FIXES} position fixes")
     fixes = []
     before_ms = -1
     for position, row in enumerate(rows):

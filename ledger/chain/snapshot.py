@@ -96,7 +96,7 @@ class SnapshotDescriptor:
         if len(consistency) > MAX_CONSISTENCY_HASHES * HASH_BYTES:
             raise _bad(f"consistency: expected at most {MAX_CONSISTENCY_HASHES} hashes")
         if not isinstance(tail, bytes) or len(tail) != size % TILE_WIDTH * HASH_BYTES:
-            raise _bad(f"tail: expected {size % TILE_WIDTH} concatenated hashes")
+            raise _bad(f"tail (the last, partial tile): expected {size % TILE_WIDTH} concatenated hashes")
         proof = tuple(consistency[at : at + HASH_BYTES] for at in range(0, len(consistency), HASH_BYTES))
         return cls(size, height, applied, state_root, note, proof, tail)
 

@@ -64,7 +64,7 @@ def _value(key: bytes, record: bytes) -> bytes | None:
         return record[1:]
     if record == _DELETED:
         return None
-    raise UnknownDurableState(f"record {key.hex()} is not a valid overlay record")
+    raise UnknownDurableState(f"record {key.hex()} in the store of pending changes is damaged")
 
 
 def _merged(
