@@ -111,7 +111,7 @@ def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str,
         raise Untrue("envelope_key_not_proven", failed)
     if report.pin is not None and (report.checkpoint is None or report.checkpoint.root != report.pin.root):
         # Someone with retired keys could prove their own key in a forged history.
-        raise Untrue("envelope_key_not_proven", f"the proof is signed by retired keys: {report.pin.told}")
+        raise Untrue("envelope_key_not_proven", f"the proof is from an earlier period of keys: {report.pin.told}")
     if report.statement.kind != PUBLISHING_KIND:
         raise Untrue("envelope_key_not_proven", f"expected {PUBLISHING_KIND}, got {report.statement.kind}")
     payload = report.statement.payload
