@@ -8,7 +8,7 @@ SOURCES := comity
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup auditor demo up picture test test-all check docs bench soak chaos model fuzz generate lock clean
+.PHONY: setup auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock clean
 
 setup: $(STAMP)
 
@@ -63,6 +63,14 @@ docs: setup
 	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict
 	@echo "open build/site/index.html"
 
+# Everything that a machine without internet needs, in build/bundle. make bundle BUNDLE="--python 3.12"
+bundle: setup
+	$(BIN)/python docker/bundle/build.py $(BUNDLE)
+
+# Build the container image and run the short demo in it.
+image:
+	docker/test-image.sh
+
 bench: setup
 	$(BIN)/python -m tests.benchmarks $(BENCH)
 
@@ -113,10 +121,14 @@ generate: setup
 
 # Pin the same version of each package in all lock files, so that they can be installed together.
 LOCK = $(BIN)/uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-annotate --no-header
+IMAGE_EXTRAS := node gateway pkcs11 tracing certificate
+BUNDLE_EXTRAS := $(IMAGE_EXTRAS) bridge connect tables sm2
 AS_TESTED := --constraint requirements/dev.txt
 lock: setup
 	$(LOCK) --all-extras pyproject.toml -o requirements/dev.txt
 	$(LOCK) $(AS_TESTED) --extra node --extra gateway pyproject.toml -o requirements/node.txt
+	$(LOCK) $(AS_TESTED) $(IMAGE_EXTRAS:%=--extra %) pyproject.toml -o requirements/image.txt
+	echo 'pip>=25' | $(LOCK) $(AS_TESTED) $(BUNDLE_EXTRAS:%=--extra %) pyproject.toml - -o requirements/bundle.txt
 	$(LOCK) $(AS_TESTED) --extra bridge pyproject.toml -o requirements/bridge.txt
 	$(LOCK) $(AS_TESTED) pyproject.toml -o requirements/auditor.txt
 	echo 'python-pkcs11>=0.10' | $(LOCK) $(AS_TESTED) - -o requirements/pkcs11.txt
