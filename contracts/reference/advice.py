@@ -268,6 +268,11 @@ ADVICE: dict[Outcome, Advice] = {
         "The declaration has as many attachments, import declarations or import figures as it can hold.",
         "Put several documents in one file, merge import items that have the same code, or cancel obsolete imports.",
     ),
+    O.DECLARANT_NOT_REPRESENTED: Advice(
+        "The statement is signed neither by the declarant, nor by the home authority's system in the declarant's name.",
+        "As a single window, put the trader's participant id in `declarant`. The trader must be enrolled as a "
+        "declarant of the same authority. As a declarant, leave the field out.",
+    ),
     O.DECLARATION_VERSION_DIFFERS: Advice(
         "The decision is about another version of the content than the current one.",
         "Read the current version, decide about it, and name it in `version`.",

@@ -3,8 +3,11 @@
 `import:<state>` is a recognised declaration with one import declaration in that state.
 """
 
+import re
+
 from tests.contracts import matrix_declaration_2 as version_2
 
+ON_BEHALF = ("lodge", "request_amendment", "request_invalidation")
 IMPORT_STATES = [
     f"import:{state}"
     for state in ("declared", "under_control", "released_on_guarantee", "released", "cleared", "cancelled")
@@ -26,7 +29,12 @@ def _as_if_recognised(table):
     )
 
 
-TAKEN = f"""{_as_if_recognised(version_2.TAKEN)}
+def _with_single_window(table):
+    """The home authority's system can send whatever only the declarant could send before."""
+    return re.sub(rf"^({'|'.join(ON_BEHALF)}) ", r"\1 customs.system@home ", table, flags=re.MULTILINE)
+
+
+TAKEN = f"""{_with_single_window(_as_if_recognised(version_2.TAKEN))}
 attach          declarant@lodger customs@home customs@partner  {_NOT_ACCEPTED} {_ACCEPTED} {_IMPORTS}
 declare_import  customs@partner  {_ACCEPTED} import:cancelled
 amend_import    customs@partner  {_IN_FORCE}

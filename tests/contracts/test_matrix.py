@@ -23,7 +23,7 @@ from tests.contracts import corridor as c
 from tests.contracts import governing
 from tests.contracts import stages as s
 from tests.contracts.matrix import EVERYBODY, KEYS, TABLES, Sender, words
-from tests.contracts.matrix_declaration_3 import IMPORT_STATES
+from tests.contracts.matrix_declaration_3 import IMPORT_STATES, ON_BEHALF
 
 NAMES = [f"{name}-{version}" for name, version in TABLES]
 
@@ -346,9 +346,11 @@ def test_the_whole_matrix_is_as_the_tables_say(contract: tuple[str, int]) -> Non
         for event in table.taken:
             payload = _payload(name, event, state, ledger)
             for sender in EVERYBODY:
+                on_behalf = contract == ("declaration", 3) and event in ON_BEHALF and sender.role == "customs.system"
+                sent = {**payload, "declarant": "kz/declarant/agro"} if on_behalf else payload
                 for validity in KEYS:
                     key = key_of(sender, validity)
-                    statement = c.fake_statement(f"{name}.{event}", sender.name, sub, payload, now_ms // 1000, key)
+                    statement = c.fake_statement(f"{name}.{event}", sender.name, sub, sent, now_ms // 1000, key)
                     outcome = execution.execute(statement, c.CHECK)
                     cells += 1
                     expected = table.expected(event, sender, state, validity)

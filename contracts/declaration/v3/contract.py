@@ -7,6 +7,8 @@
 
 **Sealed files can be attached** at any time, without a new version.
 
+**A single window can act for a trader**, who stays the declarant (`contracts.declaration.v3._representation`).
+
 **A statement that would change nothing is rejected**, so that a looping program cannot lengthen a record's history with
 copies of one statement.
 
@@ -26,6 +28,7 @@ from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity.contracts.declaration.v1 import contract as v1
 from comity.contracts.declaration.v2 import contract as v2
 from comity.contracts.declaration.v3 import imports
+from comity.contracts.declaration.v3._representation import with_representation
 from comity.contracts.declaration.v3.content_rules import Fault, consistency_fault, mass_fault
 from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS, SCHEMAS_3
 from comity.contracts.kernel.machine import (
@@ -160,7 +163,7 @@ _DECLARANT_OR_CUSTOMS = (
 )
 
 TRANSITIONS_3: Transitions = {
-    **{(state, event): _upgraded(event, row) for (state, event), row in v2.TRANSITIONS_2.items()},
+    **{key: with_representation(key[1], _upgraded(key[1], row)) for key, row in v2.TRANSITIONS_2.items()},
     **{
         (state, "attach"): Transition(_DECLARANT_OR_CUSTOMS, attach, (state,), (attachments_are_new_and_fit,))
         for state in v2.STATUSES

@@ -44,7 +44,7 @@ from comity.contracts.declaration.quantities import (
     parse_total,
     parse_unit,
 )
-from comity.contracts.declaration.v1.payloads import MAX_VERSION, NUMBER
+from comity.contracts.declaration.v1.payloads import MAX_VERSION, NUMBER, PARTICIPANT
 from comity.contracts.declaration.v2.payloads import SCHEMAS_2
 from comity.contracts.kernel.identifiers import parse_date
 from comity.contracts.kernel.schema import (
@@ -401,8 +401,14 @@ def _with_content_3(schema: Schema) -> Schema:
     return _extended(schema, *(replace(field, type=_CONTENT) for field in schema.fields if field.name == "content"))
 
 
+_DECLARANT = _optional("declarant", PARTICIPANT, "the trader on whose behalf the home authority's system signs")
+
 SCHEMAS_3: dict[str, Schema] = {
     **{event: _with_content_3(schema) for event, schema in SCHEMAS_2.items()},
+    **{
+        event: _extended(_with_content_3(SCHEMAS_2[event]), _DECLARANT)
+        for event in ("lodge", "request_amendment", "request_invalidation")
+    },
     "attach": Schema(
         (_ATTACHMENTS,),
         meaning="The declarant or either authority adds sealed files. The version and its recognition stay.",
