@@ -65,6 +65,8 @@ RULES_CACHE_SIZE = 64
 
 CheckSignature = Callable[[Statement, PublicKey], None]
 R = TypeVar("R")
+# A record's version, if it has versions, then pairs of a machine and its state: the main machine, and the event's.
+StatementResult = tuple[int | str | None, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -221,6 +223,7 @@ class BlockExecution:
         self.fired = 0
         self.late = 0  # accepted statements dated beyond the soft limit of clock skew
         self.detail: str | None = None
+        self.results: list[StatementResult] = []  # one for each accepted statement
 
     @property
     def changes(self) -> dict[str, bytes | None]:
@@ -374,6 +377,7 @@ class BlockExecution:
             return Outcome.ACCEPTED
         self._revertible.take_back()
         self.late = late
+        self.results.pop()
         return Outcome.STATE_LIMIT_REACHED
 
     def _apply(self, event: _EventDispatch, row: Transition, ctx: Context, age_ms: int) -> None:
@@ -387,6 +391,7 @@ class BlockExecution:
             self.late += 1
             self._flag(ctx.issuer.id, key)
         self._working.put(key, record)
+        self.results.append(_result_of(event, record, str(reached), ctx.payload))
 
     def _flag(self, issuer: str, key: str) -> None:
         """Also count a flagged statement against its signer, because a wrong clock affects every record it signs
@@ -396,6 +401,14 @@ class BlockExecution:
         participant = load_participant(self._working, issuer)
         if participant is not None and own != key:
             self._working.put(own, participant.amended(flagged=participant.flagged + 1))
+
+
+def _result_of(event: _EventDispatch, record: Any, reached: str, payload: Mapping[str, Any]) -> StatementResult:
+    version: int | None = getattr(record, "version", None)
+    main = event.contract.machines[0]
+    if event.machine is main:
+        return version, main.name, reached
+    return version, main.name, str(main.state_of(record, payload)), event.machine.name, reached
 
 
 def execute_block(

@@ -379,8 +379,10 @@ class AsyncClient:
         """Return a tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
         return await self._run(self._driver.tile(path))
 
-    async def events(self, *, first: int = 0, subject: str = "") -> AsyncIterator[Event]:
+    async def events(self, *, first: int = 0, subject: str = "", kinds: Sequence[str] = ()) -> AsyncIterator[Event]:
         """Yield final statements from log index `first` onwards as they arrive, optionally for one `subject`.
+
+        `kinds` selects kinds of statement, such as `escort.incident` or `escort.*`.
 
         Reconnects and resumes by itself, and raises the last error after `Retry.attempts` failures in a row. An event's
         content is read from its signed bytes. Verify its `proof` to know that it is final; nothing proves that no event
@@ -389,7 +391,7 @@ class AsyncClient:
         resume_at, failures = first, 0
         while True:
             parser = EventParser(resume_at, subject)
-            request = exchange.events_request(resume_at, subject)
+            request = exchange.events_request(resume_at, subject, kinds)
             error: ClientError = Unreachable("the event stream ended")
             try:
                 if (failure := await self._discover_ledger(request)) is not None:

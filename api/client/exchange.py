@@ -596,7 +596,7 @@ class EventParser:
         return event
 
 
-def events_request(resume_at: int, subject: str) -> Request:
-    query = {"from": resume_at, "subject": subject or None}
+def events_request(resume_at: int, subject: str, kinds: Sequence[str] = ()) -> Request:
+    query = {"from": resume_at, "subject": subject or None, "kind": ",".join(kinds) or None}
     request = get("/v1/events", authenticated=True, query=query)
     return Request(request.method, request.path, {"accept": "text/event-stream"}, authenticated=True)

@@ -80,7 +80,8 @@ class Event:
     """A final statement from the event stream.
 
     `id`, `kind`, `iss` (issuer) and `sub` (subject) are read from the signed bytes, `raw`. The gateway reports
-    finality, `index`, `height` and `block_time_ms` without proof.
+    finality, `index`, `height` and `block_time_ms` without proof, and also the `version` and `state` in which the
+    statement left its record, if it knows them.
     """
 
     index: int
@@ -91,6 +92,8 @@ class Event:
     iss: str
     sub: str
     raw: bytes
+    version: int | None = None
+    state: str | None = None
 
     @property
     def statement(self) -> Statement:
@@ -202,6 +205,8 @@ def event_of(document: Mapping[str, Any], subject: str = "") -> Event:
         statement.iss,
         statement.sub,
         statement.raw,
+        None if document.get("version") is None else member(document, "version", int),
+        None if document.get("state") is None else member(document, "state", str),
     )
 
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import Counter
-from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from hashlib import sha256
@@ -73,6 +73,8 @@ class StreamEvent:
     height: int = 0
     block_time_ms: int = 0
     statement: Statement | None = None
+    version: int | None = None
+    states: tuple[tuple[str, str], ...] = ()
 
 
 def _own_expiries(config: GatewayConfig) -> list[ExpiryTime]:
@@ -321,11 +323,13 @@ class Gateway:
 
     # ---- event streams
 
-    async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[StreamEvent]:
+    async def events(
+        self, principal: Principal, first: int, subject: str = "", kinds: Collection[str] = ()
+    ) -> AsyncIterator[StreamEvent]:
         """Yield the final statements that the caller may see, from index `first`, without gaps or duplicates.
 
         At least every `heartbeat_s`, an event without a statement reports the stream's position. A stream that starts
-        at the end of the log gets such an event immediately.
+        at the end of the log gets such an event immediately. `subject` and `kinds`, if given, select statements.
         """
         position = first
         finality = self.pool.finality
@@ -362,6 +366,8 @@ class Gateway:
                     principal = await self.access.refresh_principal(principal)
                     checked_s = clock_s()
                 is_changed = statement.sub == principal.id and statement.kind.startswith("registry.")
+                if kinds and statement.kind not in kinds:
+                    continue
                 about = statement.kind, statement.iss, statement.sub, entry.index
                 if not await self.access.may_see_statement(principal, *about):
                     continue
@@ -371,7 +377,9 @@ class Gateway:
                     if not await self.access.may_see_statement(principal, *about):
                         continue
                 shown, reported_s = entry.index, clock_s()
-                yield StreamEvent(entry.index, entry.height, entry.block_time_ms, statement)
+                yield StreamEvent(
+                    entry.index, entry.height, entry.block_time_ms, statement, entry.version, entry.states
+                )
             position = page.next
             # Do not report every page: page boundaries depend on other listeners and would leak their activity.
             if shown != position - 1 and (position >= finality.size or clock_s() - reported_s >= self.heartbeat_s):

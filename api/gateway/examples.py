@@ -144,5 +144,9 @@ EXAMPLE_EVENT: dict[str, Any] = {
     "iss": "kz/truck/t-001",
     "sub": EXAMPLE_MRN,
     "iat_s": 1_795_312_799,
+    "version": None,
+    "state": "at_border",
+    "states": {"movement": "at_border"},
+    "payload": {},
     "statement": "0oRYbqQBJwN4",
 }

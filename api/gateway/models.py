@@ -411,4 +411,8 @@ class EventData(Model):
     iss: str
     sub: str
     iat_s: int
+    version: int | None = None
+    state: str | None = None
+    states: dict[str, str] | None = None
+    payload: dict[str, Any] | None = None
     statement: str

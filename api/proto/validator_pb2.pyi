@@ -549,17 +549,29 @@ class EntriesQuery(_message.Message):
     final_only: bool
     def __init__(self, first: _Optional[int] = ..., limit: _Optional[int] = ..., subject: _Optional[str] = ..., final_only: _Optional[bool] = ...) -> None: ...
 
+class RecordState(_message.Message):
+    __slots__ = ("version", "machines", "states")
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    MACHINES_FIELD_NUMBER: _ClassVar[int]
+    STATES_FIELD_NUMBER: _ClassVar[int]
+    version: int
+    machines: _containers.RepeatedScalarFieldContainer[str]
+    states: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, version: _Optional[int] = ..., machines: _Optional[_Iterable[str]] = ..., states: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class Entry(_message.Message):
-    __slots__ = ("index", "raw", "height", "block_time_ms")
+    __slots__ = ("index", "raw", "height", "block_time_ms", "result")
     INDEX_FIELD_NUMBER: _ClassVar[int]
     RAW_FIELD_NUMBER: _ClassVar[int]
     HEIGHT_FIELD_NUMBER: _ClassVar[int]
     BLOCK_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    RESULT_FIELD_NUMBER: _ClassVar[int]
     index: int
     raw: bytes
     height: int
     block_time_ms: int
-    def __init__(self, index: _Optional[int] = ..., raw: _Optional[bytes] = ..., height: _Optional[int] = ..., block_time_ms: _Optional[int] = ...) -> None: ...
+    result: RecordState
+    def __init__(self, index: _Optional[int] = ..., raw: _Optional[bytes] = ..., height: _Optional[int] = ..., block_time_ms: _Optional[int] = ..., result: _Optional[_Union[RecordState, _Mapping]] = ...) -> None: ...
 
 class EntriesReply(_message.Message):
     __slots__ = ("entries", "next")

@@ -33,6 +33,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.nodes.clock import Clock
+from comity.nodes.execution._statement_results import result_writes
 from comity.nodes.execution.dwell_index import completed_intervals
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
@@ -297,6 +298,7 @@ class BlockProcessor:
             own: dict[bytes, bytes | None] = {**self._records.additions(changes)}
             indexed = self._log_index.additions(accepted, time_ms)
             own.update(indexed)
+            own.update(result_writes(height, execution.results))
             ended[:] = completed_intervals(indexed)
             if self._state_lists is not None:
                 own.update(self._state_lists.additions(changes, checkpoint.size))

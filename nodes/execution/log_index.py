@@ -23,6 +23,7 @@ from typing import Protocol
 
 import structlog
 
+from comity.api.proto.validator_pb2 import RecordState
 from comity.contracts.queries.dwell import Measurement
 from comity.contracts.queries.mentions import BATCH, mentions
 from comity.ledger import cbor
@@ -31,6 +32,7 @@ from comity.ledger.errors import LedgerError, Malformed, UnknownDurableState
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.entry import parse_entry
+from comity.nodes.execution._statement_results import read_results
 from comity.nodes.execution.dwell_index import DwellRange, dwell_writes, passages_in
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
@@ -202,6 +204,10 @@ class LogIndex:
         return known[0]
 
     # --- reading -----------------------------------------------------------------------------------------------------
+
+    def results(self, height: int) -> list[RecordState]:
+        """Return the states in which a block's statements left their records, if this validator executed it."""
+        return read_results(self._store, height)
 
     def find(
         self, kind: str, text: str, *, limit: int, after: bytes = b"", newest_first: bool = True

@@ -497,6 +497,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             more = bool(indexes) and indexes[-1] + 1 < end
         reply = validator_pb2.EntriesReply(next=indexes[-1] + 1 if more else end)
         record: BlockRecord | None = None
+        results: list[validator_pb2.RecordState] = []
         size_bytes = 0
         for index in indexes:
             raw = chain.entry(index)
@@ -506,12 +507,15 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
                 break
             if index and (record is None or index > record.first + record.count):
                 record = chain.block_of(index)
+                results = self._log_index.results(record.height)
+            place = 0 if record is None else index - record.first
             reply.entries.append(
                 validator_pb2.Entry(
                     index=index,
                     raw=raw,
                     height=record.height if record is not None else 0,
                     block_time_ms=record.time_ms if record is not None else chain.genesis.time_ms,
+                    result=results[place] if place < len(results) else None,
                 )
             )
         return reply

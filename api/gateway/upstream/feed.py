@@ -29,6 +29,8 @@ class FeedEntry:
     height: int
     block_time_ms: int
     statement: Statement
+    version: int | None = None
+    states: tuple[tuple[str, str], ...] = ()  # pairs of a state machine and its state, the main machine first
 
 
 class FeedPage(NamedTuple):
@@ -78,7 +80,9 @@ class EntryFeed:
             except Malformed:
                 continue  # the audit detects a validator that serves this; the stream skips it
             if isinstance(parsed, Statement):
-                entries.append(FeedEntry(entry.index, entry.height, entry.block_time_ms, parsed))
+                version = entry.result.version or None
+                states = tuple(zip(entry.result.machines, entry.result.states, strict=False))
+                entries.append(FeedEntry(entry.index, entry.height, entry.block_time_ms, parsed, version, states))
         if subject:
             # A subject's entries are not contiguous, so only the validator knows how far it has scanned. Do not advance
             # past what was final when the request was sent.

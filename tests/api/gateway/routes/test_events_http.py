@@ -233,6 +233,48 @@ async def test_every_event_fits_its_model(running: Running) -> None:
     assert (data.index, data.id, data.iss) == (1, statement.id_hex, statement.iss)
 
 
+@pytest.mark.parametrize(
+    ("selected", "expected"),
+    [
+        (["escort.incident"], [1, 3]),
+        (["declaration.*"], [2]),
+        (["declaration,escort.incident"], [1, 2, 3]),
+        (["escort.position", "declaration.lodge"], [0, 2]),
+    ],
+)
+async def test_a_stream_can_be_filtered_by_kind(running: Running, selected: list[str], expected: list[int]) -> None:
+    kinds = ("escort.position", "escort.incident", "declaration.lodge", "escort.incident")
+    statements = [signed_statement(kind=kind) for kind in kinds]
+    for statement in statements:
+        running.ledger.append(statement.raw)
+    parser = EventParser(0)
+    events: list[Event] = []
+    async with running.http.stream(
+        "GET", "/v1/events", headers=running.auth(OFFICER), params={"kind": selected}
+    ) as got:
+        async for chunk in got.aiter_bytes():
+            events += parser.feed(chunk)
+            if len(events) >= len(expected):
+                break
+    assert [event.raw for event in events] == [statements[place].raw for place in expected]
+
+
+@pytest.mark.parametrize(
+    ("query", "named"),
+    [
+        ("kind=escort.incidnet", "did you mean escort.incident"),
+        ("kind=", "kind"),
+        ("kind=esc", "'esc'"),
+        ("kinds=escort.plan", "'kinds'"),
+        ("subject=A&subject=B", "at most once"),
+    ],
+)
+async def test_a_filter_that_is_not_understood_is_refused(running: Running, query: str, named: str) -> None:
+    response = await running.http.get(f"/v1/events?{query}", headers=running.auth(OFFICER))
+    assert response.status_code == 400
+    assert named in response.json()["detail"]
+
+
 async def test_invalid_positions_are_refused(running: Running) -> None:
     for last_id in ("-1", "x", "1.5", "9" * 20, "٣"):
         headers = running.auth(OFFICER) | {"last-event-id": last_id}
