@@ -27,6 +27,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
 from comity.api.gateway.models import ProblemDocument
 from comity.api.gateway.routes import (
+    _any_contract,
     attachments,
     certificates,
     console,
@@ -73,6 +74,7 @@ ROUTES = (
     statistics,
     reference,
     contracts,
+    _any_contract,
     governance,
     log,
     membership,

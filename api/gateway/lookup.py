@@ -3,7 +3,7 @@
 The validators' index maps identifiers to records (docs/design.md#look-up-and-dwell-times). Each record is then read
 from the state and returned with all its identifiers: a declaration with its UCR, national numbers and containers; a
 movement with its MRN, declarations, containers, seals and vehicle. A national number also finds the movements of its
-declaration.
+declaration. If a typed text matches no visible record exactly, it is searched as a part of any identifier or name.
 
 Guarantees: the caller gets only records that it may see. Others are omitted as if they did not exist, so a page may be
 shorter than requested.
@@ -19,12 +19,14 @@ from typing import Any, Protocol
 
 from comity.api.gateway.viewers import RECORDS_PER_QUERY, Principal, Viewers
 from comity.api.problems import Problem
-from comity.contracts.catalogue import contract_of, read_record
+from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.escort.record import Movement
-from comity.contracts.identify import KINDS, identify
-from comity.contracts.kernel.machine import RecordType
+from comity.contracts.identify import KINDS, MAX_TEXT_CHARS, identify
+from comity.contracts.queries import search
+from comity.contracts.queries.mentions import SUBJECT
+from comity.contracts.queries.work import LISTINGS, contract_of_record
 from comity.contracts.views import declaration_view, movement_view
 
 # The maximum number of records scanned for one page, however few of them the caller may see.
@@ -146,6 +148,10 @@ def _guess_queries(text: str) -> tuple[IdentifierQuery, ...]:
     if any(question.kind == "ucr" for question in questions):
         # Where no form is registered for a country, its declaration numbers have that of a UCR.
         questions[IdentifierQuery(NUMBER, text)] = None
+    folded = search.fold(text)
+    if search.is_searchable(folded):
+        questions[IdentifierQuery(SUBJECT, text)] = None
+        questions[IdentifierQuery(search.TEXT, folded[:MAX_TEXT_CHARS])] = None
     if not questions:
         nearest = "; ".join(str(error) for _, error in found.errors[:2])
         raise Problem("bad_identifier", f"q: not an identifier that can be looked up: {nearest}")
@@ -170,6 +176,9 @@ async def look_up(
     full: LookupPosition | None = None
     while at.question < len(questions):
         question = questions[at.question]
+        continues_exact = start.question < at.question and start != LookupPosition()
+        if question.kind == search.TEXT and not at.after and (found or continues_exact):
+            return LookupResults(found, None, size)
         reply = await pool.find(question.kind, question.identifier, at.after, min(width, SCAN_MAX_RECORDS - scanned))
         width = min(2 * width, RECORDS_PER_QUERY)
         size = max(size, reply.size)
@@ -218,13 +227,9 @@ async def _visible_documents(
     if not found:
         return []
     raw = await pool.records([each.key for each in found])
-    records: dict[str, Any] = {}
-    # Use the record type of the contract version that wrote it: other versions may lack its fields.
-    types: dict[str, RecordType[Any]] = {}
-    for key, value in raw.items():
-        name = key.partition("/")[0]
-        if contract_of(name) is not None:
-            types[key], records[key] = read_record(name, value)
+    records = {
+        key: read_record(name, value)[1] for key, value in raw.items() if (name := key.partition("/")[0]) in LISTINGS
+    }
     movements = {key: record for key, record in records.items() if isinstance(record, Movement)}
     declarations = {key: record for key, record in records.items() if isinstance(record, Declaration)}
     carried = {f"declaration/{ucr}" for movement in movements.values() for ucr, _ in movement.plan.declarations}
@@ -232,18 +237,24 @@ async def _visible_documents(
     for first in range(0, len(more), RECORDS_PER_QUERY):
         reply = await pool.records(more[first : first + RECORDS_PER_QUERY])
         declarations |= {key: read_record(DECLARATION.name, value)[1] for key, value in reply.items()}
-    viewers = dict(zip(movements, await access.movements_viewers(list(movements.values())), strict=True))
-    viewers |= zip(declarations, await access.declarations_viewers(list(declarations.values())), strict=True)
+    viewers = await viewers_by_key(access, records | declarations)
     own = {key: record for key, record in declarations.items() if viewers[key].include(caller)}
     shown: list[dict[str, Any] | None] = []
     for each in found:
-        record = records.get(each.key)
-        whose = viewers.get(each.key)
-        if record is not None and whose is None:
-            whose = Viewers(types[each.key].visible_to(record))
-        visible = whose is not None and whose.include(caller)
-        shown.append(_document(each, record, question, own) if visible else None)
+        visible = each.key in records and viewers[each.key].include(caller)
+        shown.append(_document(each, records[each.key], question, own) if visible else None)
     return shown
+
+
+async def viewers_by_key(access: RecordAccess, records: Mapping[str, Any]) -> dict[str, Viewers]:
+    """Return who may see each of some records of any contracts, using batched queries."""
+    movements = {key: record for key, record in records.items() if isinstance(record, Movement)}
+    declarations = {key: record for key, record in records.items() if isinstance(record, Declaration)}
+    viewers = dict(zip(movements, await access.movements_viewers(list(movements.values())), strict=True))
+    viewers |= zip(declarations, await access.declarations_viewers(list(declarations.values())), strict=True)
+    for key in records.keys() - viewers.keys():
+        viewers[key] = Viewers(contract_of_record(records[key]).record.visible_to(records[key]))
+    return viewers
 
 
 def _document(
@@ -254,33 +265,30 @@ def _document(
 ) -> dict[str, Any]:
     """Return the JSON document of one match. `declarations` has those that the caller may see, by key."""
     name, _, subject = each.key.partition("/")
-    contract = contract_of(name)
-    state = record.state if isinstance(record, Movement) else getattr(record, "status", getattr(record, "state", None))
+    summary = LISTINGS[name].summary(record)
     if isinstance(record, Declaration):
         identifiers = declaration_identifiers(record)
     elif isinstance(record, Movement):
         identifiers = movement_identifiers(record, declarations)
     else:
-        identifiers = {contract.subject.noun if contract is not None else "subject": subject}
+        identifiers = {contract_of_record(record).subject.noun: subject}
+    if question.kind == search.TEXT:
+        question = IdentifierQuery(*search.split_position(each.position)[1:3])
     return {
         "key": each.key,
         "contract": name,
         "subject": subject,
-        "state": state,
+        "state": summary.state,
         "found_by": question.document(),
-        "began_ms": _began_ms(record),
-        "since_ms": getattr(record, "since_ms", None),
+        "began_ms": summary.began_ms,
+        "since_ms": getattr(record, "since_ms", summary.since_ms),
         "first_entry": each.first_entry,
         "last_entry": each.last_entry,
+        "vehicle": summary.vehicle,
+        "title": summary.title,
+        "category": summary.category,
         "identifiers": identifiers,
     }
-
-
-def _began_ms(record: Any) -> int | None:
-    """Return the creation time of a record, or None if it has none."""
-    if isinstance(record, Movement):
-        return record.plan.planned_ms
-    return getattr(record, "lodged_ms", None)
 
 
 def declaration_identifiers(record: Declaration) -> dict[str, Any]:

@@ -197,6 +197,9 @@ class FoundRecord(Model):
     since_ms: int | None
     first_entry: int
     last_entry: int
+    vehicle: str
+    title: str
+    category: str
     identifiers: dict[str, Any]
 
 
@@ -324,19 +327,100 @@ class BeginningsDocument(Model):
     possible: list[PossibleEvent]
 
 
-class Work(Model):
-    """A record that needs an action by the caller. `pending` in the record names the action."""
+class RecordSummary(Model):
+    """What a list shows of a record. A text is empty if it does not apply."""
+
+    state: str
+    since_ms: int
+    began_ms: int | None
+    title: str
+    category: str
+    vehicle: str
+
+
+class RecordTask(Model):
+    """A step that a record waits for."""
+
+    event: str
+    by: str = Field(description="An authority or a participant.")
+    roles: list[str]
+    reason: str
+    urgent: bool
+    mine: bool = Field(description="It waits for the caller.")
+
+
+class DescribedRecord(Model):
+    """A record of any contract, with the steps that it waits for."""
 
     key: str
     contract: str
     subject: str
     since_ms: int
+    summary: RecordSummary
+    tasks: list[RecordTask]
+    urgent: bool
+    priority: str | None = Field(description="Why it is served before others.")
     record: dict[str, Any]
+
+
+class RecordPage(Model):
+    """A page of one contract's records. Follow `next` until it is null."""
+
+    records: list[DescribedRecord]
+    next: str | None
+
+
+class PastStatement(Model):
+    """A final statement about a record. Byte strings in its payload are hex."""
+
+    index: int
+    id: Hex32
+    kind: str
+    iss: str
+    iat_s: int
+    block_time_ms: int
+    payload: dict[str, Any]
+
+
+class PossibleEventWithSchema(PossibleEvent):
+    """A kind of statement that the caller may sign now, with the JSON Schema of its payload."""
+
+    json_schema: dict[str, Any]
+
+
+class RecordView(DescribedRecord):
+    """A record with its history and the statements that the caller may sign about it."""
+
+    size: int
+    contract_title: str
+    state_meaning: str | None
+    history: list[PastStatement]
+    history_next: int | None
+    possible: list[PossibleEventWithSchema]
+
+
+class WorkCounts(Model):
+    """The number of records that wait for the caller, by contract."""
+
+    work: dict[str, int]
+    counted_to: int
+
+
+class StateCounts(Model):
+    """The number of a contract's records that the caller may see, by state."""
+
+    states: dict[str, int]
+    counted_to: int
+
+
+class Work(DescribedRecord):
+    """A record that needs an action by the caller."""
+
     possible: list[PossibleEvent]
 
 
 class WorkPage(Model):
-    """A page of records that need an action by the caller, oldest first. Follow `next` until it is null."""
+    """A page of records that need an action by the caller, in the order to serve them. Follow `next` until it is null."""
 
     work: list[Work]
     next: str | None

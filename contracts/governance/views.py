@@ -20,6 +20,15 @@ def change_view(change: Change) -> View:
     return {str(change[0]): {name: _plain(value) for name, value in fields if value is not None}}
 
 
+def _difference_view(change: Change) -> View:
+    """Return what a change affects, with the old and new value. Either is None if there is no such value."""
+    fields = fields_of(change)
+    new = next((fields[name] for name in ("to", "key", "change") if name in fields), None)
+    if not fields.keys() & {"to", "key", "change"}:
+        new = change_view(change)[str(change[0])]
+    return {"topic": topic_of(change), "old": _plain(fields.get("from")), "new": _plain(new)}
+
+
 def proposal_view(record: Proposal) -> View:
     return {
         "id": record.id,
@@ -28,6 +37,7 @@ def proposal_view(record: Proposal) -> View:
         "authority": record.authority,
         "proposal": record.statement.hex(),
         "changes": [change_view(change) for change in record.changes],
+        "differences": [_difference_view(change) for change in record.changes],
         "topics": [topic_of(change) for change in record.changes],
         "not_before_height": record.not_before_height or None,
         "effect_height": record.effect_height or None,

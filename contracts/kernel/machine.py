@@ -3,7 +3,7 @@
 A contract is declarative. `Contract` names its record type, the subject that identifies a record, the state machines
 that change it, the payload of every event, and its deadlines. Everything else is derived from this definition:
 execution on validators (`contracts.execute`), the check before signing (`contracts.payloads`), the reference, the
-schemas, the diagrams and the HTTP lookup. `contracts.catalogue` lists all contracts.
+schemas, the diagrams, the work queue and search. `contracts.catalogue` lists all contracts.
 
 A machine maps (state, event) to a `Transition`, also called a row. An event without a row is rejected in that state. A
 row names the allowed senders (pairs of a role and a side), the guards in evaluation order, the effect and the possible
@@ -21,6 +21,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeVar
 
+from comity.contracts.kernel.listing import Listing
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import Parameters
 from comity.contracts.kernel.schema import Schema
@@ -236,3 +237,4 @@ class Contract:
     deadlines: Deadlines | None = None
     sources: tuple[str, ...] = ()  # the conventions and standards that define the procedure
     codes: Mapping[str, Any] = field(default_factory=dict)  # the rule for each code that statements may carry
+    listing: Listing | None = None  # who acts next, and how records are listed and found

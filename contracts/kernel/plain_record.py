@@ -19,6 +19,7 @@ from typing import Any, ClassVar, TypeVar
 
 from comity.contracts.kernel.contract_validation import InvalidContract
 from comity.contracts.kernel.deadlines import cancel_deadline, set_deadline
+from comity.contracts.kernel.listing import Listing, Summary, Task
 from comity.contracts.kernel.machine import (
     DEADLINE,
     OFFICER,
@@ -160,6 +161,31 @@ def _lapse(lapse: DeadlineContext) -> PlainRecord:
     return replace(record, state=lapse.rule.to, reason=lapse.rule.reason, **since)
 
 
+Waits = Mapping[str, tuple[str, tuple[str, ...]]]
+
+
+def plain_listing(transitions: Transitions, waits: Waits) -> Listing:
+    """Build the listing of a simple contract.
+
+    `waits` maps a state to the record field that names who must act, and the events that they choose from. The roles
+    are those that may send these events.
+    """
+    roles: dict[str, tuple[str, ...]] = {}
+    for state, (_, events) in waits.items():
+        for event in events:
+            if (state, event) not in transitions:
+                raise InvalidContract(f"waits of {state}: expected a row ({state}, {event}), got none")
+        roles[state] = tuple(dict.fromkeys(who.role for event in events for who in transitions[state, event].who))
+
+    def tasks(record: PlainRecord, working: WorkingSet) -> tuple[Task, ...]:
+        if record.state not in waits:
+            return ()
+        actor, events = waits[record.state]
+        return (Task(" or ".join(events), getattr(record, actor), roles[record.state]),)
+
+    return Listing(lambda record: Summary(record.state, record.since_ms), tasks)
+
+
 def plain_contract(
     record: type[P],
     version: int,
@@ -172,13 +198,19 @@ def plain_contract(
     schemas: Mapping[str, Schema],
     outcomes: range,
     lapse: tuple[str, str] | None = None,
+    waits: Waits | None = None,
+    listing: Listing | None = None,
 ) -> Contract:
     """Build a contract with one state machine over a `PlainRecord` class.
 
     `outcomes` is its range of outcome codes. As in every contract, the first three mean unknown, already exists, and
     not allowed in this state. `lapse` gives the state that an expired record moves to, and the reason; a record can
-    expire in any non-final state. Final states are those that no row leaves.
+    expire in any non-final state. Final states are those that no row leaves. `waits` says who acts next (see
+    `plain_listing`); a contract that needs more passes its own `listing`.
     """
+    for state, (actor, _) in (waits or {}).items():
+        if actor not in {each.name for each in fields(record)}:
+            raise InvalidContract(f"waits of {state}: expected a field of the record, got {actor}")
     ends = tuple(state for state in states if not any(origin == state for origin, _ in transitions))
     for (origin, event), row in transitions.items():
         over = _CANCELS_DEADLINE.get(row.effect)
@@ -212,4 +244,5 @@ def plain_contract(
         exists=exists,
         outcomes=outcomes,
         deadlines=deadlines,
+        listing=listing or plain_listing(transitions, waits or {}),
     )

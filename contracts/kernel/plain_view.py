@@ -8,7 +8,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from comity.contracts.kernel.listing import Task
+from comity.contracts.kernel.machine import OFFICER, SYSTEM
+
 View = dict[str, Any]
+
+# The participant roles behind the short names that `pending` uses.
+_ROLES = {"customs": (OFFICER, SYSTEM), "officer": (OFFICER,)}
 
 
 def hex_view(value: bytes | None) -> str | None:
@@ -17,3 +23,9 @@ def hex_view(value: bytes | None) -> str | None:
 
 def pending_view(event: str, by: str, role: str) -> View:
     return {"event": event, "by": by, "role": role}
+
+
+def task_of(pending: View) -> Task:
+    """Convert an entry of `pending` to a task. Its role may name several, as in `customs or terminal`."""
+    roles = tuple(role for name in pending["role"].split(" or ") for role in _ROLES.get(name, (name,)))
+    return Task(pending["event"], pending["by"], roles)

@@ -151,6 +151,11 @@ SCHEMAS = {
     "replace": Schema(REPLACED, meaning="The exporting side replaces the certificate with another."),
 }
 
+WAITS = {
+    "issued": ("importing", ("recognise", "refuse")),
+    "suspended": ("importing", ("resume",)),
+}
+
 PHYTOSANITARY = plain_contract(
     Certificate,
     version=1,
@@ -162,4 +167,5 @@ PHYTOSANITARY = plain_contract(
     schemas=SCHEMAS,
     outcomes=range(500, 520),
     lapse=("lapsed", "its last day passed"),
+    waits=WAITS,
 )

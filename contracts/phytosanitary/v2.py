@@ -38,6 +38,7 @@ from comity.contracts.phytosanitary.v1 import (
     STATES,
     TRANSITIONS,
     USED,
+    WAITS,
     Certificate,
     issue,
 )
@@ -256,4 +257,5 @@ PHYTOSANITARY_2 = plain_contract(
     schemas=SCHEMAS_2,
     outcomes=PHYTOSANITARY.outcomes,
     lapse=("lapsed", "its last day passed"),
+    waits=WAITS,
 )

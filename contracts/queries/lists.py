@@ -4,14 +4,15 @@ A list has a sort order, and facets that a query can filter on. A record is inde
 participant id, the id for all terminals of an authority, or `ALL` for those who may see everything. So a page never has
 gaps caused by records that the reader may not see.
 
-The result depends only on the record (and on who lodged a movement's declarations, which never changes). Nothing hashed
-depends on it.
+The rows follow from the record and its contract's `Listing`, which may read other records. Nothing hashed depends on
+them. Declarations, movements and participants have lists with further facets; all other contracts share `records`.
 
     list           facets                                              order
     declarations   viewer, home, partner, status, recognition          longest unchanged first
     movements      viewer, state (for a party: open or over)           by MRN
     participants   viewer, role, whether it has flagged statements     by id
-    work           who must act, in which role, contract               longest waiting first
+    records        viewer, contract, category, state                   longest unchanged first
+    work           who must act, in which role, contract               urgent, with priority, longest waiting
     due            authority that has custody                          earliest deadline first
     trade          month, heading, home, partner, whether recognised   by time of lodging
 """
@@ -20,23 +21,23 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
-from functools import lru_cache
+from dataclasses import dataclass, fields
+from functools import cache, lru_cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
 from comity.contracts.declaration.record import ACCEPTED, CLEARED, RELEASED, UNDER_CONTROL, Declaration
 from comity.contracts.declaration.v3.net_mass import net_masses
-from comity.contracts.declaration.views import declaration_pending
 from comity.contracts.escort.record import DISCHARGED, REFUSED, Movement, active_terminal_authorities, movement_parties
-from comity.contracts.escort.views import movement_pending
-from comity.contracts.kernel.machine import DECLARANT, OFFICER, SYSTEM, TERMINAL, TRUCK
-from comity.contracts.kernel.plain_view import View
+from comity.contracts.kernel.machine import Contract
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.queries.work import LISTINGS, contract_of_type, work_of
 from comity.contracts.registry.record import Participant
 
 DECLARATIONS = "declarations"
 MOVEMENTS = "movements"
 PARTICIPANTS = "participants"
+RECORDS = "records"
 WORK = "work"
 DUE = "due"
 TRADE = "trade"
@@ -45,12 +46,13 @@ FACETS: dict[str, tuple[str, ...]] = {
     DECLARATIONS: ("viewer", "home", "partner", "status", "recognition"),
     MOVEMENTS: ("viewer", "state"),
     PARTICIPANTS: ("viewer", "role", "flagged"),
+    RECORDS: ("viewer", "contract", "category", "state"),
     WORK: ("by", "role", "contract"),
     DUE: ("custody",),
     TRADE: ("month", "heading", "home", "partner", "recognised"),
 }
 # Lists sorted by a number and then by record key. The others are sorted by key alone.
-NUMBERED = frozenset({DECLARATIONS, WORK, DUE, TRADE})
+NUMBERED = frozenset({DECLARATIONS, RECORDS, WORK, DUE, TRADE})
 # The viewer that stands for everyone who may see all records.
 ALL = "*"
 FLAGGED = ("flagged",)
@@ -61,16 +63,8 @@ HEADING_DIGITS = 4
 _DAY_S = 86_400
 _IN_TRADE = (ACCEPTED, UNDER_CONTROL, RELEASED, CLEARED)
 
-# Maps the `role` of a pending event in a view to participant roles.
-_WAITED_FOR = {
-    "customs": (OFFICER, SYSTEM),
-    "officer": (OFFICER,),
-    "terminal": (TERMINAL,),
-    "customs or terminal": (OFFICER, SYSTEM, TERMINAL),
-    "terminal or officer": (TERMINAL, OFFICER),
-    "truck": (TRUCK,),
-    "declarant": (DECLARANT,),
-}
+# In the work list, the rank is stored above the time in the sort number.
+_RANK_SHIFT = 56
 
 DeclarantOf = Callable[[str], str | None]
 
@@ -93,15 +87,20 @@ def phase_of(state: str) -> str:
     return OVER if state in (DISCHARGED, REFUSED) else OPEN
 
 
-def rows_of(record: Any, declarant_of: DeclarantOf) -> tuple[Row, ...]:
-    """Return a record's list rows in no particular order, or an empty tuple for other record types."""
+def rows_of(record: Any, declarant_of: DeclarantOf, working: WorkingSet | None = None) -> tuple[Row, ...]:
+    """Return a record's list rows in no particular order. `working` has the other records that listings may read."""
+    contract = contract_of_type(type(record))
+    if contract is None:
+        return ()
     if isinstance(record, Movement):
-        return tuple(dict.fromkeys(_movement_rows(record, declarant_of)))
-    if isinstance(record, Declaration):
-        return tuple(dict.fromkeys(_declaration_rows(record)))
-    if isinstance(record, Participant):
-        return tuple(Row(PARTICIPANTS, (ALL, role, *(FLAGGED if record.flagged else ("",)))) for role in record.roles)
-    return ()
+        rows = _movement_rows(record, declarant_of)
+    elif isinstance(record, Declaration):
+        rows = _declaration_rows(record)
+    elif isinstance(record, Participant):
+        rows = (Row(PARTICIPANTS, (ALL, role, *(FLAGGED if record.flagged else ("",)))) for role in record.roles)
+    else:
+        rows = _record_rows(contract, record)
+    return tuple(dict.fromkeys((*rows, *_work_rows(contract.name, record, working or WorkingSet({})))))
 
 
 def _number(value: int) -> bytes:
@@ -120,7 +119,6 @@ def _movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]
             yield Row(MOVEMENTS, (declarant, phase))
     for authority in active_terminal_authorities(record):
         yield Row(MOVEMENTS, (all_terminals(authority), phase))
-    yield from _work_rows("escort", record, record.since_ms, movement_pending(record))
     if record.deadline_s is not None:
         yield Row(DUE, (record.custody.authority,), _number(record.deadline_s * 1000))
 
@@ -130,20 +128,26 @@ def _declaration_rows(record: Declaration) -> Iterator[Row]:
     facets = (record.home, record.partner, record.status, record.recognition.state)
     for viewer in filter(None, (ALL, record.declarant, record.carrier)):
         yield Row(DECLARATIONS, (viewer, *facets), _number(since_ms))
-    yield from _work_rows("declaration", record, since_ms, declaration_pending(record))
     for share in shares_of(record):
         recognised = "" if share.recognised_g is None else RECOGNISED
         group = (share.month, share.heading, share.home, share.partner, recognised)
         yield Row(TRADE, group, _number(record.lodged_ms))
 
 
-def _work_rows(contract: str, record: Any, since_ms: int, waits: list[View]) -> Iterator[Row]:
-    for pending in waits:
-        # A released declaration is cleared when its goods have left: until then it waits for trucks, not for people.
-        if pending["event"] == "clear" and not (record.exits and not record.movements_open):
-            continue
-        for role in _WAITED_FOR.get(pending["role"], (pending["role"],)):
-            yield Row(WORK, (pending["by"], role, contract), _number(since_ms))
+def _record_rows(contract: Contract, record: Any) -> Iterator[Row]:
+    summary = LISTINGS[contract.name].summary(record)
+    for viewer in filter(None, (ALL, *contract.record.visible_to(record))):
+        yield Row(RECORDS, (viewer, contract.name, summary.category, summary.state), _number(summary.since_ms))
+
+
+def _work_rows(contract: str, record: Any, working: WorkingSet) -> Iterator[Row]:
+    work = work_of(contract, record, working)
+    if not work.tasks:
+        return
+    order = _number(work.rank << _RANK_SHIFT | LISTINGS[contract].summary(record).since_ms)
+    for task in work.tasks:
+        for role in task.roles:
+            yield Row(WORK, (task.by, role, contract), order)
 
 
 # Used instead of a heading for a goods list that has several.
@@ -183,28 +187,11 @@ def _month_of(day: int) -> str:
     return f"{datetime.datetime.fromtimestamp(day * _DAY_S, datetime.UTC):%Y-%m}"
 
 
-_MOVEMENT_ROW_INPUTS = attrgetter(
-    "state",
-    "since_ms",
-    "deadline_s",
-    "truck",
-    "truck_at_border_ms",
-    "gate_at_border_ms",
-    "departure_decision",
-    "destination_decision",
-    "by",
-    "custody",
-    "offer",
-    "acceptance",
-    "seals",
-    "incidents",
-    "former_trucks",
-    "plan.declarations",
-    "more.controls",
-    "more.sightings",
-    "more.gates",
-    "more.parted",
-)
+@cache
+def _inputs_getter(record_type: type) -> Callable[[Any], Any] | None:
+    contract = contract_of_type(record_type)
+    ignored = () if contract is None else LISTINGS[contract.name].ignores
+    return attrgetter(*(each.name for each in fields(record_type) if each.name not in ignored)) if ignored else None
 
 
 def row_inputs(record: Any) -> Any:
@@ -212,4 +199,5 @@ def row_inputs(record: Any) -> Any:
 
     A movement changes with every position report, but its rows rarely do.
     """
-    return _MOVEMENT_ROW_INPUTS(record) if isinstance(record, Movement) else None
+    getter = _inputs_getter(type(record))
+    return None if getter is None else getter(record)

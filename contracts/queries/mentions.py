@@ -4,7 +4,8 @@ The result depends only on the statement, and is derived from the payload schema
 `MENTIONED` counts, at any depth. So a new contract is searchable by its containers and seals without extra code.
 Nothing hashed depends on this.
 
-The registry and governance are not covered; search them by participant or proposal id.
+A record is also found by its subject, and by the text fields that its contract's listing names. The identifiers in
+payloads of the registry and governance are not covered.
 """
 
 from __future__ import annotations
@@ -25,6 +26,8 @@ from comity.contracts.kernel.identifiers import (
 )
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.schema import Schema, Type
+from comity.contracts.queries.search import TEXT
+from comity.contracts.queries.work import LISTINGS
 
 # The lookup kind of each identifier, by its parser.
 MENTIONED: dict[Callable[[str], object], str] = {
@@ -38,7 +41,10 @@ MENTIONED: dict[Callable[[str], object], str] = {
 }
 # An attachment of any kind, by hash. Anyone can sign a hash, so it belongs to the subject that named it first.
 BATCH = "batch"
-LOOKUP_KINDS = (*MENTIONED.values(), BATCH)
+# The subject of a record, unless it is one of the identifiers above; and a title or description.
+SUBJECT, NAME = "subject", "name"
+NAME_CHARS = 64
+LOOKUP_KINDS = (*MENTIONED.values(), BATCH, SUBJECT, NAME, TEXT)
 NOT_COVERED = ("registry", "governance")
 
 Mention = tuple[str, str]  # kind of identifier, its text
@@ -140,4 +146,17 @@ def mentions(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = 
         found.update(dict.fromkeys(take(payload)))
     for digest in attachment_references(kind, payload):
         found[BATCH, digest.hex()] = None
+    return found
+
+
+def search_terms(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = "") -> dict[Mention, None]:
+    """Return everything by which a statement's record can be found: its `mentions`, its subject and its names."""
+    found = mentions(kind, subject, payload, issuer)
+    contract = kind.partition(".")[0]
+    if contract not in _SUBJECTS:
+        found[SUBJECT, subject] = None
+    for field in LISTINGS[contract].names if contract in LISTINGS else ():
+        name = payload.get(field)
+        if type(name) is str and name:
+            found[NAME, name[:NAME_CHARS].replace("\x00", " ")] = None
     return found

@@ -11,21 +11,24 @@ Only the executing thread may call `additions` and `catch_up`. Any thread may ca
     index/at                                                     -> version, how many entries are covered
     index/m/ kind NUL identifier NUL first entry of the subject, record key   -> the last entry that mentions it
     index/m/ `batch` NUL hash NUL entry that names it, record key             -> the same entry
+    index/s/ fragment NUL kind NUL identifier NUL                -> nothing, see `contracts.queries.search`
     index/p/, index/d/                                           -> dwell times, see `nodes.execution.dwell_index`
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import islice
 from typing import Protocol
 
 import structlog
 
 from comity.api.proto.validator_pb2 import RecordState
+from comity.contracts.queries import search
 from comity.contracts.queries.dwell import Measurement
-from comity.contracts.queries.mentions import BATCH, mentions
+from comity.contracts.queries.mentions import BATCH, Mention, search_terms
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed, UnknownDurableState
@@ -36,10 +39,11 @@ from comity.nodes.execution._statement_results import read_results
 from comity.nodes.execution.dwell_index import DwellRange, dwell_writes, passages_in
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
-VERSION = 5
+VERSION = 6
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"
+FRAGMENT = b"index/s/"
 MAX_AT_BYTES = 64
 NUMBER_BYTES = 8
 # How much is indexed or deleted in one step. Blocks are executed between steps.
@@ -79,6 +83,9 @@ class LogIndex:
         self._chain = chain
         # Cache of the first entry of active subjects: a look-up in the chain costs as much as executing a statement.
         self._first_entries: dict[str, int] = {}
+        # Texts whose fragments are known to be stored: a crossing mentions the same ones many times.
+        self._searchable: set[Mention] = set()
+        self._becoming_searchable: set[Mention] = set()
         stored = store.get(AT)
         # None if the stored index is missing or of another version.
         self._covered = None if stored is None else _decode_at(stored)
@@ -108,6 +115,7 @@ class LogIndex:
         if not self.complete:
             return {}
         first = self._chain.size
+        self._becoming_searchable = set()
         writes = self._mentions(first, statements)
         writes.update(dwell_writes(self._store.get, first, statements, time_ms))
         writes[AT] = _encode_at(first + len(statements) + 1)
@@ -117,12 +125,16 @@ class LogIndex:
         """Record that a block of `count` statements has been written with its additions."""
         if self._covered == self._chain.size - count - 1:
             self._covered = self._chain.size
+            if len(self._searchable) >= SUBJECT_CACHE_SIZE:
+                self._searchable.clear()
+            self._searchable |= self._becoming_searchable
 
     def catch_up(self) -> bool:
         """Index the next slice, and return whether more remains. Raises StoreUnavailable, UnknownDurableState."""
         if self._covered is None:
             return self._delete_some()
         chain, at = self._chain, self._covered
+        self._becoming_searchable = set()
         if at >= chain.size:
             return False
         # Index complete blocks: a statement's time is in the block record that follows it.
@@ -178,7 +190,7 @@ class LogIndex:
         begun: dict[str, int] = {}
         for index, statement in enumerate(statements, first):
             begun.setdefault(statement.sub, index)
-            found = mentions(statement.kind, statement.sub, statement.payload, statement.iss)
+            found = search_terms(statement.kind, statement.sub, statement.payload, statement.iss)
             if not found:
                 continue
             since = self._first_entry(statement.sub, begun)
@@ -186,6 +198,10 @@ class LogIndex:
             for kind, text in found:
                 at = index if kind == BATCH else since
                 writes[_mention_key(kind, text, at, key)] = index.to_bytes(NUMBER_BYTES, "big")
+                if kind != BATCH and (kind, text) not in self._searchable:
+                    self._becoming_searchable.add((kind, text))
+                    for fragment in search.fragments(kind, text):
+                        writes[FRAGMENT + search.fragment_key(fragment, kind, text)] = b""
         return writes
 
     def _first_entry(self, sub: str, begun: Mapping[str, int]) -> int:
@@ -214,30 +230,45 @@ class LogIndex:
     ) -> tuple[list[LookupMatch], bool]:
         """Return a page of the records that mention an identifier, ordered by creation, and whether more follow.
 
-        Raises IndexIncomplete.
+        The kind `text` finds every identifier and name that contains a folded text. Raises IndexIncomplete.
         """
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)
+        if kind == search.TEXT:
+            matches = self._containing(text, after)
+        else:
+            matches = self._mentioning(kind, text, after, newest_first)
+        limit = min(limit, PAGE_MAX_FOUND)
+        found = list(islice(matches, limit + 1))
+        return found[:limit], len(found) > limit
+
+    def _containing(self, query: str, after: bytes) -> Iterator[LookupMatch]:
+        prefix = FRAGMENT + query[: search.FRAGMENT_CHARS].encode()
+        start, resume = prefix, b""
+        if after:
+            fragment, kind, text, resume = search.split_position(after)
+            start = FRAGMENT + search.fragment_key(fragment, kind, text)
+        for key, _ in self._store.iterate(start, prefix + b"\xff"):
+            head = key[len(FRAGMENT) :]
+            fragment, kind, text, _ = search.split_position(head)
+            if search.matching_fragment(query, kind, text) == fragment:
+                for match in self._mentioning(kind, text, resume if key == start else b"", True):
+                    yield replace(match, position=head + match.position)
+
+    def _mentioning(self, kind: str, text: str, after: bytes, newest_first: bool) -> Iterator[LookupMatch]:
         start = _identifier_prefix(kind, text)
         stop = start + b"\xff" * (NUMBER_BYTES + 1)
         prefix_bytes = len(start)
         if after:
             start, stop = (start, start + after) if newest_first else (start + after + b"\x00", stop)
-        limit = min(limit, PAGE_MAX_FOUND)
-        found: list[LookupMatch] = []
         for key, value in self._store.iterate(start, stop, reverse=newest_first):
-            if len(found) == limit:
-                return found, True
             position = key[prefix_bytes:]
-            found.append(
-                LookupMatch(
-                    key=position[NUMBER_BYTES:].decode(),
-                    first_entry=int.from_bytes(position[:NUMBER_BYTES], "big"),
-                    last_entry=int.from_bytes(value, "big"),
-                    position=position,
-                )
+            yield LookupMatch(
+                key=position[NUMBER_BYTES:].decode(),
+                first_entry=int.from_bytes(position[:NUMBER_BYTES], "big"),
+                last_entry=int.from_bytes(value, "big"),
+                position=position,
             )
-        return found, False
 
     def measured(
         self, post: str, first_day: int, last_day: int, size: int, utc_offset_min: int = 0

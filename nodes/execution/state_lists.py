@@ -17,6 +17,7 @@ Only the executing thread may call `additions`, `catch_up` and `list_waiting`. A
     listed/at                                              -> version, size of the log, the last record that was listed
     listed/r/ list NUL facet NUL ... order, record key     -> nothing
     listed/k/ record key                                   -> the rows of this record
+    listed/d/ state key NUL record key                     -> nothing: the record's rows depend on this key
     listed/w/ record key                                   -> nothing: marks a deferred record, whose rows are stale
     listed/s/ record key                                   -> what this declaration adds to the trade of its month
     listed/t/ month NUL heading NUL home NUL partner       -> the sums: declarations and grams, recognised ones, grams
@@ -29,11 +30,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from heapq import merge
 from itertools import chain as chained
-from itertools import islice
+from itertools import groupby, islice
 from typing import Any, cast
 
 from comity.contracts.catalogue import read_record
-from comity.contracts.kernel.working_set import cached_record
+from comity.contracts.kernel.working_set import WorkingSet, cached_record
 from comity.contracts.queries.lists import (
     FACETS,
     NUMBER_BYTES,
@@ -45,6 +46,7 @@ from comity.contracts.queries.lists import (
     shares_of,
 )
 from comity.contracts.queries.trade import TradeTotal, counts_of, group_of
+from comity.contracts.queries.work import LISTINGS, TrackedState
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse
@@ -53,16 +55,17 @@ from comity.nodes.execution.log_index import IndexIncomplete
 from comity.nodes.execution.record_index import RecordIndex
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 7
+VERSION = 8
 PREFIX = b"listed/"
 AT = PREFIX + b"at"
 ROW = PREFIX + b"r/"
 ROWS_OF = PREFIX + b"k/"
+DEPENDENCY = PREFIX + b"d/"
 WAITING = PREFIX + b"w/"
 SHARES_OF = PREFIX + b"s/"
 TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
-LISTED_PREFIXES = ("declaration/", "escort/", "registry/")
+LISTED_PREFIXES = tuple(sorted(f"{name}/" for name in LISTINGS))
 SLICE_RECORDS = 200
 # A block that changes this many listed records is large. A small block also lists this many deferred records.
 LARGE_BLOCK_RECORDS = 8
@@ -74,7 +77,7 @@ PAGE_MAX_LISTED = 500
 COUNT_MAX = 10_000
 RECORD_CACHE_SIZE = 8_192
 DECLARANT_CACHE_SIZE = 16_384
-MAX_ROWS_BYTES = 64 * 1024
+MAX_ROWS_BYTES = 1024 * 1024
 _NUL = b"\x00"
 
 
@@ -105,6 +108,11 @@ class StateLists:
         self._waiting = OrderedDict.fromkeys(
             key[len(WAITING) :].decode() for key, _ in store.iterate(WAITING, WAITING + b"\xff")
         )
+        # The records whose rows depend on each state key. Only records that wait for somebody have dependencies.
+        self._dependents: dict[str, set[str]] = {}
+        self._new_dependencies: dict[bytes, bool] = {}
+        for row, _ in store.iterate(DEPENDENCY, DEPENDENCY + b"\xff"):
+            self._set_dependency(row, True)
         # For the write in progress: the records that it defers, and those that it lists.
         self._deferring: Sequence[str] = ()
         self._listed: Sequence[str] = ()
@@ -131,8 +139,11 @@ class StateLists:
         self._begin()
         self._blocks += 1
         writes: dict[bytes, bytes | None] = {AT: _encode_at(size, self._after)}
-        keys = [key for key in changes if key.startswith(LISTED_PREFIXES)]
-        unchanged = (key for key in self._waiting if key not in changes)
+        affected = {key for read in changes.keys() & self._dependents.keys() for key in self._dependents[read]}
+        for key in affected:
+            self._rows.pop(key, None)
+        keys = [key for key in changes if key.startswith(LISTED_PREFIXES)] + sorted(affected - changes.keys())
+        unchanged = (key for key in self._waiting if key not in changes and key not in affected)
         if len(keys) < LARGE_BLOCK_RECORDS or self._blocks <= self._eager_until_block:
             self._list(writes, [*keys, *islice(unchanged, LARGE_BLOCK_RECORDS)], changes)
             return writes
@@ -156,6 +167,17 @@ class StateLists:
     def _begin(self) -> None:
         """Reset the state of the write in progress, which a failed write may have left behind."""
         self._changed, self._deferring, self._listed = {}, (), ()
+        self._new_dependencies = {}
+
+    def _set_dependency(self, row: bytes, exists: bool) -> None:
+        read, _, key = row[len(DEPENDENCY) :].decode().rpartition("\x00")
+        dependents = self._dependents.setdefault(read, set())
+        if exists:
+            dependents.add(key)
+        else:
+            dependents.discard(key)
+        if not dependents:
+            del self._dependents[read]
 
     def _list(
         self, writes: dict[bytes, bytes | None], keys: Sequence[str], changes: Mapping[str, bytes | None]
@@ -173,6 +195,8 @@ class StateLists:
             self._waiting.move_to_end(key)
         for key in self._listed:
             self._waiting.pop(key, None)
+        for row, exists in self._new_dependencies.items():
+            self._set_dependency(row, exists)
         if len(self._rows) + len(self._changed) > RECORD_CACHE_SIZE:
             self._rows.clear()
         self._rows.update(self._changed)
@@ -190,15 +214,18 @@ class StateLists:
         if known is not None and decides is not None and known[0] == decides:
             return
         before = known[1] if known is not None else self._stored_rows(key)
-        rows = rows_of(record, lambda ucr: self._declarant(ucr, changes))
-        after = tuple(sorted([_row_key(row, key) for row in rows]))
+        state = TrackedState(lambda read: changes[read] if read in changes else self._chain.state.get(read))
+        rows = rows_of(record, lambda ucr: self._declarant(ucr, changes), WorkingSet(state))
+        dependencies = [DEPENDENCY + f"{read}\x00{key}".encode() for read in state.read]
+        after = tuple(sorted([_row_key(row, key) for row in rows] + dependencies))
         self._changed[key] = (decides, after)
         if after == before:
             return
-        for row in set(before).difference(after):
-            writes[row] = None
-        for row in set(after).difference(before):
-            writes[row] = b""
+        for row in set(before).symmetric_difference(after):
+            exists = row in after
+            writes[row] = b"" if exists else None
+            if row.startswith(DEPENDENCY):
+                self._new_dependencies[row] = exists
         writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
     def _add_up(self, writes: dict[bytes, bytes | None], key: str, record: Any) -> None:
@@ -279,10 +306,11 @@ class StateLists:
         return found, False
 
     def count(self, name: str, facets: Sequence[Sequence[str]], count_to: int) -> int:
-        """Count the rows of a list, stopping at `count_to`. Raises IndexIncomplete, Misuse."""
+        """Count the records of a list, stopping at `count_to`. Raises IndexIncomplete, Misuse."""
         groups = self._checked_groups(name, facets)
-        rows = chained.from_iterable(self._rows_in(group, b"", False) for group in groups)
-        return sum(1 for _ in islice(rows, min(count_to, COUNT_MAX)))
+        # A record that matches in more than one group has the same position in each.
+        records = groupby(merge(*(self._rows_in(group, b"", False) for group in groups)))
+        return sum(1 for _ in islice(records, min(count_to, COUNT_MAX)))
 
     def trade(self, first_month: str, last_month: str) -> list[TradeTotal]:
         """Return the trade totals of these months (as `2026-12`), by month, heading and sides. Raises

@@ -19,8 +19,11 @@ from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
 from comity.contracts.catalogue import read_record
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.queries import search
 from comity.contracts.queries.lists import rows_of
 from comity.contracts.queries.mentions import BATCH, mentions
+from comity.contracts.queries.work import LISTINGS
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import Statement, parse_statement, sign_statement
@@ -339,6 +342,14 @@ class FakeValidator(service.ValidatorServicer):
         mentioned = self.ledger.mentioned.get((request.kind, request.identifier), [])
         rows = [(f"{number:08}".encode(), key) for number, key in enumerate(mentioned)]
         rows = [row for row in reversed(rows) if not request.after or row[0] < request.after]
+        if request.kind == search.TEXT:
+            rows = sorted(
+                (search.fragment_key(fragment, *mention) + f"{number:08}".encode(), key)
+                for mention, keys in self.ledger.mentioned.items()
+                if (fragment := search.matching_fragment(request.identifier, *mention))
+                for number, key in enumerate(reversed(keys))
+            )
+            rows = [row for row in rows if row[0] > request.after]
         page = rows[: request.limit]
         found = [wire.FoundRecord(key=key, first_entry=1, last_entry=2, position=position) for position, key in page]
         return wire.FindReply(found=found, more=len(rows) > len(page), size=self.size, complete=True)
@@ -367,8 +378,12 @@ class FakeValidator(service.ValidatorServicer):
             {
                 (row.order + key.encode(), key)
                 for key, raw in self.ledger.records.items()
-                if key.startswith(("declaration/", "escort/", "registry/"))
-                for row in rows_of(read_record(key.partition("/")[0], raw)[1], self.ledger.declarant_of)
+                if key.partition("/")[0] in LISTINGS
+                for row in rows_of(
+                    read_record(key.partition("/")[0], raw)[1],
+                    self.ledger.declarant_of,
+                    WorkingSet(self.ledger.records),
+                )
                 if row.list == request.list
                 and all(not values or facet in values for facet, values in zip(row.facets, wanted, strict=True))
             },

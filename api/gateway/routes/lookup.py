@@ -1,4 +1,4 @@
-"""Look-up over HTTP: finds the declarations and movements that any identifier belongs to."""
+"""Look-up over HTTP: finds the records that an identifier belongs to."""
 
 from __future__ import annotations
 
@@ -39,6 +39,9 @@ _EXAMPLE = {
             "since_ms": 1_795_000_720_000,
             "first_entry": 4690,
             "last_entry": 4702,
+            "vehicle": "fleet/BKT-0001",
+            "title": "",
+            "category": "",
             "identifiers": {
                 "mrn": EXAMPLE_MRN,
                 "declarations": [{"ucr": EXAMPLE_UCR, "version": 1, "numbers": {"KZ": "55301/221126/0000123"}}],
@@ -61,7 +64,7 @@ def _identifier_query(description: str) -> object:
 @router.get(
     "/v1/lookup",
     operation_id="lookUp",
-    summary="Find declarations and movements by any identifier",
+    summary="Find records by any identifier, or by a part of one",
     description=(
         "Name the kind of the identifier, or give it as `q`, and the gateway guesses the kind from its "
         "form. You get the whole history, newest first: for a container, each of its crossings. You get "
@@ -82,7 +85,11 @@ async def get_lookup(
     caller: CallerDep,
     q: Annotated[
         str,
-        _identifier_query("Any of the identifiers below. The kind is guessed, and spaces and letter case are ignored."),
+        _identifier_query(
+            "Any of the identifiers below, or the id of any record. If nothing matches exactly, it is searched as a "
+            "part (three characters or more) of an identifier, a participant's description or a title. Case, spaces, "
+            "punctuation and look-alike letters are ignored."
+        ),
     ] = "",
     ucr: Annotated[str, _identifier_query("Unique consignment reference.")] = "",
     number: Annotated[str, _identifier_query("Declaration number of any country.")] = "",

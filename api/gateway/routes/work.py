@@ -13,6 +13,7 @@ from typing import Annotated, Any, Literal
 from fastapi import APIRouter, Path, Query
 from fastapi.responses import Response
 
+from comity.api.gateway._summaries import describe, visible_to
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import COUNT_LIMIT
@@ -38,6 +39,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
 from comity.contracts.queries.lists import DECLARATIONS, RECOGNISED, TRADE, WORK
 from comity.contracts.queries.trade import MONTH
+from comity.contracts.queries.work import LISTINGS
 from comity.ledger.cbor import decode
 
 Status = Literal[
@@ -63,14 +65,26 @@ _POSSIBLE = {
 }
 _COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
 _MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
-_WORK = {
+_TASK = {"event": "resume or abort", "by": "kz-kgd", "roles": ["customs.officer"], "reason": "", "urgent": False}
+_DESCRIBED = {
     "key": f"escort/{EXAMPLE_MRN}",
     "contract": "escort",
     "subject": EXAMPLE_MRN,
     "since_ms": 1_795_312_800_123,
+    "summary": {
+        "state": "held",
+        "since_ms": 1_795_312_800_123,
+        "began_ms": 1_795_312_000_000,
+        "title": "",
+        "category": "",
+        "vehicle": "fleet/BKT-0001",
+    },
+    "tasks": [{**_TASK, "mine": True}],
+    "urgent": False,
+    "priority": None,
     "record": _MOVEMENT,
-    "possible": [_POSSIBLE],
 }
+_WORK = {**_DESCRIBED, "possible": [_POSSIBLE]}
 _LISTED = problems("bad_request", "bad_cursor", *AUTHENTICATION, "validators_unreachable", "index_incomplete")
 ContractInPath = Annotated[
     str, Path(max_length=MAX_CONTRACT_CHARS, description=f"One of {', '.join(CONTRACT_NAMES)}.", examples=["escort"])
@@ -153,11 +167,12 @@ async def list_declarations(
 @router.get(
     "/v1/work",
     operation_id="getWork",
-    summary="What the caller must decide or do, the oldest first",
+    summary="What the caller must decide or do, in the order to serve it",
     description=(
         "The records for which the caller must take the next step, by its authority and roles. An officer "
         "gets trucks and documents that wait; a terminal gets what it must weigh or read. `possible` lists "
-        "what the caller may sign about each record now. It follows from the contracts in force."
+        "what the caller may sign about each record now. Urgent records come first, then those with "
+        "`priority`, such as a trusted trader's, then those that have waited longest."
     ),
     response_model=WorkPage,
     responses={200: example({"work": [_WORK], "next": "M6hTTl1L5hplc2NvcnQv"}), **_LISTED},
@@ -166,32 +181,27 @@ async def get_work(
     gateway: GatewayDep,
     caller: CallerDep,
     contract: Annotated[
-        Literal["escort", "declaration"] | None, Query(description="Only records of this contract.")
+        str | None, Query(max_length=MAX_CONTRACT_CHARS, description="Only records of this contract.")
     ] = None,
     cursor: Cursor = None,
     limit: Limit = None,
 ) -> Response:
     limit = page_size(gateway, limit)
-    filters = "\n".join((gateway.config.origin, caller.id, WORK, str(contract), *sorted(caller.roles)))
+    if contract is not None and contract not in LISTINGS:
+        raise Problem("bad_request", f"contract: expected one of {', '.join(LISTINGS)}, got {contract!r}")
+    filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", str(contract), *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
-    facets = ((caller.authority, caller.id), tuple(sorted(caller.roles)), (contract,) if contract else ())
-    page = await listed_records(gateway, WORK, facets, after, limit)
+    page = await listed_records(gateway, WORK, _work_facets(caller, contract), after, limit)
+    found = await visible_to(gateway, caller, page.found)
     actions = await _AllowedActions.of(gateway, caller)
-    work = []
-    for key, record, view in page.found:
-        name, _, subject = key.partition("/")
-        since_ms = max(record.since_ms, view.get("recognition", {}).get("since", {}).get("time_ms") or 0)
-        work.append(
-            {
-                "key": key,
-                "contract": name,
-                "subject": subject,
-                "since_ms": since_ms,
-                "record": view,
-                "possible": actions.possible(name, record),
-            }
-        )
+    work = await describe(gateway, caller, found)
+    for item, (_, record, _) in zip(work, found, strict=True):
+        item["possible"] = actions.possible(item["contract"], record)
     return list_response("work", work, page.next, filters, gateway.cursors)
+
+
+def _work_facets(caller: Principal, contract: str | None) -> tuple[tuple[str, ...], ...]:
+    return (caller.authority, caller.id), tuple(sorted(caller.roles)), (contract,) if contract else ()
 
 
 @router.get(

@@ -25,6 +25,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, cast
 
+from comity.contracts.declaration.listing import LISTING
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS, private_fields_fault
 from comity.contracts.declaration.record import (
     ACCEPTED,
@@ -561,6 +562,7 @@ DECLARATION = Contract(
     version=1,
     title="One electronic declaration, and the other side's recognition of it",
     subject=Subject(parse_ucr, "UCR"),
+    listing=LISTING,
     record=RecordType(
         Declaration, declaration_key, decode_declaration, load_declaration, declaration_view, _visible_to
     ),

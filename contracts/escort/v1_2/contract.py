@@ -30,6 +30,7 @@ from dataclasses import replace
 from typing import Any
 
 from comity.contracts.escort.incidents import INCIDENTS_2
+from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -343,6 +344,7 @@ def _escort(version: int, transitions: Transitions) -> Contract:
         version=version,
         title="The unmanned escort of goods and its handover at the border",
         subject=Subject(parse_mrn, "MRN"),
+        listing=LISTING,
         record=RecordType(Movement, movement_key, decode_movement, load_movement, movement_view, movement_parties),
         machines=(
             Machine(

@@ -33,6 +33,7 @@ from comity.contracts.governance.changes import (
     take_effect,
     topics_of,
 )
+from comity.contracts.governance.listing import LISTING
 from comity.contracts.governance.payloads import SCHEMAS, SCHEMAS_3, parse_proposal_id
 from comity.contracts.governance.record import (
     APPROVED,
@@ -418,6 +419,7 @@ GOVERNANCE = Contract(
     version=1,
     title="Changes that both authorities must sign: parameters, contracts, keys, legal bases and membership",
     subject=Subject(parse_proposal_id, "proposal id"),
+    listing=LISTING,
     record=RecordType(
         Proposal, proposal_key, decode_proposal, load_proposal, proposal_view, lambda proposal: frozenset()
     ),

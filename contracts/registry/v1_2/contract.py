@@ -36,6 +36,7 @@ from comity.contracts.kernel.machine import (
 )
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.envelope_keys import EnvelopeKeys, envelope_keys_key, load_envelope_keys
+from comity.contracts.registry.listing import LISTING
 from comity.contracts.registry.payloads import SCHEMAS
 from comity.contracts.registry.record import (
     ACTIVE,
@@ -357,6 +358,7 @@ def _registry(version: int, participants: Transitions) -> Contract:
         version=version,
         title="Who may sign, with which key, in which roles",
         subject=Subject(parse_participant_id, "participant id"),
+        listing=LISTING,
         record=RecordType(
             Participant,
             participant_key,

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -17,7 +17,8 @@ from typing import Any, NamedTuple
 from comity.api.gateway.lookup import LookupPosition, look_up, parse_queries
 from comity.api.gateway.viewers import Principal, Viewers
 from comity.api.problems import Problem
-from comity.contracts.queries.mentions import Mention, mentions
+from comity.contracts.queries import search
+from comity.contracts.queries.mentions import Mention, search_terms
 from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.audit.state import ScratchStore, SpillingCache
 from comity.ledger.statement import Statement, parse_statement
@@ -56,6 +57,7 @@ class ArchiveLookup:
         self._state = state
         self._first_entries = first_entries
         self._mentioning: dict[str, dict[Mention, list[ArchiveMatch]]] = {}
+        self._containing: dict[str, list[ArchiveMatch]] = {}
 
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
         """Yield every record that an identifier belongs to, newest first. Without `kind`, the kind is detected."""
@@ -79,21 +81,37 @@ class ArchiveLookup:
         return self._state.get(key)
 
     def page(self, kind: str, identifier: str, after: bytes, limit: int) -> ArchiveMatchPage:
+        if kind == search.TEXT:
+            return self._page_of_parts(identifier, after, limit)
         if identifier not in self._mentioning:
-            self._mentioning[identifier] = self._mentions_of(identifier)
+            self._mentioning[identifier] = self._mentions_of(identifier.encode(), lambda each: each[1] == identifier)
         rows = self._mentioning[identifier].get((kind, identifier), [])
         end = bisect_left(rows, after, key=lambda row: row.position) if after else len(rows)
         begin = max(0, end - limit)
         return ArchiveMatchPage(rows[begin:end][::-1], begin > 0, self._state.size)
 
+    def _page_of_parts(self, query: str, after: bytes, limit: int) -> ArchiveMatchPage:
+        """Return a page of the records with an identifier or name that contains a folded text."""
+        if query not in self._containing:
+            found = self._mentions_of(b"", lambda each: search.matching_fragment(query, *each) is not None)
+            by_key = {
+                search.fragment_key(search.matching_fragment(query, *each) or "", *each): rows
+                for each, rows in found.items()
+            }
+            self._containing[query] = [
+                row._replace(position=key + row.position) for key in sorted(by_key) for row in reversed(by_key[key])
+            ]
+        rows = self._containing[query]
+        begin = [row.position for row in rows].index(after) + 1 if after else 0
+        return ArchiveMatchPage(rows[begin : begin + limit], begin + limit < len(rows), self._state.size)
+
     def _row(self, key: str, last_entry: int) -> ArchiveMatch:
         first = self._first_entries.get(key.partition("/")[2].encode()) or b""
         return ArchiveMatch(first + key.encode(), key, int.from_bytes(first, "big"), last_entry)
 
-    def _mentions_of(self, text: str) -> dict[Mention, list[ArchiveMatch]]:
-        """Return the records whose statements mention this text, by kind of identifier, oldest first."""
+    def _mentions_of(self, encoded: bytes, wanted: Callable[[Mention], bool]) -> dict[Mention, list[ArchiveMatch]]:
+        """Return the records of each wanted identifier, oldest first. Only entries containing `encoded` are read."""
         found: dict[Mention, dict[str, int]] = {}
-        encoded = text.encode()  # the bytes that a statement would contain
 
         def look(entries: Iterable[bytes], size: int) -> None:
             for index, raw in enumerate(entries):
@@ -101,8 +119,8 @@ class ArchiveLookup:
                     continue
                 statement = parse_statement(raw)
                 key = f"{statement.kind.partition('.')[0]}/{statement.sub}"
-                for each in mentions(statement.kind, statement.sub, statement.payload, statement.iss):
-                    if each[1] == text:
+                for each in search_terms(statement.kind, statement.sub, statement.payload, statement.iss):
+                    if wanted(each):
                         found.setdefault(each, {})[key] = index
 
         read_archive(self._directory, self._policy_path, None, look)

@@ -78,9 +78,9 @@ def find(
     """Find the declarations and movements that IDENTIFIER belongs to, newest first.
 
     IDENTIFIER is a UCR, a declaration number of either country, an MRN, a container, a seal, a vehicle (CC/PLATE or
-    fleet/ID) or a participant. Through a gateway, the command finds only what your participant (--as) may see. In an
-    archive it finds everything: it first compares every entry with the checkpoint that both authorities cosigned, and
-    re-executes every block.
+    fleet/ID), a participant, or a part of one. Through a gateway, the command finds only what your participant (--as)
+    may see. In an archive it finds everything: it first compares every entry with the checkpoint that both
+    authorities cosigned, and re-executes every block.
 
     Exit status: 0 found; 1 nothing that you may see was found, the gateway refused, or the archive is invalid; 2 usage
     error; 3 the gateway or a file is unavailable.

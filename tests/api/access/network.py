@@ -25,7 +25,7 @@ from comity.api.gateway.http import create_app
 from comity.api.gateway.reference_tables import read_tables
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.proto import validator_pb2 as wire
-from comity.contracts.queries.mentions import mentions
+from comity.contracts.queries.mentions import search_terms
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement
 from tests.api import tales
@@ -56,7 +56,7 @@ def ledger_of(story: Story[RealLedger]) -> FakeLedger:
         statement = parse_statement(raw)
         served.by_id[statement.id] = index
         key = f"{statement.kind.partition('.')[0]}/{statement.sub}"
-        for mention in mentions(statement.kind, statement.sub, statement.payload, statement.iss):
+        for mention in search_terms(statement.kind, statement.sub, statement.payload, statement.iss):
             found = served.mentioned.setdefault(mention, [])
             if key not in found:
                 found.append(key)

@@ -114,6 +114,7 @@ def _of_records() -> Iterator[Question]:
     yield Question(f"/v1/participants/{s.DECLARANT}/status-proof")
     for contract, subject in (("declaration", s.UCR), ("escort", s.MRN), ("registry", s.DECLARANT)):
         yield Question(f"/v1/records/{contract}/{subject}", f"of `{contract}`")
+        yield Question(f"/v1/view/{contract}/{subject}", f"of `{contract}`")
     yield Question(f"/v1/possible/declaration/{s.UCR}", "of `declaration`")
 
 
@@ -122,6 +123,10 @@ def _of_lists() -> Iterator[Question]:
     yield Question("/v1/movements", found=_listed("movements", "mrn"))
     yield Question("/v1/participants", found=_listed("participants", "id"))
     yield Question("/v1/work", found=_listed("work", "key"))
+    yield Question("/v1/records/escort", "of `escort`", found=_listed("records", "key"))
+    yield Question("/v1/counts")
+    yield Question("/v1/counts/declaration")
+    yield Question(f"/v1/lookup?q={s.MRN[-6:]}", "by a part of an MRN", found=_listed("found", "key"))
     yield Question("/v1/possible/escort", "of what may be begun", found=_listed("possible", "kind"))
     yield Question(f"/v1/lookup?ucr={s.UCR}", "by a UCR", found=_numbers)
     yield Question(f"/v1/lookup?number={c.make_kz_number(1)}", "by a national number", found=_numbers)

@@ -8,9 +8,11 @@ from typing import Any
 from comity.contracts.catalogue import read_record
 from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.queries.lists import (
     rows_of,
 )
+from comity.contracts.queries.work import LISTINGS
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store
 from comity.nodes.execution.record_index import RecordIndex
@@ -78,8 +80,8 @@ class Book(RealLedger):
 
         places = set()
         for key, raw in state.items():
-            if key.startswith(("declaration/", "escort/", "registry/")):
-                for row in rows_of(read_record(key.partition("/")[0], raw)[1], declarant_of):
+            if key.partition("/")[0] in LISTINGS:
+                for row in rows_of(read_record(key.partition("/")[0], raw)[1], declarant_of, WorkingSet(state)):
                     if row.list == name and all(
                         not any_of or facet in any_of for facet, any_of in zip(row.facets, facets, strict=True)
                     ):

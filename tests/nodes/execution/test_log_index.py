@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from comity.contracts.queries.search import fold, split_position
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Batch, MemoryStore, StoreUnavailable
@@ -64,6 +65,51 @@ def test_every_identifier_leads_to_its_records_newest_first(kind: str, text: str
     a_crossing(ledger)
     assert ledger.find(kind, text) == keys
     assert ledger.find(kind, text, newest_first=False) == keys[::-1]
+
+
+@pytest.mark.parametrize(
+    ("typed", "mention"),
+    [
+        ("新G12345", ("vehicle", "CN/新G12345")),
+        ("新g·12345", ("vehicle", "CN/新G12345")),
+        ("２３４", ("vehicle", "CN/新G12345")),
+        ("BKT-0001", ("vehicle", "fleet/BKT-0001")),
+        ("вкт ооо1", ("vehicle", "fleet/BKT-0001")),
+        ("123 авс 02", ("vehicle", "KZ/123ABC02")),
+        ("kz123abc", ("vehicle", "KZ/123ABC02")),
+        ("hs 1033 4831", ("seal", "HS10334831")),
+        ("0334", ("seal", "HS10334831")),
+        ("3054383", ("container", BOX)),
+        ("officer-7", ("subject", "kz-kgd/officer-7")),
+        ("нурланова", ("name", "Әлия Нурланова, 塔城海关")),
+        ("海关", ("name", "Әлия Нурланова, 塔城海关")),
+    ],
+)
+def test_a_text_is_found_as_people_type_it(typed: str, mention: tuple[str, str]) -> None:
+    ledger = Ledger()
+    a_crossing(ledger)
+    ledger.append(
+        ("escort.incident", MRNS[1], {"code": "vehicle_changed", "vehicle": "CN/新G12345"}),
+        ("escort.seal", MRNS[1], {"seals": [{"id": "HS10334831"}]}),
+        ("registry.enrol", "kz-kgd/officer-7", {"description": "Әлия Нурланова, 塔城海关"}),
+    )
+    found, _ = ledger.index.find("text", fold(typed), limit=50)
+    assert {split_position(each.position)[1:3] for each in found} == {mention}
+    assert [each.key for each in found] == ledger.find(*mention)
+
+
+def test_matches_of_a_part_come_in_pages_without_gap_or_repetition() -> None:
+    ledger = Ledger()
+    mrns = [f"26KZ{number:014}" for number in range(12)]
+    # The part occurs twice in each seal, and each seal is named by four movements.
+    seals = [{"seals": [{"id": f"XYZ{number % 3}XYZ"}]} for number in range(12)]
+    ledger.append(*(("escort.seal", mrn, payload) for mrn, payload in zip(mrns, seals, strict=True)))
+    keys, after, more = [], b"", True
+    while more:
+        found, more = ledger.index.find("text", "XYZ", limit=3, after=after)
+        keys += [each.key for each in found]
+        after = found[-1].position
+    assert sorted(keys) == [f"escort/{mrn}" for mrn in mrns]
 
 
 def test_a_result_has_the_first_entry_of_its_record_and_the_last_mention() -> None:
@@ -144,6 +190,8 @@ def dumb(chain: Chain) -> dict[tuple[str, str], list[str]]:
         names = []
         if entry.kind == "declaration.lodge":
             names += [("ucr", entry.sub), ("participant", entry.iss)]
+        if entry.kind == "registry.enrol":
+            names.append(("subject", entry.sub))
         if entry.kind == "escort.plan":
             names.append(("mrn", entry.sub))
             names += [("ucr", ucr) for ucr in payload["declarations"]]

@@ -1,0 +1,26 @@
+"""How declarations are listed, and who must act on them next."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.declaration.views import declaration_pending
+from comity.contracts.kernel.listing import Listing, Summary, Task
+from comity.contracts.kernel.plain_view import task_of
+from comity.contracts.kernel.working_set import WorkingSet
+
+
+def _summary(record: Declaration) -> Summary:
+    return Summary(record.status, max(record.since_ms, record.recognition.since_ms), record.lodged_ms)
+
+
+def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
+    # A released declaration is cleared when its goods have left: until then it waits for trucks, not for people.
+    goods_have_left = bool(record.exits) and not record.movements_open
+    for pending in declaration_pending(record):
+        if pending["event"] != "clear" or goods_have_left:
+            yield task_of(pending)
+
+
+LISTING = Listing(_summary, _tasks)

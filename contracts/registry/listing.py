@@ -1,0 +1,15 @@
+"""How participants are listed and found."""
+
+from __future__ import annotations
+
+from comity.contracts.kernel.listing import Listing, Summary
+from comity.contracts.registry.record import Participant
+
+
+def _summary(record: Participant) -> Summary:
+    """Summarise a participant. Its state is that of its newest key."""
+    key = record.keys[-1]
+    return Summary(key.state, key.since_ms, record.enrolled_ms, record.description or "", record.roles[0])
+
+
+LISTING = Listing(_summary, names=("description",))
