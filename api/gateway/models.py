@@ -420,7 +420,7 @@ class Work(DescribedRecord):
 
 
 class WorkPage(Model):
-    """A page of records that need an action by the caller, in the order to serve them. Follow `next` until it is null."""
+    """A page of the caller's work, in the order to serve it. Follow `next` until it is null."""
 
     work: list[Work]
     next: str | None

@@ -57,7 +57,7 @@ _VIEW = {
     "contract_title": "The unmanned escort of goods and its handover at the border",
     "state_meaning": "stopped until an officer decides",
     "history": [_STATEMENT],
-    "history_next": None,
+    "history_next": 4702,
     "possible": [],
 }
 
@@ -101,7 +101,11 @@ def _list_query(
         "sorted by id, descending. A page may be short or empty although `next` says that there are more."
     ),
     response_model=RecordPage,
-    responses={200: example({"records": [_DESCRIBED], "next": None}), **_PROBLEMS, **problems("bad_cursor")},
+    responses={
+        200: example({"records": [_DESCRIBED], "next": "M6hTTl1L5hplc2NvcnQv"}),
+        **_PROBLEMS,
+        **problems("bad_cursor"),
+    },
 )
 async def list_records(
     contract: ContractInPath,

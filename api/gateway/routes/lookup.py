@@ -114,8 +114,9 @@ async def get_lookup(
         LookupPosition() if cursor is None else LookupPosition.decode(decode_cursor(cursor, filters, gateway.cursors))
     )
     page = await look_up(gateway.pool, gateway.access, caller, questions, start, page_size(gateway, limit))
+    identified = [each for each in questions if each.kind in INDEX_KINDS.values()]
     document = {
-        "looked_for": [each.document() for each in questions],
+        "looked_for": [each.document() for each in identified or questions[-1:]],
         "found": page.found,
         "next": None if page.next is None else encode_cursor(page.next.encode(), filters, gateway.cursors),
         "size": page.size,

@@ -81,7 +81,7 @@ _DESCRIBED = {
     },
     "tasks": [{**_TASK, "mine": True}],
     "urgent": False,
-    "priority": None,
+    "priority": "trusted trader",
     "record": _MOVEMENT,
 }
 _WORK = {**_DESCRIBED, "possible": [_POSSIBLE]}

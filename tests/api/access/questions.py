@@ -122,7 +122,8 @@ def _of_lists() -> Iterator[Question]:
     yield Question("/v1/declarations", found=_listed("declarations", "ucr"))
     yield Question("/v1/movements", found=_listed("movements", "mrn"))
     yield Question("/v1/participants", found=_listed("participants", "id"))
-    yield Question("/v1/work", found=_listed("work", "key"))
+    for contract in ("escort", "governance"):
+        yield Question(f"/v1/work?contract={contract}", f"of `{contract}`", found=_listed("work", "key"))
     yield Question("/v1/records/escort", "of `escort`", found=_listed("records", "key"))
     yield Question("/v1/counts")
     yield Question("/v1/counts/declaration")
