@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import subprocess
+import sys
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
@@ -26,3 +28,9 @@ def test_quotations_on_the_page_match_their_source_files() -> None:
     assert len(quoted) == 2
     for text, source in zip(quoted, sources, strict=True):
         assert text in source
+
+
+def test_a_new_contract_gets_queue_search_and_view_with_no_other_file_changed(tmp_path: Path) -> None:
+    command = [sys.executable, "-m", "tests.contracts.new_contract_scenario", str(tmp_path)]
+    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stderr

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from comity.contracts.catalogue import read_record
@@ -26,10 +26,10 @@ Facets = Sequence[Sequence[str]]
 class Book(RealLedger):
     """A ledger and its list indexes. Each block is executed and written as in a validator."""
 
-    def __init__(self) -> None:
+    def __init__(self, contracts: Mapping[str, int] | None = None) -> None:
         self.listing = True
         self.store: Store | None = None
-        super().__init__()
+        super().__init__(contracts=contracts)
 
     def _open(self) -> None:
         self.store = self.chain._store
