@@ -3,6 +3,7 @@
 Guarantees:
 - Control characters and bidirectional overrides are printed as escape codes (`ledger.safe_text`), and so are characters
   that the terminal cannot encode. A requested document is written unchanged.
+- Passwords in URLs are masked on standard error (`api.runtime._redaction`).
 - If the reader closes the pipe, as `grep -q` does, the exit status stays the same.
 - If the output cannot be written, for example on a full disk, the command exits with the status *unavailable*.
 
@@ -22,6 +23,7 @@ from typing import Any, TextIO
 
 import click
 
+from comity.api.runtime._redaction import redact
 from comity.ledger.safe_text import escape_controls
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
@@ -83,7 +85,8 @@ class EscapingStream:
         return _GuardedStream(self.unfiltered.buffer, holds_result=self._holds_result)
 
     def write(self, text: str) -> int:
-        self._guarded.write(escape_controls(text, ALLOWED_CONTROL_CHARACTERS))
+        shown = text if self._holds_result else redact(text)
+        self._guarded.write(escape_controls(shown, ALLOWED_CONTROL_CHARACTERS))
         return len(text)
 
     def flush(self) -> None:

@@ -131,7 +131,12 @@ class Gateway:
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)
         self.metrics = GatewayMetrics(
-            pool, store, self.endings, lambda: self.access.unbound_taken, self.erasing.open_requests
+            pool,
+            store,
+            self.endings,
+            lambda: self.access.unbound_taken,
+            self.erasing.open_requests,
+            self.attended.counts,
         )
         self.copier = self._create_copier(store)
         self.attaching = AttachmentService(

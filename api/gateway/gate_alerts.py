@@ -1,4 +1,4 @@
-"""Stores alerts from gates about vehicles that need a person, for the officers of this authority.
+"""Stores alerts from gates and fleets about vehicles and devices that need a person, for this authority's officers.
 
 Alerts do not affect the ledger. A gate repeats its alert while it applies, and an alert expires after two minutes
 otherwise. There is one alert per lane, and a limited number of lanes per terminal. Gateways that share their notices
@@ -16,6 +16,9 @@ from comity.api.gateway.files.notices import Notice, NoticeRules, NoticeStore
 TTL_S = 120.0
 MAX_LANES_PER_TERMINAL = 32
 MAX_LANES = 1_024
+MAX_ALERTS_PER_TRUCK = 4
+# What an alert is about, as the metric `comity_gateway_gate_alerts` labels it.
+ALERT_KINDS = ("vehicle", "barrier", "device")
 
 
 class GateAlerts:
@@ -30,23 +33,44 @@ class GateAlerts:
         too_many = "too many lanes need a person: report it again later"
         return NoticeRules("gate", TTL_S, MAX_LANES, MAX_LANES_PER_TERMINAL, too_many)
 
-    def tell(self, terminal: str, lane: str, row: dict[str, Any]) -> None:
+    @property
+    def _truck_rules(self) -> NoticeRules:
+        """Trucks have a quota of their own, so that a fleet cannot crowd out the gates."""
+        too_many = "too many trucks report a fault: report it again later"
+        return NoticeRules("truck", TTL_S, MAX_LANES, MAX_ALERTS_PER_TRUCK, too_many)
+
+    def tell(self, terminal: str, lane: str, row: dict[str, Any], *, is_truck: bool = False) -> None:
         """Store the alert of a lane, replacing its previous one. Raises Problem("overloaded") if there are too many."""
         content = {"terminal": terminal, "lane": lane, **row}
-        self._notices.put(self._rules, Notice(_name(terminal, lane), terminal, self._clock(), content))
+        rules = self._truck_rules if is_truck else self._rules
+        self._notices.put(rules, Notice(_name(terminal, lane), terminal, self._clock(), content))
 
-    def settle(self, terminal: str, lane: str) -> None:
+    def settle(self, terminal: str, lane: str, *, is_truck: bool = False) -> None:
         """Clear the alert of a lane that no longer needs a person."""
-        self._notices.remove_notice(self._rules, _name(terminal, lane))
+        self._notices.remove_notice(self._truck_rules if is_truck else self._rules, _name(terminal, lane))
 
     def sweep(self) -> None:
         """Delete expired alerts."""
-        self._notices.sweep(self._rules, self._clock())
+        for rules in (self._rules, self._truck_rules):
+            self._notices.sweep(rules, self._clock())
 
     def rows(self) -> list[dict[str, Any]]:
         """Return the active alerts, oldest first."""
-        found = [notice.content for notice in self._notices.all(self._rules, self._clock())]
+        now_s = self._clock()
+        notices = [*self._notices.all(self._rules, now_s), *self._notices.all(self._truck_rules, now_s)]
+        # A gateway of an earlier release that shares the notices stores no `device`.
+        found = [{"device": "", **notice.content} for notice in notices]
         return sorted(found, key=lambda row: int(row["since_ms"]))
+
+    def counts(self) -> dict[str, int]:
+        """Return the number of active alerts of each kind in `ALERT_KINDS`."""
+        counts = dict.fromkeys(ALERT_KINDS, 0)
+        for row in self.rows():
+            if row.get("why") == "barrier":
+                counts["barrier"] += 1
+            else:
+                counts["device" if row["device"] else "vehicle"] += 1
+        return counts
 
 
 def _name(terminal: str, lane: str) -> str:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, generate_latest
 
@@ -13,6 +13,7 @@ from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
+from comity.api.problems import Problem
 from comity.api.runtime.logs import dropped_lines
 
 LATENCY_BUCKETS_S = (0.002, 0.005, 0.01, 0.02, 0.04, 0.06, 0.1, 0.2, 0.3, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0)
@@ -28,11 +29,13 @@ class GatewayMetrics:
         endings: Sequence[ExpiryTime] = (),
         unbound_tokens: Callable[[], int] = lambda: 0,
         erasures_asked: Callable[[], int] = lambda: 0,
+        gate_alerts: Callable[[], Mapping[str, int]] = dict,
     ) -> None:
         self._pool = pool
         self._store = attachments
         self._unbound = unbound_tokens
         self._open_erasures = erasures_asked
+        self._count_gate_alerts = gate_alerts
         self.registry = CollectorRegistry()
         self._endings = endings
         self._ending_gauges = ExpiryGauges("comity_gateway", self.registry)
@@ -107,6 +110,12 @@ class GatewayMetrics:
             "Erasure requests that this authority has not answered yet",
             registry=self.registry,
         )
+        self._gate_alerts = Gauge(
+            "comity_gateway_gate_alerts",
+            "Alerts of bridges in the officers' queue, about a vehicle, a barrier or a device",
+            ["kind"],
+            registry=self.registry,
+        )
 
     def observe_request(self, operation: str, status: int, seconds: float) -> None:
         self._requests.labels(operation, str(status)).inc()
@@ -151,6 +160,9 @@ class GatewayMetrics:
                 self._attachment_bytes.labels(kind).set(size_bytes)
             self._attachments_damaged.set(self._store.damaged)
         self._erasures_asked.set(self._open_erasures())
+        with suppress(Problem):  # a disk error, already logged, must not cost the other metrics
+            for kind, number in self._count_gate_alerts().items():
+                self._gate_alerts.labels(kind).set(number)
         status = pool.best_status()
         if status is not None:
             for authority in status.authorities:

@@ -20,6 +20,7 @@ import structlog
 import uvicorn
 import uvloop
 
+from comity.api.gateway._preflight import watch_file_descriptors
 from comity.api.gateway.config import (
     LOOPBACK,
     GatewayConfig,
@@ -127,6 +128,7 @@ async def serve_gateway(
         sweeping = [
             asyncio.create_task(keep_running(partial(_sweep_attachments, gateway), "attachments")),
             asyncio.create_task(keep_running(partial(_sweep_notices, gateway), "notices")),
+            asyncio.create_task(keep_running(watch_file_descriptors, "descriptors")),
         ]
         if gateway.copier is not None:
             sweeping.append(asyncio.create_task(keep_running(gateway.copier.run, "copying")))

@@ -18,6 +18,7 @@ from typing import Any
 
 import structlog
 
+from comity.api.runtime._redaction import redact
 from comity.api.runtime.log_output import LogOutput
 
 STANDARD_ERROR = 2
@@ -64,7 +65,7 @@ _as_json = structlog.processors.JSONRenderer()
 def _render(logger: Any, name: str, event: MutableMapping[str, Any]) -> str:
     """Render an event as JSON. If that fails, drop its details instead of raising."""
     try:
-        return str(_as_json(logger, name, event))
+        return redact(str(_as_json(logger, name, event)))
     except Exception as error:
         return json.dumps({"event": str(event.get("event")), "level": name, "not_shown": type(error).__name__})
 

@@ -35,7 +35,9 @@ class Tracer:
     def __init__(self, target: TracingTarget, node: str, authority: str, exporter: SpanExporter | None = None) -> None:
         self._one_in = target.one_in
         self._ids = _PresetIdGenerator()
-        resource = Resource({"service.name": "comity", "service.instance.id": node, "comity.authority": authority})
+        # `create` adds the attributes in OTEL_RESOURCE_ATTRIBUTES. Ours take precedence.
+        own = {"service.name": "comity", "service.instance.id": node, "comity.authority": authority}
+        resource = Resource.create(own)
         self._provider = TracerProvider(resource=resource, id_generator=self._ids, shutdown_on_exit=False)
         self._provider.add_span_processor(BatchSpanProcessor(exporter or _exporter(target.endpoint)))
         self._tracer = self._provider.get_tracer("comity")

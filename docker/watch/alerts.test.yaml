@@ -129,8 +129,9 @@ tests:
       - series: comity_gateway_requests_total{job="comity-gateway",instance="g",operation="addAttachment",status="507"}
         values: 2+0x180
     promql_expr_test:
+      # Faults from before the first scrape fire for one window, of an hour at most.
       - expr: ALERTS
-        eval_time: 10m
+        eval_time: 61m
         exp_samples: []
       - expr: ALERTS
         eval_time: 3h
@@ -218,6 +219,10 @@ tests:
       - series: 'comity_further_lag_seconds{job="comity-validator", instance="v"}'
         values: 600+0x180
       - series: 'comity_key_history_stale{job="comity-validator", instance="v"}'
+        values: 1+0x180
+      - series: 'comity_gateway_gate_alerts{job="comity-gateway", instance="g", kind="barrier"}'
+        values: 1+0x180
+      - series: 'comity_gateway_gate_alerts{job="comity-gateway", instance="g", kind="device"}'
         values: 1+0x180
       - series: 'comity_gateway_reference_fault{job="comity-gateway", instance="g"}'
         values: 1+0x180
@@ -339,6 +344,10 @@ tests:
             value: 1
           - labels: '{alertname="ComityReferenceFault"}'
             value: 1
+          - labels: '{alertname="ComityBarrierStuck"}'
+            value: 1
+          - labels: '{alertname="ComityDeviceFault"}'
+            value: 1
           - labels: '{alertname="ComityAnswerSlow"}'
             value: 1
           - labels: '{alertname="ComityBorderSlow"}'
@@ -360,6 +369,67 @@ tests:
         exp_samples: [{labels: '{}', value: 2}]
       - expr: count(ALERTS{alertstate="firing", alertname="ComityBudgetExceeded"})
         eval_time: 45m
+        exp_samples: []
+
+  - name: a series that appears with its first fault fires at once, and not for ever
+    interval: 1m
+    input_series:
+      - series: 'comity_gateway_requests_total{instance="a", operation="addStatement", status="500"}'
+        values: _x9 1x90
+      - series: 'comity_gateway_requests_total{instance="a", operation="putAttachment", status="507"}'
+        values: _x9 1x90
+      - series: 'comity_gateway_copy_failures_total{instance="b", reason="no_room"}'
+        values: _x9 1x90
+      - series: 'comity_log_lines_dropped{instance="a"}'
+        values: _x9 1x90
+      - series: 'comity_gateway_log_lines_dropped{instance="b"}'
+        values: _x9 1x90
+      - series: 'comity_peer_offences{instance="a"}'
+        values: _x9 1x90
+      - series: 'comity_peer_refusals{instance="b"}'
+        values: _x9 1x90
+      - series: 'comity_snapshots_refused{instance="c"}'
+        values: _x9 1x90
+      - series: 'comity_malformed_blocks_total{instance="d"}'
+        values: _x9 1x90
+      - series: 'comity_statements_refused_total{instance="a", reason="too_large"}'
+        values: _x9 25x90
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityGatewayFaults"})
+        eval_time: 9m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityAttachmentsFull"})
+        eval_time: 9m
+        exp_samples: [{labels: '{}', value: 2}]
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityLogLost"})
+        eval_time: 9m
+        exp_samples: [{labels: '{}', value: 2}]
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityPeerOffences"})
+        eval_time: 9m
+        exp_samples: [{labels: '{}', value: 4}]
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityRefusals"})
+        eval_time: 9m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: ALERTS
+        eval_time: 80m
+        exp_samples: []
+
+  - name: synced writes of 30 ms are not slow, and a vehicle that waits for an officer is no fault
+    interval: 1m
+    input_series:
+      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="0.025"}'
+        values: 0+0x40
+      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="0.05"}'
+        values: 0+100x40
+      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="0.1"}'
+        values: 0+100x40
+      - series: 'comity_raft_sync_seconds_bucket{instance="v", le="+Inf"}'
+        values: 0+100x40
+      - series: 'comity_gateway_gate_alerts{instance="g", kind="vehicle"}'
+        values: 3x40
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 20m
         exp_samples: []
 
   - name: a restart of a minute wakes nobody

@@ -1,5 +1,8 @@
 # Alerts for operators of validators and gateways. Severity `page` wakes someone; `ticket` can wait
 # until morning. Each alert says what to do and links to the manual. docs/monitoring.md lists them.
+#
+# A series with labels appears with its first event, and any counter may rise before the first scrape.
+# `increase` sees neither, so rules that count faults add `or (X > 0 unless X offset WINDOW)`.
 groups:
   - name: comity, is the other side there
     rules:
@@ -185,7 +188,11 @@ groups:
             Raise the limit, LimitNOFILE in the unit of systemd, and start it again; look at who connects so often.
           runbook: docs/repair.md#when-a-validator-stops-or-halts
       - alert: ComityLogLost
-        expr: delta(comity_log_lines_dropped[1h]) > 0 or delta(comity_gateway_log_lines_dropped[1h]) > 0
+        expr: |
+          delta(comity_log_lines_dropped[1h]) > 0
+          or (comity_log_lines_dropped > 0 unless comity_log_lines_dropped offset 1h)
+          or delta(comity_gateway_log_lines_dropped[1h]) > 0
+          or (comity_gateway_log_lines_dropped > 0 unless comity_gateway_log_lines_dropped offset 1h)
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -214,9 +221,13 @@ groups:
             away, or the registrar has not enrolled this gateway's key.
           runbook: docs/gateways.md#copying-attachments
       - alert: ComityAttachmentsFull
-        expr: >-
+        expr: |
           increase(comity_gateway_requests_total{status="507"}[15m]) > 0
+          or (comity_gateway_requests_total{status="507"} > 0
+            unless comity_gateway_requests_total{status="507"} offset 15m)
           or increase(comity_gateway_copy_failures_total{reason="no_room"}[15m]) > 0
+          or (comity_gateway_copy_failures_total{reason="no_room"} > 0
+            unless comity_gateway_copy_failures_total{reason="no_room"} offset 15m)
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -292,7 +303,11 @@ groups:
             Run comity status, and look what else keeps the processor or the disk of this machine busy.
           runbook: docs/repair.md#when-a-validator-stops-or-halts
       - alert: ComityRefusals
-        expr: sum by (reason) (increase(comity_statements_refused_total[15m])) > 20
+        expr: |
+          sum by (reason) (
+            (comity_statements_refused_total unless comity_statements_refused_total offset 15m)
+            or increase(comity_statements_refused_total[15m])
+          ) > 20
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -302,7 +317,11 @@ groups:
             keep rejecting.
           runbook: docs/outcomes.md#outcomes
       - alert: ComityGatewayFaults
-        expr: sum by (instance, operation) (increase(comity_gateway_requests_total{status="500"}[15m])) > 0
+        expr: |
+          sum by (instance, operation) (
+            (comity_gateway_requests_total{status="500"} unless comity_gateway_requests_total offset 15m)
+            or increase(comity_gateway_requests_total{status="500"}[15m])
+          ) > 0
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -321,7 +340,6 @@ groups:
             One of them has a fault, or its key is in the wrong hands: the log names it.
           runbook: docs/outcomes.md#outcomes
       - alert: ComityBudgetExceeded
-        # The second half catches a refusal that came before the first scrape.
         expr: |
           increase(comity_budget_refusals_total[15m]) > 0
           or (comity_budget_refusals_total > 0 unless comity_budget_refusals_total offset 15m)
@@ -346,9 +364,13 @@ groups:
       - alert: ComityPeerOffences
         expr: |
           delta(comity_peer_offences[1h]) > 0
+          or (comity_peer_offences > 0 unless comity_peer_offences offset 1h)
           or delta(comity_peer_refusals[1h]) > 0
+          or (comity_peer_refusals > 0 unless comity_peer_refusals offset 1h)
           or delta(comity_snapshots_refused[1h]) > 0
+          or (comity_snapshots_refused > 0 unless comity_snapshots_refused offset 1h)
           or increase(comity_malformed_blocks_total[1h]) > 0
+          or (comity_malformed_blocks_total > 0 unless comity_malformed_blocks_total offset 1h)
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -387,6 +409,27 @@ groups:
           description: >-
             The log names the line. The table of before stays in force.
           runbook: docs/configuration.md#reference-tables
+  - name: comity, gates and fleets
+    rules:
+      - alert: ComityBarrierStuck
+        expr: comity_gateway_gate_alerts{kind="barrier"} > 0
+        labels: {severity: page}
+        annotations:
+          summary: >-
+            {{ $value }} barriers do not open for vehicles that may pass
+          description: >-
+            The officers' queue on the console names the lane and the reason. Open the barrier by hand, then run
+            comity bridge check on the lane's file.
+          runbook: docs/devices.md#when-a-device-fails
+      - alert: ComityDeviceFault
+        expr: comity_gateway_gate_alerts{kind="device"} > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: >-
+            {{ $value }} devices of gates or fleets are silent or faulty
+          description: >-
+            The officers' queue on the console names each device and the reason.
+          runbook: docs/devices.md#when-a-device-fails
   - name: comity, dwell times
     rules:
       - alert: ComityAnswerSlow

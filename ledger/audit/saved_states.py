@@ -21,6 +21,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from comity.ledger import cbor
+from comity.ledger._folders import LOST_AND_FOUND
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
 from comity.ledger.audit.chunks import BundleTask
 from comity.ledger.audit.hashed_file import HashedFile, new_file
@@ -108,7 +109,7 @@ class SavedStates:
             raise Misuse(f"{folder} is not a folder")
         # Hidden files come from a file manager or an interrupted audit.
         names = [each.name for each in folder.iterdir() if not each.name.startswith(".")]
-        unexpected = [name for name in names if name != STATES and not _is_part(name)]
+        unexpected = [name for name in names if name not in (STATES, LOST_AND_FOUND) and not _is_part(name)]
         if unexpected:
             raise Misuse(f"{folder} contains other files, such as {min(unexpected)}: name a folder for states alone")
 

@@ -22,6 +22,7 @@ from typing import Any, Final
 
 from rich.console import Console
 
+from comity.ledger._folders import is_vacant
 from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity.nodes.demo._summary import next_steps, result_line
 from comity.nodes.demo.authoring.scaling import with_crossings
@@ -135,7 +136,7 @@ def _root(options: DemoOptions) -> tuple[Path, bool]:
     if options.out is None:
         return Path(tempfile.mkdtemp(prefix="comity-demo-")), True
     out = options.out.resolve()
-    if out.exists() and (not out.is_dir() or any(out.iterdir())):
+    if not is_vacant(out):
         raise _InvalidOptions(f"--out: {out} is there already and is not an empty directory")
     try:
         out.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)

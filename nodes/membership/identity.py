@@ -17,6 +17,7 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
 
+from comity.api.runtime._credentials import CredentialError, read_key_pair
 from comity.consensus import Membership
 from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.errors import LedgerError
@@ -102,6 +103,10 @@ def load_identity(config: ValidatorConfig) -> ValidatorIdentity:
         notes, registers = trusted_notes, verify_chain(genesis, trusted_notes)
         members |= {name: member for register in registers for name, member in register.members.items()}
     cas = _cas(config, genesis)
+    try:
+        read_key_pair(config.certificate, config.certificate_key)
+    except CredentialError as error:
+        raise ConfigError(str(error)) from error
     cosigner_key = None if config.cosigner_key is None else _key(config.cosigner_key)
     log_key = None if config.log_key is None else _key(config.log_key)
     log_key_next = None if config.log_key_next is None else _key(config.log_key_next)

@@ -19,6 +19,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from comity.ledger._folders import is_vacant
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.membership import Member, Role
@@ -69,7 +70,7 @@ def make_part(
     each signing key, possibly in hardware.
     """
     root = directory.resolve()
-    if root.exists() and (not root.is_dir() or any(root.iterdir())):
+    if not is_vacant(root):
         raise ConfigError(f"{root}: already exists and is not empty; keys are never overwritten")
     check_authority(name, country)
     for nodes, low, what in ((validators, 1, "validators"), (gateways, 0, "gateways")):

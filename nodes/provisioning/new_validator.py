@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from comity.api.runtime.proxies import is_loopback
+from comity.ledger._folders import is_vacant
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.entry import Genesis
@@ -182,7 +183,7 @@ def _check_place(directory: Path, name: str, like: ValidatorConfig, like_address
         raise ConfigError(
             f"{like.name} listens on {like.peer_address}: expected the address at which others reach it too"
         )
-    if directory.exists() and (not directory.is_dir() or any(directory.iterdir())):
+    if not is_vacant(directory):
         raise ConfigError(f"{directory}: already exists and is not empty; a validator is never overwritten")
 
 

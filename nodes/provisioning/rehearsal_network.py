@@ -31,6 +31,7 @@ from typing import Any
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.contracts.catalogue import CONTRACTS, default_versions, newest_versions
+from comity.ledger._folders import is_vacant
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.ledger.parsing.toml_text import TomlText
@@ -386,7 +387,7 @@ def contracts_of(named: Sequence[str]) -> dict[str, int]:
 
 
 def _check(root: Path, origin: str, authorities: Sequence[tuple[str, str]], validators: int, gateways: int) -> None:
-    if root.exists() and (not root.is_dir() or any(root.iterdir())):
+    if not is_vacant(root):
         raise ConfigError(f"{root}: already exists and is not empty; a network is never overwritten")
     if not origin or any(character.isspace() or character in "+\x7f" for character in origin):
         raise ConfigError(f"origin: expected a name without spaces or plus signs, got {origin!r}")

@@ -1,4 +1,4 @@
-"""Gate alerts over HTTP: terminals report vehicles that need a person, and customs of the same authority list them.
+"""Gate alerts over HTTP: bridges report vehicles and devices that need a person, and their authority lists them.
 
 Alerts do not affect the ledger.
 """
@@ -28,7 +28,7 @@ from comity.api.gateway.routes.common import (
     read_body,
 )
 from comity.api.problems import Problem
-from comity.contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL
+from comity.contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, TRUCK
 
 MAX_BODY_BYTES = 16 * 1024
 MAX_LANE_CHARS = 64
@@ -49,7 +49,7 @@ Lane = Annotated[str, Path(max_length=MAX_LANE_CHARS, description="The gate's na
 
 
 class Need(BaseModel):
-    """A gate's report of why the vehicle in a lane needs a person."""
+    """A gate's report of why the vehicle in a lane, or a device, needs a person."""
 
     model_config = ConfigDict(extra="forbid")
 
@@ -59,6 +59,7 @@ class Need(BaseModel):
     movement: Annotated[str, Field(max_length=18)] = ""
     there: Annotated[list[Word], Field(max_length=50)] = []
     missing: Annotated[list[Word], Field(max_length=50)] = []
+    device: Word = ""
 
 
 class Told(Model):
@@ -78,6 +79,7 @@ class AttendedGate(Model):
     movement: str = Field(description="The MRN; empty if it is not known.")
     there: list[str] = Field(description="What was read, in words.")
     missing: list[str]
+    device: str = Field(description="The device that is silent or faulty; empty if the alert is about a vehicle.")
 
 
 class AttendedGates(Model):
@@ -93,13 +95,15 @@ _NEED = {
     "movement": EXAMPLE_MRN,
     "there": ["vehicle KZ/123ABC02", "mass 38.42 t"],
     "missing": ["seal HS0000184"],
+    "device": "",
 }
 
 
-def _terminal(gateway: Gateway, caller: Principal) -> str:
-    if TERMINAL not in caller.roles or caller.authority != gateway.config.authority:
+def _is_truck(gateway: Gateway, caller: Principal) -> bool:
+    """Return whether the caller reports as a truck. Refuse all but this authority's terminals and trucks."""
+    if {TERMINAL, TRUCK}.isdisjoint(caller.roles) or caller.authority != gateway.config.authority:
         raise Problem("not_found")
-    return caller.id
+    return TERMINAL not in caller.roles
 
 
 @router.put(
@@ -107,8 +111,8 @@ def _terminal(gateway: Gateway, caller: Principal) -> str:
     operation_id="askForPerson",
     summary="Report that the vehicle in a lane needs a person",
     description=(
-        "For terminals of this gateway's authority. The gateway keeps the report for two minutes: repeat it"
-        " as long as a person is needed. It changes nothing on the ledger."
+        "For terminals of this gateway's authority; its trucks may report a `device`. The gateway keeps the report"
+        " for two minutes: repeat it as long as a person is needed. It changes nothing on the ledger."
     ),
     openapi_extra={
         "requestBody": {
@@ -123,14 +127,16 @@ def _terminal(gateway: Gateway, caller: Principal) -> str:
     },
 )
 async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    terminal = _terminal(gateway, caller)
+    is_truck = _is_truck(gateway, caller)
     try:
         need = Need.model_validate_json(await read_body(request, MAX_BODY_BYTES))
     except ValidationError as error:
         first = error.errors()[0]
         where = ".".join(map(str, first["loc"])) or "body"
         raise Problem("bad_request", f"{where}: {first['msg']}".lower()) from error
-    await asyncio.to_thread(gateway.attended.tell, terminal, lane, need.model_dump())
+    if is_truck and (not need.device or need.why == "barrier"):
+        raise Problem("not_found")
+    await asyncio.to_thread(gateway.attended.tell, caller.id, lane, need.model_dump(), is_truck=is_truck)
     return json_response({"told": True}, 200, NO_STORE)
 
 
@@ -138,12 +144,12 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
     "/v1/gates/{lane:lane}",
     operation_id="goOnWithoutPerson",
     summary="Report that a lane no longer needs a person",
-    description="For the terminal that has asked for a person.",
+    description="For the terminal or truck that has asked for a person.",
     response_model=Told,
     responses={200: example({"told": True}), **problems(*AUTHENTICATION, "not_found", "overloaded")},
 )
 async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await asyncio.to_thread(gateway.attended.settle, _terminal(gateway, caller), lane)
+    await asyncio.to_thread(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
     return json_response({"told": True}, 200, NO_STORE)
 
 

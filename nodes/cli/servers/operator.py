@@ -321,14 +321,17 @@ def gateway_run(path: Path) -> None:
     from comity.api.runtime.logs import capture_python_logs, configure_logs, silence_grpc
 
     silence_grpc()
+    from comity.api.gateway._preflight import check_credentials
     from comity.api.gateway.files.store import DirectoryLocked
     from comity.api.gateway.reference_tables import TableError
     from comity.api.gateway.serve import run_gateway
+    from comity.api.runtime._credentials import CredentialError
     from comity.nodes.config import ConfigError, load_gateway_config
 
     try:
         config = load_gateway_config(path)
-    except ConfigError as error:
+        check_credentials(config)
+    except (ConfigError, CredentialError) as error:
         _usage_error(str(error))
     configure_logs(config.log_level, gateway=config.name)
     try:

@@ -21,7 +21,7 @@ async def test_an_officer_sees_a_gate_alert_until_it_is_cleared(running: Running
     async with AsyncClient(running.url, signer=signer) as gate:
         await gate.ask_for_person(lane, NEED)
         seen = await running.http.get("/v1/gates", headers=running.auth(OFFICER))
-        assert seen.json() == {"gates": [{"terminal": GATE, "lane": lane, **NEED}]}
+        assert seen.json() == {"gates": [{"terminal": GATE, "lane": lane, "device": "", **NEED}]}
         await gate.ask_for_person(lane, None)
     seen = await running.http.get("/v1/gates", headers=running.auth(OFFICER))
     assert seen.json() == {"gates": []}
@@ -51,3 +51,31 @@ def test_alerts_expire_and_their_number_is_limited() -> None:
     assert attended.rows()[-1]["terminal"] == "kz/terminal/gate-2"
     now_s[0] = TTL_S
     assert attended.rows() == []
+
+
+async def test_a_truck_may_report_a_device_but_not_a_vehicle_or_a_barrier(running: Running) -> None:
+    truck = "kz/truck/t-001"
+    fault = {"since_ms": 5, "why": "session_lost", "device": "broker"}
+    for refused in (NEED, fault | {"why": "barrier"}):
+        assert (await running.http.put("/v1/gates/fleet", headers=running.auth(truck), json=refused)).status_code == 404
+    assert (await running.http.put("/v1/gates/fleet", headers=running.auth(truck), json=fault)).status_code == 200
+    await running.http.put("/v1/gates/2", headers=running.auth(GATE), json=NEED | {"why": "barrier"})
+    seen = (await running.http.get("/v1/gates", headers=running.auth(OFFICER))).json()["gates"]
+    assert {(row["terminal"], row["device"]) for row in seen} == {(truck, "broker"), (GATE, "")}
+    assert (await running.http.get("/v1/gates", headers=running.auth(truck))).status_code == 404
+    metrics = (await running.http.get(running.metrics_url)).text
+    for kind, number in (("barrier", 1), ("device", 1), ("vehicle", 0)):
+        assert f'comity_gateway_gate_alerts{{kind="{kind}"}} {number}.0' in metrics
+    await running.http.delete("/v1/gates/fleet", headers=running.auth(truck))
+    await running.http.delete("/v1/gates/2", headers=running.auth(GATE))
+    assert (await running.http.get("/v1/gates", headers=running.auth(OFFICER))).json() == {"gates": []}
+
+
+def test_trucks_cannot_crowd_out_the_gates(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("comity.api.gateway.gate_alerts.MAX_LANES", 1)
+    alerts = GateAlerts()
+    alerts.tell("kz/truck/t-001", "fleet", {"since_ms": 1}, is_truck=True)
+    with pytest.raises(Problem):
+        alerts.tell("kz/truck/t-002", "fleet", {"since_ms": 1}, is_truck=True)
+    alerts.tell(GATE, "2", {"since_ms": 2})
+    assert len(alerts.rows()) == 2

@@ -185,3 +185,13 @@ def test_terms_are_never_overwritten(exchanged: Path) -> None:
     kept = (exchanged / "border.terms").read_bytes()
     assert run("network", "terms", exchanged / "border.terms", "--origin", "another").exit_code == EXIT_USAGE
     assert (exchanged / "border.terms").read_bytes() == kept
+
+
+def test_a_new_volume_counts_as_empty(tmp_path: Path) -> None:
+    for name in ("network", "part"):
+        (tmp_path / name / "lost+found").mkdir(parents=True)
+    nodes = ("--validator", "203.0.113.11:7000", "--gateway", "203.0.113.11:7010")
+    assert run("network", "part", tmp_path / "part", "--authority", "kz-kgd:KZ", *nodes).exit_code == EXIT_OK
+    init = ("network", "init", tmp_path / "network", "--origin", ORIGIN, "--authority", "kz-kgd:KZ")
+    assert run(*init, "--authority", "cn-gacc:CN").exit_code == EXIT_OK
+    assert run(*init, "--authority", "cn-gacc:CN").exit_code == EXIT_USAGE
