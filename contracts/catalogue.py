@@ -16,6 +16,7 @@ from typing import Any
 from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.declaration.v2.contract import DECLARATION_2
 from comity.contracts.declaration.v3.contract import DECLARATION_3
+from comity.contracts.document_contract.v1.contract import DOCUMENT
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
@@ -27,6 +28,7 @@ from comity.contracts.phytosanitary.v1 import PHYTOSANITARY
 from comity.contracts.phytosanitary.v2 import PHYTOSANITARY_2
 from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2
 from comity.contracts.registry.v3.contract import REGISTRY_3
+from comity.contracts.registry.v4.contract import REGISTRY_4
 
 # Present in every network, in version 1 unless the genesis record names another. Existing ledgers depend on this.
 MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
@@ -48,6 +50,7 @@ CONTRACTS = _catalogue(
     REGISTRY,
     REGISTRY_2,
     REGISTRY_3,
+    REGISTRY_4,
     DECLARATION,
     DECLARATION_2,
     DECLARATION_3,
@@ -58,6 +61,7 @@ CONTRACTS = _catalogue(
     GOVERNANCE_2,
     GOVERNANCE_3,
     GOVERNANCE_4,
+    DOCUMENT,
     PHYTOSANITARY,
     PHYTOSANITARY_2,
 )

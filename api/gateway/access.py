@@ -7,6 +7,7 @@ Customs and auditors of either authority see everything. Everybody else sees onl
   its goods. While it waits for a terminal or is at the border, every terminal of that side sees it too, because a
   terminal must see an offer to accept it;
 - a participant: itself;
+- an official document: its holders, and the agencies of both sides that are enrolled for its kind;
 - a record of another contract: the participants that the contract's `visible_to` names;
 - a statement: its issuer, and those who may see its subject's record. Everybody may see a statement that publishes an
   envelope key.
@@ -43,6 +44,8 @@ from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.record import Movement, active_terminal_authorities, movement_authors, movement_members
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
+from comity.contracts.kernel.machine import AGENCY
+from comity.contracts.official_documents.record import agency_group
 from comity.contracts.registry.record import Participant
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 from comity.contracts.registry.v1_2.contract import key_refusal
@@ -400,4 +403,6 @@ def principal_of(participant: Participant, kid: bytes) -> Principal:
     sees_all = bool(roles & SEES_ALL_ROLES) or any(role.startswith(SEES_ALL_PREFIX) for role in roles)
     key = participant.key(kid)
     since_ms = 0 if key is None else key.valid_from_ms
-    return Principal(participant.id, participant.authority, roles, sees_all, kid, since_ms)
+    kinds = participant.document_kinds if AGENCY in roles else ()
+    groups = frozenset(agency_group(participant.authority, kind) for kind in kinds)
+    return Principal(participant.id, participant.authority, roles, sees_all, kid, since_ms, groups)

@@ -28,6 +28,7 @@ class Principal:
     sees_all: bool
     kid: bytes
     since_ms: int = 0
+    groups: frozenset[str] = frozenset()  # names that a record may list instead of the caller's id
 
     def has_key_newer_than(self, time_ms: int) -> bool:
         """Return whether the caller is a truck or electronic seal whose key became valid after `time_ms`."""
@@ -55,7 +56,8 @@ class Viewers:
             return principal.sees_all
         at_work = TERMINAL in principal.roles and principal.authority in self.terminals_of
         spoke = principal.id in self.speakers and bool(principal.roles & DEVICES)
-        return principal.sees_all or principal.id in self.ids or at_work or spoke
+        named = principal.id in self.ids or not principal.groups.isdisjoint(self.ids)
+        return principal.sees_all or named or at_work or spoke
 
 
 def former_devices(movement: Movement) -> dict[str, int]:

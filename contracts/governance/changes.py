@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from comity.contracts.governance import document_changes
 from comity.contracts.governance.extra_cosigners import EXTRA_COSIGNERS_KEY, TOPIC, agreed_text, fingerprint
 from comity.contracts.governance.legal_basis import (
     MAX_DATES,
@@ -534,6 +535,18 @@ KINDS: dict[str, ChangeKind] = {
     ),
     "membership": ChangeKind(("change",), lambda change: "membership", _membership_refusal, _membership_effect),
     "further_cosigners": ChangeKind(("from", "to"), lambda change: TOPIC, _cosigners_refusal, _cosigners_effect),
+    "document_kind": ChangeKind(
+        tuple(field.name for field in document_changes.DOCUMENT_KIND.fields),
+        lambda change: f"document_kind/{change['name']}",
+        document_changes.kind_refusal,
+        lambda effect, change: document_changes.apply_kind(effect.working, change),
+    ),
+    "document_requirement": ChangeKind(
+        tuple(field.name for field in document_changes.DOCUMENT_REQUIREMENT.fields),
+        document_changes.requirement_topic,
+        document_changes.requirement_refusal,
+        lambda effect, change: document_changes.apply_requirement(effect.working, change),
+    ),
 }
 
 

@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 from typing import Any
 
+from comity.contracts.governance.document_changes import DOCUMENT_KIND, DOCUMENT_REQUIREMENT
 from comity.contracts.kernel.canonical import canonical_text
 from comity.contracts.kernel.identifiers import IdentifierError, parse_date, parse_participant_id
 from comity.contracts.kernel.outcome import Outcome
@@ -206,6 +207,12 @@ CHANGE_3 = _change(
     legal_basis=_legal_basis_change_3(),
     further_cosigners=map_of(FURTHER_COSIGNERS, name="further cosigners change"),
 )
+CHANGE_4 = _change(
+    {},
+    **{each.name: each.type for each in CHANGE_3.fields},
+    document_kind=map_of(DOCUMENT_KIND, name="document kind change"),
+    document_requirement=map_of(DOCUMENT_REQUIREMENT, name="document requirement change"),
+)
 
 _PROPOSAL = Field(
     "proposal", sha256(), meaning="id of the proposing statement, so that the decision refers to exactly that text"
@@ -256,3 +263,5 @@ SCHEMAS: dict[str, Schema] = {
 }
 # Version 3 adds extra cosigners, and requires canonical names for a legal basis.
 SCHEMAS_3 = SCHEMAS | {"propose": _propose(CHANGE_3)}
+# Version 4 adds the kinds of document, and their requirements.
+SCHEMAS_4 = SCHEMAS | {"propose": _propose(CHANGE_4)}

@@ -22,6 +22,7 @@ RESERVED_NAMES = frozenset(
         "authority",
         "container",
         "contract",
+        "documents",
         "due",
         "envelope_keys",
         "governed",

@@ -42,7 +42,9 @@ TERMINAL = "terminal"
 TRUCK = "truck"
 ESEAL = "eseal"
 AUDITOR = "auditor"
-ROLES = (REGISTRAR, OFFICER, SYSTEM, DECLARANT, CARRIER, TERMINAL, TRUCK, ESEAL, AUDITOR)
+AGENCY = "agency"  # since version 4 of `registry`
+ORIGINAL_ROLES = (REGISTRAR, OFFICER, SYSTEM, DECLARANT, CARRIER, TERMINAL, TRUCK, ESEAL, AUDITOR)
+ROLES = (*ORIGINAL_ROLES, AGENCY)
 
 
 class ContractBug(Exception):
@@ -69,6 +71,8 @@ class Issuer(Protocol):
     def roles(self) -> tuple[str, ...]: ...
     @property
     def post(self) -> str: ...
+    @property
+    def document_kinds(self) -> tuple[str, ...]: ...
     def key(self, kid: bytes) -> IssuerKey | None: ...
 
 

@@ -5,7 +5,7 @@ meaning (`tests/contracts/outcomes.golden` lists them all) and is never reused. 
 rejected. If there are several reasons, a fixed order decides: first the checks of the statement itself (121, then 103
 to 120 in numeric order, with 122 after 116), then the contract's checks.
 
-Ranges: 0 accepted, 1xx statement and registry, 2xx declaration, 3xx escort, 4xx governance, 5xx examples, 9xx kernel.
+Ranges: 0 accepted, 1xx statement and registry, 2xx declaration, 3xx escort, 4xx governance, 5xx documents, 9xx kernel.
 """
 
 from __future__ import annotations
@@ -56,6 +56,7 @@ class Outcome(IntEnum):
     SUCCESSOR_UNKNOWN = 141
     POST_NOT_OF_TERMINAL = 142
     KEY_VALIDITY_TOO_FAR = 143
+    AGENCY_KINDS_NOT_ALLOWED = 144
     ENVELOPE_KEY_NOT_OF_AUTHORITY = 148
     ENVELOPE_KEY_ALREADY_PUBLISHED = 149
 
@@ -91,6 +92,10 @@ class Outcome(IntEnum):
     CONTENT_INCONSISTENT = 229
     IMPORT_TRANSITION_NOT_ALLOWED = 230
     DECLARATION_LIMIT_REACHED = 231
+    REQUIRED_DOCUMENT_MISSING = 232
+    REQUIRED_DOCUMENT_NOT_IN_FORCE = 233
+    REQUIRED_DOCUMENT_EXPIRED = 234
+    REQUIRED_DOCUMENT_EXHAUSTED = 235
 
     DECLARANT_NOT_REPRESENTED = 245
 
@@ -163,6 +168,10 @@ class Outcome(IntEnum):
     TARE_MISSING = 355
     TARE_EXCEEDS_MASS = 356
     DECISION_BEFORE_STOP = 357
+    MOVEMENT_DOCUMENT_MISSING = 390
+    MOVEMENT_DOCUMENT_NOT_IN_FORCE = 391
+    MOVEMENT_DOCUMENT_EXPIRED = 392
+    MOVEMENT_DOCUMENT_EXHAUSTED = 393
 
     PROPOSAL_UNKNOWN = 400
     PROPOSAL_ALREADY_MADE = 401
@@ -186,6 +195,8 @@ class Outcome(IntEnum):
     GOVERNED_AUTHORITY_UNKNOWN = 430
     GOVERNED_KEY_MALFORMED = 431
     GOVERNED_KEY_TAKEN = 432
+    GOVERNED_DOCUMENT_KIND_UNKNOWN = 440
+    DOCUMENT_KIND_NOT_ALLOWED = 441
     MEMBERSHIP_CHANGE_MALFORMED = 450
     MEMBERSHIP_CHANGE_OF_OTHER_NETWORK = 451
     MEMBERSHIP_SIGNATURE_MISSING = 452
@@ -204,6 +215,25 @@ class Outcome(IntEnum):
     MOVEMENT_HAS_NOT_USED_IT = 509
     CERTIFICATE_TIME_TOO_LONG = 510
     CERTIFICATE_MASS_NOT_DECLARED = 511
+
+    DOCUMENT_UNKNOWN = 520
+    DOCUMENT_ALREADY_ISSUED = 521
+    DOCUMENT_TRANSITION_NOT_ALLOWED = 522
+    DOCUMENT_RECOGNITION_NOT_ALLOWED = 523
+    DOCUMENT_KIND_UNKNOWN = 524
+    DOCUMENT_ISSUER_NOT_COMPETENT = 525
+    DOCUMENT_ID_DIFFERS = 526
+    DOCUMENT_PARTY_UNKNOWN = 527
+    DOCUMENT_FIELDS_DIFFER_FROM_KIND = 528
+    DOCUMENT_VALIDITY_NOT_ALLOWED = 529
+    DOCUMENT_NOT_FOR_THIS_CONSIGNMENT = 530
+    DOCUMENT_LIMIT_REACHED = 531
+    DOCUMENT_NOT_REPLACEABLE = 532
+    DOCUMENT_ALREADY_PRESENTED = 533
+    DOCUMENT_HAS_ENDED = 534
+    DOCUMENT_VERSION_DIFFERS = 535
+    INSPECTION_NOT_WAIVABLE = 536
+    NOTHING_TO_ACKNOWLEDGE = 537
 
     # The ledger uses a contract version that this program lacks, so it must not execute that contract.
     CONTRACT_VERSION_UNKNOWN = 900

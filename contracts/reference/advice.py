@@ -11,6 +11,7 @@ from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.kernel.machine import ABSENT, refusals
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.outcome import Outcome as O
+from comity.contracts.reference.document_advice import DOCUMENT_ADVICE
 
 # Checked before any contract runs, so every kind of statement can have these outcomes.
 STATEMENT_OUTCOMES = tuple(outcome for outcome in Outcome if 101 <= outcome <= 122)
@@ -687,6 +688,7 @@ ADVICE: dict[Outcome, Advice] = {
         "The certified mass is greater than the declared mass of the goods.",
         "Check the masses of the plants, which are in grams, and the UCR.",
     ),
+    **{outcome: Advice(*texts) for outcome, texts in DOCUMENT_ADVICE.items()},
     O.CONTRACT_VERSION_UNKNOWN: Advice(
         "The network has agreed on a version of this contract that the answering validator does not have.",
         "Notify the authority: its validators need a newer release. Keep what you signed and send it again after that.",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity.contracts.kernel.machine import ROLES
+from comity.contracts.kernel.machine import ORIGINAL_ROLES
 from comity.contracts.kernel.schema import Field, Schema, choice, integer, list_of, octets, sha256, text
 from comity.contracts.registry.envelope_keys import X25519_KEY_BYTES
 
@@ -12,7 +12,7 @@ MAX_OVERLAP_S = 90 * 86_400
 
 _KEY = Field("key", octets(1, MAX_COSE_KEY_BYTES), meaning="the public key, a canonical COSE_Key")
 _KID = Field("kid", sha256(), meaning="thumbprint of the key")
-_ROLES = Field("roles", list_of(choice(*ROLES), 1, len(ROLES), unique=True))
+_ROLES = Field("roles", list_of(choice(*ORIGINAL_ROLES), 1, len(ORIGINAL_ROLES), unique=True))
 _VALIDITY = (
     Field(
         "valid_from_ms", integer(0, MAX_TIME_MS), False, "block time from which the key is valid; at once if left out"

@@ -11,6 +11,7 @@ from comity.ledger.cbor import encode, head
 
 PARTICIPANT_TAG = "participant.v1"
 _START_WITH_POST = head(4, 12) + encode(PARTICIPANT_TAG)
+_START_WITH_KINDS = head(4, 13) + encode(PARTICIPANT_TAG)
 AUTHORITY_TAG = "authority.v1"
 
 ACTIVE = "active"
@@ -53,7 +54,8 @@ class Participant:
     description: str
     keys: tuple[EnrolledKey, ...]
     flagged: int = 0
-    post: str = ""  # the only post that a terminal may report for; encoded last, and only if set
+    post: str = ""  # the only post that a terminal may report for; encoded only if set, or with the next
+    document_kinds: tuple[str, ...] = ()  # those that an agency handles; encoded last, and only if it has any
 
     def key(self, kid: bytes) -> EnrolledKey | None:
         for key in self.keys:
@@ -79,7 +81,8 @@ class Participant:
             )
             for k in self.keys
         )
-        post = (self.post,) if self.post else ()
+        post = (self.post,) if self.post or self.document_kinds else ()
+        kinds = (self.document_kinds,) if self.document_kinds else ()
         return encode_record(
             PARTICIPANT_TAG,
             (
@@ -94,6 +97,7 @@ class Participant:
                 keys,
                 self.flagged,
                 *post,
+                *kinds,
             ),
         )
 
@@ -102,7 +106,9 @@ _amend = make_replacer(Participant)
 
 
 def decode_participant(raw: bytes) -> Participant:
-    fields = cast(Any, record_fields(PARTICIPANT_TAG, raw, 10 + raw.startswith(_START_WITH_POST)))
+    count = 12 if raw.startswith(_START_WITH_KINDS) else 10 + raw.startswith(_START_WITH_POST)
+    fields = cast(Any, record_fields(PARTICIPANT_TAG, raw, count))
+    fields[11:] = map(tuple, fields[11:])
     fields[3] = tuple(fields[3])
     fields[8] = tuple(EnrolledKey(*key) for key in fields[8])
     return Participant(*fields)

@@ -30,4 +30,5 @@ def participant_view(record: Participant) -> View:
         ],
         "flagged": record.flagged,
         "post": record.post or None,
+        **({"document_kinds": list(record.document_kinds)} if record.document_kinds else {}),
     }

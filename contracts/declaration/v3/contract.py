@@ -5,6 +5,9 @@
 
 **The partner records its own import declarations** (`contracts.declaration.v3.imports`).
 
+**Goods are released only with the documents that both authorities require**
+(`contracts.declaration.required_documents`).
+
 **Sealed files can be attached** at any time, without a new version.
 
 **A single window can act for a trader**, who stays the declarant (`contracts.declaration.v3._representation`).
@@ -24,6 +27,7 @@ from comity.contracts.declaration import numbers
 from comity.contracts.declaration.additions import MAX_RECORD_ATTACHMENTS
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity.contracts.declaration.record import Declaration
+from comity.contracts.declaration.required_documents import required_documents_are_present
 from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity.contracts.declaration.v1 import contract as v1
 from comity.contracts.declaration.v2 import contract as v2
@@ -152,6 +156,8 @@ def _upgraded(event: str, row: Transition) -> Transition:
     guards = tuple(new for old in row.guards for new in _GUARDS.get(old, (old,)))
     if event == "name_carrier":
         return replace(row, guards=(*guards, carrier_is_another))
+    if event == "release":
+        return replace(row, guards=(*guards, required_documents_are_present))
     if event == "correct_number":
         return replace(row, guards=guards, effect=imports.correct_number)
     return replace(row, guards=guards, effect=_tracking_content(row.effect) if event in _TRACKED else row.effect)

@@ -1,13 +1,37 @@
-"""Version 4 of `governance` has the transitions of version 3.
+"""Version 4 of `governance`: statements bound to one ledger, and the kinds of official document.
 
 While it is in force, `contracts.governance.v4.binding` applies to the statements of every contract, and the parameter
-`bound_roles` can be governed.
+`bound_roles` can be governed. A proposal can also define a kind of document, or require one of certain goods
+(`contracts.governance.document_changes`).
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.governance.v1_3.contract import GOVERNANCE_3
+from comity.contracts.governance.payloads import SCHEMAS_4
+from comity.contracts.governance.v1_3.contract import GOVERNANCE_3, the_changes_can_be_made_now
+from comity.contracts.kernel.machine import Context, Transition, refusals, refuses
+from comity.contracts.kernel.outcome import Outcome
 
-GOVERNANCE_4 = replace(GOVERNANCE_3, version=4)
+
+@refuses(
+    *refusals(the_changes_can_be_made_now), Outcome.GOVERNED_DOCUMENT_KIND_UNKNOWN, Outcome.DOCUMENT_KIND_NOT_ALLOWED
+)
+def changes_are_possible(ctx: Context) -> Outcome | None:
+    """Each change replaces the current value and is within its limits, and no other change on its topic is pending."""
+    return the_changes_can_be_made_now(ctx)
+
+
+def _upgraded(row: Transition) -> Transition:
+    guards = (changes_are_possible if each is the_changes_can_be_made_now else each for each in row.guards)
+    return replace(row, guards=tuple(guards))
+
+
+(_PROPOSAL,) = GOVERNANCE_3.machines
+GOVERNANCE_4 = replace(
+    GOVERNANCE_3,
+    version=4,
+    schemas=SCHEMAS_4,
+    machines=(replace(_PROPOSAL, transitions={key: _upgraded(row) for key, row in _PROPOSAL.transitions.items()}),),
+)

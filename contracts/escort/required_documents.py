@@ -1,0 +1,109 @@
+"""Checks a movement's official documents at the start and at the handover, and writes them off truck by truck.
+
+A truck uses its documents from the start. They are assigned again at the handover, so a document that was withdrawn on
+the road can be made good by another. From then on the write-off stands, unless the goods come back.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from comity.contracts.declaration.record import load_declaration
+from comity.contracts.declaration.required_documents import declared_goods
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.reservations import FREE, UNDER_WAY, reservation_status, shares_of
+from comity.contracts.kernel.machine import Context, refuses
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.parameters import Parameters
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents import kinds
+from comity.contracts.official_documents.coverage import Coverage, Direction, Matcher, documents_matter, first_shortfall
+from comity.contracts.official_documents.ids import kind_in
+from comity.contracts.official_documents.requirements import requirements
+from comity.contracts.official_documents.write_offs import DocumentUse, movement_documents, set_uses
+from comity.contracts.registry.record import load_authority
+
+_REFUSALS = (
+    Outcome.MOVEMENT_DOCUMENT_MISSING,
+    Outcome.MOVEMENT_DOCUMENT_NOT_IN_FORCE,
+    Outcome.MOVEMENT_DOCUMENT_EXPIRED,
+    Outcome.MOVEMENT_DOCUMENT_EXHAUSTED,
+)
+
+
+def movement_coverage(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Coverage]:
+    """Return the coverage of a movement: of each declaration's share of the load, then of the trip."""
+    plan = record.plan
+    authorities = (load_authority(working, name) for name in (plan.departure, plan.destination))
+    direction = Direction(plan.departure, plan.destination, tuple(each.country for each in authorities if each))
+    matcher = Matcher(working, direction, time_ms, mrn=plan.mrn, tolerance_permille=parameters.mass_tolerance_permille)
+    shares_g = dict(shares_of(record))
+    found: list[Coverage] = []
+    codes: list[str] = []
+    for ucr, _ in plan.declarations:
+        declaration = load_declaration(working, ucr)
+        if declaration is not None:
+            goods = declared_goods(ucr, declaration.declarant, declaration.content, shares_g.get(ucr))
+            codes += [line.code for line in goods.lines]
+            found += matcher.cover_goods(goods)
+    return found + matcher.cover_trip(plan.carrier, list(dict.fromkeys(codes)), (kinds.CARRIER, kinds.MOVEMENT))
+
+
+def _refusal(ctx: Context, *, with_inspections: bool) -> Outcome | None:
+    record: Movement = ctx.record
+    if not requirements(ctx.working, record.plan.departure, record.plan.destination):
+        return None
+    coverage = movement_coverage(ctx.working, ctx.parameters, ctx.time_ms, record)
+    if not with_inspections:
+        coverage = [
+            replace(each, shortfalls=()) if each.kind.applies_to == kinds.MOVEMENT else each for each in coverage
+        ]
+    found = first_shortfall(coverage)
+    if found is None:
+        return None
+    position, ctx.detail = found
+    return _REFUSALS[position]
+
+
+@refuses(*_REFUSALS)
+def documents_allow_start(ctx: Context) -> Outcome | None:
+    """Every required certificate, approval and permit is in force, and has enough quantity left for this truck."""
+    return _refusal(ctx, with_inspections=False)
+
+
+@refuses(*_REFUSALS)
+def documents_allow_handover(ctx: Context) -> Outcome | None:
+    """Every required document is still in force, and the partner has recognised every required inspection."""
+    return _refusal(ctx, with_inspections=True)
+
+
+def _has_crossed(record: Movement) -> bool:
+    return record.custody.authority == record.plan.destination or record.more.handed_over is not None
+
+
+def _write_off(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[DocumentUse]:
+    """Return the movement's uses. Where documents now fall short, it keeps those that it had."""
+    earlier = movement_documents(working, record.plan.mrn)
+    uses: list[DocumentUse] = []
+    for coverage in movement_coverage(working, parameters, time_ms, record):
+        kept = [use for use in earlier if (kind_in(use.document), use.ucr) == (coverage.kind.name, coverage.ucr)]
+        uses += kept if kept and not coverage.complete else coverage.uses
+    return uses
+
+
+def update_documents(
+    working: WorkingSet, parameters: Parameters, time_ms: int, before: Movement, after: Movement
+) -> None:
+    """Write off, give back or close the movement's documents after any change of its record."""
+    was, now = reservation_status(before), reservation_status(after)
+    crossed_before, crossed = _has_crossed(before), _has_crossed(after)
+    load_changed = before.plan.declarations != after.plan.declarations or shares_of(before) != shares_of(after)
+    assign = now != FREE and (was == FREE or (not crossed_before and (crossed or load_changed)))
+    if (was == now and not assign) or not documents_matter(working, after.plan.departure, after.plan.destination):
+        return
+    mrn = after.plan.mrn
+    uses = _write_off(working, parameters, time_ms, after) if assign else list(movement_documents(working, mrn))
+    if now == FREE:
+        # Goods that come back may leave again, but a truck that has crossed has made its trip.
+        uses = [use for use in uses if crossed and not use.ucr]
+    set_uses(working, mrn, uses, under_way=now == UNDER_WAY)

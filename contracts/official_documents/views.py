@@ -1,0 +1,100 @@
+"""Converts documents and their coverage of a consignment to the JSON views that the gateway returns."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from comity.contracts.kernel.plain_view import View, hex_view, pending_view
+from comity.contracts.official_documents.coverage import Coverage
+from comity.contracts.official_documents.record import OfficialDocument
+
+
+def _plain(value: Any) -> Any:
+    if isinstance(value, dict):
+        return {name: _plain(each) for name, each in value.items()}
+    if isinstance(value, list):
+        return [_plain(each) for each in value]
+    return value.hex() if isinstance(value, bytes) else value
+
+
+def document_view(record: OfficialDocument) -> View:
+    """Return a document. Quantities are in grams or trips, as `unit` says."""
+    write_offs = ((record.finished, False), (record.under_way, True))
+    return {
+        "id": record.subject,
+        "kind": record.kind,
+        "number": record.number,
+        "status": record.status(),
+        "state": record.state,
+        "version": record.version,
+        "authority": record.authority,
+        "partner": record.partner,
+        "issued": {"by": record.issuer, "time_ms": record.issued_ms, "statement": record.issued_statement.hex()},
+        "since": {"by": record.by, "time_ms": record.since_ms, "statement": hex_view(record.statement)},
+        "reason": record.reason or None,
+        "recognition": {
+            "state": record.recognition,
+            "by": record.recognition_by or None,
+            "time_ms": record.recognition_ms or None,
+            "statement": hex_view(record.recognition_statement),
+            "reason": record.recognition_reason or None,
+            "waived": record.waived,
+        },
+        "valid_from": record.valid_from,
+        "valid_until": record.valid_until,
+        "valid_from_ms": record.valid_from_ms,
+        "valid_until_ms": record.valid_until_ms,
+        "applies_to": record.applies_to,
+        "holders": list(record.holders),
+        "ucr": record.ucr or None,
+        "mrn": record.mrn or None,
+        "unit": record.unit,
+        "quantity": record.quantity,
+        "used": record.used,
+        "remaining": record.remaining,
+        "write_offs": [
+            {"mrn": mrn, "amount": amount, "under_way": under_way}
+            for entries, under_way in write_offs
+            for mrn, amount in entries
+        ],
+        **_plain(record.details()),
+        "attachments": [each.hex() for each in record.attachments],
+        "replaces": record.replaces or None,
+        "replaced_by": record.replaced_by or None,
+        "flagged": record.flagged,
+        "pending": [pending_view(event, authority, "customs.officer") for event, authority in record.awaited()],
+    }
+
+
+def coverage_view(found: Sequence[Coverage], time_ms: int) -> View:
+    """Return what a declaration or movement needs and has. `complete` is False if anything required is lacking."""
+    return {
+        "complete": not any(each.shortfalls for each in found),
+        "kinds": [_kind_coverage_view(each, time_ms) for each in found],
+    }
+
+
+def _kind_coverage_view(coverage: Coverage, time_ms: int) -> View:
+    amounts = {use.document: use.amount for use in coverage.uses}
+    return {
+        "kind": coverage.kind.name,
+        "title": coverage.kind.title,
+        "unit": coverage.kind.unit,
+        "ucr": coverage.ucr or None,
+        "required": coverage.required,
+        "documents": [
+            {"id": each.subject, "status": each.status(time_ms), "amount": amounts.get(each.subject)}
+            for each in coverage.documents
+        ],
+        "problems": [
+            {
+                "cause": each.cause,
+                "codes": list(each.codes),
+                "document": each.document or None,
+                "lacking": each.lacking or None,
+                "message": coverage.explain(each),
+            }
+            for each in coverage.shortfalls
+        ],
+    }
