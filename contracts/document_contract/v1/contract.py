@@ -10,6 +10,7 @@ The kinds of document, and the goods that need them, are data that both authorit
 
 from __future__ import annotations
 
+from comity.contracts.document_contract.listing import LISTING
 from comity.contracts.document_contract.v1 import effects, guards
 from comity.contracts.document_contract.v1.payloads import SCHEMAS
 from comity.contracts.kernel.machine import (
@@ -160,5 +161,6 @@ DOCUMENT = Contract(
     exists=Outcome.DOCUMENT_ALREADY_ISSUED,
     outcomes=range(520, 550),
     deadlines=Deadlines("document", lambda record: record.due_s, {VALID: _EXPIRY, SUSPENDED: _EXPIRY}),
+    listing=LISTING,
     sources=("ISPM 12 (phytosanitary certificates)", "WCO SAFE Framework of Standards (mutual recognition)"),
 )

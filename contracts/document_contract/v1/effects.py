@@ -22,6 +22,7 @@ from comity.contracts.official_documents.record import (
     OfficialDocument,
     load_document,
 )
+from comity.contracts.official_documents.standing import put_standing
 from comity.ledger.cbor import encode
 
 
@@ -40,7 +41,8 @@ def _activate(ctx: Context, record: OfficialDocument) -> OfficialDocument:
     if record.applies_to in (kinds.DECLARANT, kinds.CARRIER) and not record.mrn:
         for holder in record.holders:
             add_held(ctx.working, record.kind, holder, record.subject)
-    return replace(record, due_s=set_deadline(ctx.working, ceil_s(record.valid_until_ms), record.key(record.subject)))
+    due_s = set_deadline(ctx.working, ceil_s(record.valid_until_ms), record.key(record.subject))
+    return put_standing(ctx.working, replace(record, due_s=due_s), ctx.time_ms)
 
 
 def issue(ctx: Context) -> OfficialDocument:
@@ -82,7 +84,7 @@ def issue(ctx: Context) -> OfficialDocument:
 def _take_over(ctx: Context, old: OfficialDocument, new: OfficialDocument) -> OfficialDocument:
     """End a replaced document, and move its write-offs to the new one, so that no tonne can be used twice."""
     ended = replace(_without_deadline(ctx, old), state=REPLACED, replaced_by=new.subject, under_way=(), **_since(ctx))
-    ctx.working.put(old.key(old.subject), ended)
+    ctx.working.put(old.key(old.subject), put_standing(ctx.working, ended, ctx.time_ms))
     write_offs: dict[str, Any] = {"used": old.used, "under_way": old.under_way, "finished": old.finished}
     return replace(new, replaces=old.subject, replacements=old.replacements + 1, **write_offs)
 
@@ -111,7 +113,8 @@ def issuer_decides(state: str) -> Effect:
 
     def decide(ctx: Context) -> OfficialDocument:
         record = _without_deadline(ctx, ctx.record) if state == WITHDRAWN else ctx.record
-        return replace(record, state=state, reason=ctx.payload["reason"], acknowledged=(), **_since(ctx))
+        decided = replace(record, state=state, reason=ctx.payload["reason"], acknowledged=(), **_since(ctx))
+        return put_standing(ctx.working, decided, ctx.time_ms)
 
     return decide
 
@@ -121,7 +124,7 @@ def partner_decides(recognition: str, *, waived: bool = False) -> Effect:
 
     def decide(ctx: Context) -> OfficialDocument:
         record: OfficialDocument = ctx.record
-        return replace(
+        decided = replace(
             record,
             recognition=recognition,
             recognition_by=ctx.issuer.id,
@@ -132,6 +135,7 @@ def partner_decides(recognition: str, *, waived: bool = False) -> Effect:
             waived=waived,
             acknowledged=(),
         )
+        return put_standing(ctx.working, decided, ctx.time_ms)
 
     return decide
 
@@ -146,10 +150,12 @@ def present(ctx: Context) -> OfficialDocument:
 
 def acknowledge(ctx: Context) -> OfficialDocument:
     record: OfficialDocument = ctx.record
-    return replace(record, acknowledged=(*record.acknowledged, ctx.issuer.authority))
+    acknowledged = replace(record, acknowledged=(*record.acknowledged, ctx.issuer.authority))
+    return put_standing(ctx.working, acknowledged, ctx.time_ms)
 
 
 def expire(due: DeadlineContext) -> OfficialDocument:
     record: OfficialDocument = due.record
     since: dict[str, Any] = {"since_ms": due.time_ms, "by": DEADLINE, "statement": None}
-    return replace(record, state=EXPIRED, reason=due.rule.reason, due_s=None, acknowledged=(), **since)
+    expired = replace(record, state=EXPIRED, reason=due.rule.reason, due_s=None, acknowledged=(), **since)
+    return put_standing(due.working, expired, due.time_ms)

@@ -1,0 +1,79 @@
+"""How documents are listed, and what they add to the work queue: alerts on trucks, and priority for trusted traders."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from comity.contracts.declaration.record import Declaration, load_declaration
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reservation_status
+from comity.contracts.kernel.listing import Listing, Summary, Task
+from comity.contracts.kernel.machine import AGENCY, OFFICER, SYSTEM
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, OfficialDocument
+from comity.contracts.official_documents.standing import load_standing
+from comity.contracts.official_documents.trusted import trusted_status
+from comity.contracts.official_documents.write_offs import movement_documents
+
+_CUSTOMS = (OFFICER, SYSTEM)
+_TRUSTED = "trusted trader"
+
+
+def _alert(document: str, status: str, authority: str) -> Task:
+    return Task("acknowledge", authority, _CUSTOMS, f"{document}: {status.replace('_', ' ')}", urgent=True)
+
+
+def _summary(record: OfficialDocument) -> Summary:
+    name = record.details().get("name")
+    title = f"{record.number}, {name}" if name else record.number
+    since_ms = max(record.since_ms, record.recognition_ms)
+    return Summary(record.status(), since_ms, record.issued_ms, title, record.kind)
+
+
+def _tasks(record: OfficialDocument, working: WorkingSet) -> Iterator[Task]:
+    if record.standing() == AWAITING_RECOGNITION:
+        events = "recognise, waive or refuse" if "inspection" in record.details() else "recognise or refuse"
+        # A truck that is on the road with a replacement cannot cross until it is recognised.
+        yield Task(events, record.partner, (*_CUSTOMS, AGENCY), urgent=bool(record.under_way))
+    for authority in record.unaware_authorities():
+        yield _alert(record.subject, record.standing(), authority)
+
+
+def _alerts_of_movement(record: Movement, working: WorkingSet) -> Iterator[Task]:
+    if reservation_status(record) != UNDER_WAY:
+        return
+    for document in dict.fromkeys(use.document for use in movement_documents(working, record.plan.mrn)):
+        standing = load_standing(working, document)
+        while standing is not None and standing.replaced_by:
+            document = standing.replaced_by
+            standing = load_standing(working, document)
+        if standing is not None and standing.status not in (IN_FORCE, AWAITING_RECOGNITION):
+            for authority in (standing.authority, standing.partner):
+                if authority not in standing.acknowledged.split():
+                    yield _alert(document, standing.status, authority)
+
+
+def _declaration_priority(record: Declaration, working: WorkingSet) -> str:
+    return _TRUSTED if trusted_status(working, record.declarant, (record.home, record.partner), record.since_ms) else ""
+
+
+def _movement_priority(record: Movement, working: WorkingSet) -> str:
+    """A truck is served first if all its goods are of trusted traders."""
+    if record.state not in NOT_STARTED and reservation_status(record) != UNDER_WAY:
+        return ""
+    sides = (record.plan.departure, record.plan.destination)
+    for ucr, _ in record.plan.declarations:
+        declaration = load_declaration(working, ucr)
+        if declaration is None or not trusted_status(working, declaration.declarant, sides, record.since_ms):
+            return ""
+    return _TRUSTED if record.plan.declarations else ""
+
+
+LISTING = Listing(
+    _summary,
+    _tasks,
+    names=("number", "name"),
+    adds_tasks={"escort": _alerts_of_movement},
+    prioritises={"declaration": _declaration_priority, "escort": _movement_priority},
+    ignores=("finished", "flagged"),
+)
