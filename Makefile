@@ -3,7 +3,7 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
-SOURCES := comity
+SOURCES := comity docker/bundle
 # Containers often disable Python's bytecode cache. Then each of the many processes of a demo, a test or a
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE

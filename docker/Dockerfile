@@ -1,13 +1,14 @@
-# One image for validators and gateways; the command selects the role. Build from the repository
-# root:
+# One image for validators and gateways; the command selects the role. It has the extras for hardware
+# keys, tracing and printing. Build from the repository root:
 #   docker build -f docker/Dockerfile -t comity .
+# `make image` also runs the short demo in it, and needs neither an engine nor a registry.
 ARG PYTHON=3.12-slim-bookworm
 
 FROM python:${PYTHON} AS build
 WORKDIR /src
-COPY requirements/node.txt requirements/node.txt
+COPY requirements/image.txt requirements/image.txt
 RUN python -m venv /opt/comity \
-    && /opt/comity/bin/pip install --no-cache-dir --require-hashes -r requirements/node.txt
+    && /opt/comity/bin/pip install --no-cache-dir --require-hashes -r requirements/image.txt
 COPY requirements/build.txt requirements/build.txt
 RUN python -m venv /opt/build \
     && /opt/build/bin/pip install --no-cache-dir --require-hashes -r requirements/build.txt

@@ -451,8 +451,9 @@ def _copy_settings(table: _Table) -> CopySettings:
         item.end()
     if not sources:
         raise table.fault("sources", "expected at least one gateway to copy from")
-    key = _key_in(table, "key", table.file("key"), PrivateKey.from_pem)
-    settings = CopySettings(table.text("participant"), key, tuple(sources))
+    key_file = table.file("key")
+    key = _key_in(table, "key", key_file, PrivateKey.from_pem)
+    settings = CopySettings(table.text("participant"), key, tuple(sources), key_file=key_file)
     if "rate_bytes_per_s" in table:
         settings = replace(settings, rate_bytes_per_s=table.number("rate_bytes_per_s", 1024, MAX_GATEWAY_LIMIT))
     table.end()

@@ -148,13 +148,3 @@ def install(folder: Path, *extras: str) -> Path:
     programs = installed.empty_environment(folder / "env", *extras)
     installed.pip(programs, "install", f"comity[{','.join(extras)}] @ {wheel.as_uri()}")
     return programs
-
-
-# In .ci/run: a whole demo takes most of a minute.
-@pytest.mark.soak
-@pytest.mark.processes
-def test_the_demo_and_an_audit_run_with_the_installed_wheel(tmp_path: Path) -> None:
-    programs = install(tmp_path, "node", "gateway")
-    run([programs / "comity", "demo", "--short", "--out", "out"], tmp_path, limit_s=900)
-    audited = run([programs / "comity", "audit", "out/archive", "--policy", "out/policy/kz-kgd.policy"], tmp_path)
-    assert "out/archive: holds" in audited

@@ -87,6 +87,8 @@ class CopySettings:
     key: PrivateKey = field(repr=False)
     sources: tuple[CopySource, ...]
     rate_bytes_per_s: int = 1024 * 1024
+    # The file that `key` was read from, for commands that act as this participant.
+    key_file: Path | None = None
 
 
 @dataclass(frozen=True, slots=True)

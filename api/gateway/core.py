@@ -21,6 +21,7 @@ from nacl.secret import SecretBox
 
 from comity.api.attachments.kinds import ENVELOPE, GOODS, references_of
 from comity.api.formats.codes import CodeTables
+from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
 from comity.api.gateway.access import CACHE_TTL_S, AccessControl, Principal
@@ -138,6 +139,7 @@ class Gateway:
             self.erasing.open_requests,
             self.attended.counts,
         )
+        export_backup_times(folder, self.metrics.registry)
         self.copier = self._create_copier(store)
         self.attaching = AttachmentService(
             store, authority=config.authority, pool=pool, access=access, holds=self.holding, copier=self.copier

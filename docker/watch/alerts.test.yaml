@@ -270,6 +270,8 @@ tests:
         values: 0+1x180
       - series: comity_gateway_copy_source_up{job="comity-gateway",instance="g",url="https://gateway.example"}
         values: 0+0x180
+      - series: comity_gateway_backup_last_success_seconds{job="comity-gateway",instance="g",what="archive"}
+        values: -7200+0x180
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 3h
@@ -351,6 +353,8 @@ tests:
           - labels: '{alertname="ComityAnswerSlow"}'
             value: 1
           - labels: '{alertname="ComityBorderSlow"}'
+            value: 1
+          - labels: '{alertname="ComityBackupStale"}'
             value: 1
 
   - name: the first refusal for a spent budget rings, also if it came before the first scrape
@@ -482,3 +486,25 @@ tests:
               ALERTS{alertname="ComityKeyUnavailable", alertstate="firing", instance="v", job="comity-validator",
               severity="ticket"}
             value: 1
+
+  - name: a backup that has stopped is stale, and one that runs every hour at any gateway is not
+    interval: 5m
+    input_series:
+      - series: 'comity_gateway_backup_last_success_seconds{instance="g", what="archive"}'
+        values: 0x48
+      - series: 'comity_gateway_backup_last_success_seconds{instance="g", what="attachments"}'
+        values: 0x48
+      - series: 'comity_gateway_backup_last_success_seconds{instance="h", what="attachments"}'
+        values: 0x11 3600x11 7200x11 10800x12
+    alert_rule_test:
+      - alertname: ComityBackupStale
+        eval_time: 3h
+        exp_alerts: []
+      - alertname: ComityBackupStale
+        eval_time: 4h
+        exp_alerts:
+          - exp_labels: {severity: ticket, what: archive}
+            exp_annotations:
+              summary: No backup of the archive has succeeded for three hours
+              description: Enable the timer comity-backup-archive@NAME, or read the journal of its service.
+              runbook: docs/repair.md#scheduled-backups

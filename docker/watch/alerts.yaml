@@ -456,3 +456,16 @@ groups:
           description: >-
             comity dwell says at which post, and on whose side.
           runbook: docs/dwell-times.md#query
+  - name: comity, backups
+    rules:
+      - alert: ComityBackupStale
+        # One gateway's backup is enough for an authority. The value is 0 before the first backup.
+        expr: time() - max by (what) (comity_gateway_backup_last_success_seconds) > 3 * 3600
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: >-
+            No backup of the {{ $labels.what }} has succeeded for three hours
+          description: >-
+            Enable the timer comity-backup-{{ $labels.what }}@NAME, or read the journal of its service.
+          runbook: docs/repair.md#scheduled-backups

@@ -63,10 +63,12 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "verify": CommandEntry("proofs.verify:verify", "Verify a proof, pass, certificate or evidence offline."),
     },
     "Operator commands": {
+        "backup": CommandEntry("servers._backup:backup", "Back up the ledger and the attachments."),
         "bridge": CommandEntry("bridges.bridge:bridge", "Connect trucks and gates that use other protocols."),
         "certificate": CommandEntry(
             "servers.certificates:certificate", "Create a CA, or a TLS certificate for a node."
         ),
+        "doctor": CommandEntry("servers._doctor:doctor", "Check a node, its machine and its line to the peers."),
         "gateway": CommandEntry("servers.operator:gateway", "Run a gateway, or set up another one."),
         "network": CommandEntry("servers.network:network", "Set up a new network."),
         "restore": CommandEntry("servers.restore:restore", "Restore the ledger from an archive into a new validator."),

@@ -10,6 +10,7 @@ from typing import cast
 
 from prometheus_client import CollectorRegistry
 
+from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway.metrics import GatewayMetrics
 from comity.api.gateway.reference_check import ReferenceChecker
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -35,6 +36,7 @@ def registries() -> tuple[CollectorRegistry, CollectorRegistry]:
     validator.gauges(lambda: dict.fromkeys(GAUGES, 0.0), GAUGES)
     gateway = GatewayMetrics(cast(ValidatorPool, None)).registry
     ReferenceChecker(None, cast(Callable[[bytes], Awaitable[bool]], None), gateway)
+    export_backup_times(None, gateway)
     return validator.registry, gateway
 
 

@@ -34,6 +34,7 @@ from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
 from comity.nodes.proto import peer_pb2, peer_pb2_grpc
 from comity.nodes.protocol_versions import IncompatibleVersions, VersionAnnouncement, announcement_of, own_announcement
+from comity.nodes.transport._probe import ProbeService
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_expiry_ms
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 
@@ -227,6 +228,7 @@ class PeerTransport:
         )
         self._server = grpc.aio.server(options=SERVER_OPTIONS)
         peer_pb2_grpc.add_PeerServicer_to_server(_Servicer(self), self._server)
+        ProbeService(self._network, lambda context: self._directory.identify(context)).add_to(self._server)
         address = str(self._config.peer_address)
         try:
             bound = self._server.add_secure_port(address, credentials)

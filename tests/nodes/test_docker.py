@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -93,3 +94,16 @@ def test_every_container_has_a_read_only_root_and_no_capabilities(compose: dict[
 def test_the_image_runs_as_a_numbered_user_who_is_not_root() -> None:
     users = [line.split()[1] for line in (DOCKER / "Dockerfile").read_text().splitlines() if line.startswith("USER")]
     assert users == ["10001:10001"]
+
+
+def test_the_builder_gets_what_the_dockerfile_copies_and_nothing_else() -> None:
+    lines = (DOCKER / "Dockerfile").read_text().splitlines()
+    copies = [line.split()[1:-1] for line in lines if line.startswith("COPY") and "--from" not in line]
+    rules = [line for line in (DOCKER.parent / ".dockerignore").read_text().splitlines() if not line.startswith("#")]
+    assert rules[0] == "*"
+    assert {rule[1:] for rule in rules if rule[0] == "!"} == {path.split("/")[0] for each in copies for path in each}
+
+
+def test_git_ignores_the_keys_of_the_compose_network() -> None:
+    key = "docker/network/authorities/kz-kgd/log.key"
+    assert subprocess.run(["git", "check-ignore", "--quiet", key], cwd=DOCKER.parent, check=False).returncode == 0

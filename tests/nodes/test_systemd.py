@@ -80,10 +80,14 @@ def test_an_upgrade_polls_the_validators_health_address(network: Network) -> Non
 
 
 @pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="systemd is not installed")
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", [*KINDS, "backup-archive", "backup-attachments"])
 def test_systemd_accepts_the_unit_and_rates_its_exposure_low(kind: str, tmp_path: Path) -> None:
     path = tmp_path / f"comity-{kind}@.service"
     path.write_text(unit(kind).replace(PROGRAM, sys.executable))
+    for timer in UNITS.glob(f"comity-{kind}@.timer"):
+        verify = ["systemd-analyze", "verify", shutil.copy(timer, tmp_path)]
+        result = subprocess.run(verify, capture_output=True, text=True, timeout=60, check=False)
+        assert (result.returncode, "ignoring" in result.stderr) == (0, False), result.stderr
     security = ["security", "--offline=true", f"--threshold={EXPOSURE_MAX_TENTHS}"]
     for arguments in (["verify"], security):
         command = ["systemd-analyze", *arguments, str(path)]

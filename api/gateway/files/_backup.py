@@ -1,0 +1,190 @@
+"""Copies a gateway's attachments folder to a backup while the gateway runs, and restores it.
+
+A backup has the layout of the folder. Every file is verified when it is copied, and the databases (index, holds,
+erasures, openings) are consistent snapshots. A run can be interrupted at any time.
+
+Guarantees: a file leaves the backup only if the gateway has recorded its deletion, so erasures reach the backup and
+accidents do not. If the gateway's folder has lost files or deletions, the backup keeps its own databases.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import sqlite3
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, field
+from errno import EIO
+from pathlib import Path
+
+from comity.api.gateway.files.store import DAMAGED, INDEX, _read_bytes, _read_header
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, lock_exclusively, replace_file, sync
+from comity.ledger.errors import LedgerError, Misuse
+
+Progress = Callable[[int, int], None]
+
+# Written last, so that an interrupted first backup is never restored as if it were whole.
+_COMPLETE = "backup-complete"
+_BACKUP_LOCK = "backup-lock"
+_GATEWAY_LOCK = "lock"
+_SQLITE_HEADER = b"SQLite format 3\0"
+_BUSY_TIMEOUT_S = 60.0
+_PREFIXES = tuple(f"{number:02x}" for number in range(256))
+_is_hash = re.compile(r"[0-9a-f]{64}").fullmatch
+
+
+@dataclass(slots=True)
+class CopyReport:
+    """What a backup or a restore did. The lists contain hashes."""
+
+    copied: int = 0
+    copied_bytes: int = 0
+    removed: int = 0
+    databases: int = 0
+    # Files that failed verification and were not copied.
+    damaged: list[str] = field(default_factory=list)
+    # Files and deletions that the backup knows, and the gateway's folder has lost.
+    lost: list[str] = field(default_factory=list)
+
+
+def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
+    """Bring `backup` up to date with a gateway's `folder`. Raises Misuse or OSError."""
+    if not (folder / INDEX).is_file():
+        raise Misuse(f"{folder}: no gateway has used this folder yet")
+    if backup.resolve().is_relative_to(folder.resolve()):
+        raise Misuse(f"{backup}: expected a folder outside {folder}, on another disk")
+    if not (backup / _BACKUP_LOCK).exists() and _has_content(backup):
+        raise Misuse(f"{backup}: is neither empty nor a backup of attachments")
+    report = CopyReport()
+    with _locked(backup, _BACKUP_LOCK, "another backup or restore is using it"):
+        for number, prefix in enumerate(_PREFIXES):
+            _back_up_prefix(folder, backup, prefix, report)
+            progress(number + 1, len(_PREFIXES))
+        if not report.lost:
+            report.databases = _copy_databases(folder, backup)
+            replace_file(backup / _COMPLETE, b"", PRIVATE_FILE_MODE)
+    return report
+
+
+def _back_up_prefix(folder: Path, backup: Path, prefix: str, report: CopyReport) -> None:
+    saved, present = _names(backup, prefix), _names(folder, prefix)
+    # Read after the listing: the gateway records a deletion before it removes the file.
+    deleted = _deleted(folder, prefix)
+    for name in sorted(present - saved - deleted):
+        _copy_file(folder, backup, name, report)
+    for name in sorted(saved & deleted):
+        (backup / prefix / name).unlink()
+        sync(backup / prefix)
+        report.removed += 1
+    vanished = {name for name in saved - present - deleted if not (folder / DAMAGED / name).exists()}
+    report.lost += sorted(vanished | (_deleted(backup, prefix) - deleted))
+
+
+def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
+    """Restore a stopped gateway's `folder`: all of it if it is empty, otherwise only the files that it lacks.
+
+    Files that the folder records as deleted are not restored. Raises Misuse or OSError.
+    """
+    if not (backup / _COMPLETE).is_file():
+        raise Misuse(f"{backup}: is not a complete backup of attachments")
+    report = CopyReport()
+    with (
+        _locked(folder, _GATEWAY_LOCK, "stop the gateway first"),
+        _locked(backup, _BACKUP_LOCK, "another backup or restore is using it"),
+    ):
+        if not (folder / INDEX).exists():
+            report.databases = _copy_databases(backup, folder)
+        elif any(_deleted(backup, prefix) - _deleted(folder, prefix) for prefix in _PREFIXES) or _is_unused(folder):
+            raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
+        for number, prefix in enumerate(_PREFIXES):
+            for name in sorted(_names(backup, prefix) - _names(folder, prefix) - _deleted(folder, prefix)):
+                _copy_file(backup, folder, name, report)
+            progress(number + 1, len(_PREFIXES))
+    return report
+
+
+def _is_unused(folder: Path) -> bool:
+    with _database(folder / INDEX) as index:
+        return all(index.execute(f"SELECT 1 FROM {table}").fetchone() is None for table in ("files", "deleted"))
+
+
+def _has_content(folder: Path) -> bool:
+    return folder.is_dir() and any(path.name != "lost+found" for path in folder.iterdir())
+
+
+@contextmanager
+def _locked(folder: Path, name: str, advice: str) -> Iterator[None]:
+    folder.mkdir(mode=PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
+    with (folder / name).open("ab") as lock:
+        try:
+            lock_exclusively(lock)
+        except OSError as error:
+            raise OSError(error.errno, f"is in use: {advice}", str(folder)) from error
+        yield
+
+
+def _names(root: Path, prefix: str) -> set[str]:
+    try:
+        return set(filter(_is_hash, os.listdir(root / prefix)))
+    except FileNotFoundError:
+        return set()
+
+
+def _deleted(root: Path, prefix: str) -> set[str]:
+    if not (root / INDEX).exists():
+        return set()
+    bounds = bytes.fromhex(prefix), bytes.fromhex(prefix) + b"\xff" * 31
+    with _database(root / INDEX) as index:
+        return {row[0].hex() for row in index.execute("SELECT * FROM deleted WHERE sha256 BETWEEN ? AND ?", bounds)}
+
+
+def _copy_file(source: Path, target: Path, name: str, report: CopyReport) -> None:
+    try:
+        with (source / name[:2] / name).open("rb") as file:
+            info = _read_header(file, bytes.fromhex(name), os.fstat(file.fileno()).st_size)
+            header_bytes = file.tell()
+            content = _read_bytes(file, info)
+            header = os.pread(file.fileno(), header_bytes, 0)
+    except FileNotFoundError:
+        return  # deleted since the listing
+    except LedgerError:
+        report.damaged.append(name)
+        return
+    if not (target / name[:2]).exists():
+        (target / name[:2]).mkdir(mode=PRIVATE_FOLDER_MODE)
+        sync(target)
+    replace_file(target / name[:2] / name, header + content, PRIVATE_FILE_MODE)
+    report.copied += 1
+    report.copied_bytes += len(content)
+
+
+@contextmanager
+def _database(path: Path) -> Iterator[sqlite3.Connection]:
+    try:
+        with closing(sqlite3.connect(path, timeout=_BUSY_TIMEOUT_S)) as connection:
+            yield connection
+    except sqlite3.Error as error:
+        raise OSError(EIO, str(error), str(path)) from error
+
+
+def _is_database(path: Path) -> bool:
+    if not path.is_file() or path.name.startswith("."):
+        return False
+    with path.open("rb") as file:
+        return file.read(len(_SQLITE_HEADER)) == _SQLITE_HEADER
+
+
+def _copy_databases(source: Path, target: Path) -> int:
+    """Snapshot every database of `source`. The index comes last: its presence marks a restore as past this step."""
+    paths = sorted(filter(_is_database, source.iterdir()), key=lambda path: (path.name == INDEX, path.name))
+    for path in paths:
+        partial = target / f".{path.name}.part"
+        partial.unlink(missing_ok=True)
+        partial.touch(PRIVATE_FILE_MODE)
+        with _database(path) as original, _database(partial) as copy:
+            original.backup(copy)
+        sync(partial)
+        partial.replace(target / path.name)
+    sync(target)
+    return len(paths)

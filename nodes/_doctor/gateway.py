@@ -1,0 +1,127 @@
+"""All checks of a gateway."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import ssl
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from email.utils import parsedate_to_datetime
+from pathlib import Path
+
+import grpc
+import httpx
+
+from comity.api.gateway._backup_times import BACKUPS, last_backup_s
+from comity.api.gateway.config import CopySource, GatewayConfig, TlsPaths, ValidatorEndpoint
+from comity.api.gateway.upstream.channel import channel_to
+from comity.api.proto import validator_pb2, validator_pb2_grpc
+from comity.api.runtime.connection_errors import detail_of, explain_connection_error
+from comity.nodes._doctor import certificates, line, machine, node_http
+from comity.nodes._doctor.findings import Finding, failed, ok, warning
+from comity.nodes.config import Address, load_gateway_config
+
+BACKUP_STALE_S = 3 * 3600  # as the alert ComityBackupStale
+_RENEW_PUBLIC = "Get a new certificate for the public name. The file has it first, then its issuers."
+
+
+async def check_gateway(path: Path, report: Callable[[Finding], None]) -> dict[str, str]:
+    """Report each finding as it is made. Return the node's monitoring pages by name, for a support bundle."""
+    config = load_gateway_config(path)
+    report(ok("configuration", config.name, f"a gateway of {config.authority}"))
+    usable_tls = _check_certificates(config, report)
+
+    http = Address(config.http_host, config.http_port)
+    metrics_address = None if config.metrics_port is None else Address(config.metrics_host, config.metrics_port)
+    status = _own_status(config, http)
+    running = status is not None
+    metrics = node_http.fetch_metrics(metrics_address) if running else ""
+    ports = {"http": http, "grpc": Address(config.grpc_host, config.grpc_port), "metrics": metrics_address}
+    for setting, address in ports.items():
+        if address is not None:
+            report(machine.check_port(f"listen.{setting}", address, running=running))
+    report(machine.check_open_files(node_http.open_files_limit(metrics)))
+    if config.attachments is not None:
+        folder = config.attachments.directory
+        for finding in (*machine.check_disk(folder), *(_check_backup(folder, what) for what in BACKUPS)):
+            report(finding)
+    if status is not None:
+        report(node_http.judge_readiness(status.get("ready") is True, str(status.get("state"))))
+    if usable_tls is not None:
+        for finding in await asyncio.gather(*(_check_validator(each, usable_tls) for each in config.validators)):
+            report(finding)
+    for source in config.copying.sources if config.copying is not None else ():
+        for finding in await _check_source(source):
+            report(finding)
+    return {"metrics.txt": metrics} if metrics else {}
+
+
+def _check_certificates(config: GatewayConfig, report: Callable[[Finding], None]) -> TlsPaths | None:
+    """Check the TLS files, and return those for dialling validators if they are usable."""
+    if (public := config.public_tls) is not None:
+        report(certificates.check_pair("public_tls", public.certificate, public.private_key, _RENEW_PUBLIC))
+    if (tls := config.tls) is None:
+        return None
+    own = certificates.check_node_certificate(
+        config.name, config.authority, tls.certificate, tls.private_key, tls.authority_ca
+    )
+    for finding in (own, *certificates.check_cas({config.authority: tls.authority_ca})):
+        report(finding)
+    return None if own.verdict == "failed" else tls
+
+
+def _own_status(config: GatewayConfig, http: Address) -> dict[str, object] | None:
+    page = node_http.fetch(http, "/v1/status", tls=config.public_tls is not None)
+    try:
+        status = json.loads(page[1]) if page is not None else None
+    except ValueError:
+        return None
+    return status if isinstance(status, dict) and status.get("gateway") == config.name else None
+
+
+def _check_backup(folder: Path, what: str) -> Finding:
+    last_s = last_backup_s(folder, what)
+    age_s = time.time() - last_s
+    detail = f"{age_s / 3600:.1f} hours old" if last_s else "there is none yet"
+    if age_s <= BACKUP_STALE_S:
+        return ok("backup", what, detail)
+    return warning("backup", what, detail, f"Enable comity-backup-{what}@.timer, or read its journal.")
+
+
+async def _check_validator(endpoint: ValidatorEndpoint, tls: TlsPaths) -> Finding:
+    credentials = grpc.ssl_channel_credentials(
+        tls.authority_ca.read_bytes(), tls.private_key.read_bytes(), tls.certificate.read_bytes()
+    )
+    address = Address(endpoint.host, endpoint.port)
+    async with channel_to(endpoint, credentials) as channel:
+        stub = validator_pb2_grpc.ValidatorStub(channel)
+        try:
+            await stub.GetStatus(validator_pb2.StatusQuery(), timeout=line.CALL_TIMEOUT_S)
+            began_s = time.perf_counter()
+            await stub.GetStatus(validator_pb2.StatusQuery(), timeout=line.CALL_TIMEOUT_S)
+        except grpc.aio.AioRpcError as error:
+            advice = "Start it. Check [[validators]] here, `gateways` in its validator.toml, and the firewall."
+            return failed("dial out", endpoint.name, f"{address}: {explain_connection_error(detail_of(error))}", advice)
+        round_trip_ms = (time.perf_counter() - began_s) * 1000
+    return ok("dial out", endpoint.name, f"connected to {address}, round trip {round_trip_ms:.0f} ms")
+
+
+async def _check_source(source: CopySource) -> list[Finding]:
+    """Check a gateway from which attachments are copied, and compare clocks, to the second, by its `Date` header."""
+    subject = f"gateway of {source.authority}"
+    try:
+        trust = ssl.create_default_context(cafile=source.ca_certificate)
+        async with httpx.AsyncClient(verify=trust, timeout=line.CALL_TIMEOUT_S) as client:
+            response = (await client.get(f"{source.url.rstrip('/')}/healthz")).raise_for_status()
+    except (httpx.HTTPError, OSError) as error:
+        advice = "Its documents cannot be copied. Check [[attachments.copy.sources]] and both firewalls."
+        return [failed("dial out", subject, f"{source.url}: {str(error) or type(error).__name__}", advice)]
+    findings = [ok("dial out", subject, f"connected to {source.url}")]
+    with suppress(KeyError, ValueError):
+        # The header is truncated to whole seconds, and servers refresh it once a second.
+        ahead_s = parsedate_to_datetime(response.headers["date"]).timestamp() + 1 - time.time()
+        if abs(ahead_s) >= line.CLOCK_LIMIT_S:
+            findings.append(line.judge_clock(subject, ahead_s))
+    return findings

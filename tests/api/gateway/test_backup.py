@@ -1,0 +1,138 @@
+"""A backup of attachments returns what was lost, and never what was erased."""
+
+import hashlib
+import shutil
+import sqlite3
+from contextlib import closing
+
+import pytest
+
+from comity.api.attachments.kinds import PHOTO
+from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.files._backup import back_up, restore
+from comity.api.gateway.files.store import AttachmentDeleted, AttachmentStore
+from comity.ledger.errors import Misuse
+
+PHOTOS = {hashlib.sha256(data).digest(): data for data in (b"\xff\xd8\xff" + bytes([n]) * 99 for n in range(4))}
+FIRST, SECOND, *_ = PHOTOS
+
+
+def quiet(done, total):
+    pass
+
+
+def opened(folder):
+    return closing(AttachmentStore(AttachmentLimits(folder), lambda: 1000.0))
+
+
+def path_of(folder, digest):
+    return folder / digest.hex()[:2] / digest.hex()
+
+
+def contents(folder):
+    with opened(folder) as store:
+        return {digest: data for digest in PHOTOS if (data := store.get(digest)) is not None}
+
+
+def without(*digests):
+    return {digest: data for digest, data in PHOTOS.items() if digest not in digests}
+
+
+@pytest.fixture
+def folder(tmp_path):
+    with opened(tmp_path / "live") as store:
+        for digest, data in PHOTOS.items():
+            store.put(digest, PHOTO, "kz/gate", data, about="a movement")
+    with closing(sqlite3.connect(tmp_path / "live" / "holds")) as holds, holds:
+        holds.execute("CREATE TABLE holds AS SELECT 'a court order' AS reason")
+    return tmp_path / "live"
+
+
+@pytest.fixture
+def backup(folder):
+    with opened(folder):
+        assert back_up(folder, folder.with_name("backup"), quiet).copied == len(PHOTOS)
+    return folder.with_name("backup")
+
+
+def test_a_lost_folder_is_restored_with_its_subjects_and_holds(folder, backup):
+    shutil.rmtree(folder)
+    restore(backup, folder, quiet)
+    assert contents(folder) == PHOTOS
+    with opened(folder) as store, closing(sqlite3.connect(folder / "holds")) as holds:
+        assert set(store.about("a movement")) == set(PHOTOS)
+        assert holds.execute("SELECT * FROM holds").fetchall() == [("a court order",)]
+
+
+def test_a_second_run_copies_nothing(folder, backup):
+    assert back_up(folder, backup, quiet).copied == 0
+
+
+def test_an_erasure_reaches_the_backup_and_survives_a_restore(folder, backup):
+    with opened(folder) as store:
+        store.delete(FIRST)
+        assert back_up(folder, backup, quiet).removed == 1
+    assert not any(PHOTOS[FIRST] in path.read_bytes() for path in backup.rglob("*") if path.is_file())
+    shutil.rmtree(folder)
+    restore(backup, folder, quiet)
+    assert contents(folder) == without(FIRST)
+    with opened(folder) as store, pytest.raises(AttachmentDeleted):
+        store.put(FIRST, PHOTO, "kz/gate", PHOTOS[FIRST])
+
+
+def test_a_file_that_vanished_stays_in_the_backup_and_returns_but_a_later_erasure_does_not(folder, backup):
+    path_of(folder, FIRST).unlink()
+    assert back_up(folder, backup, quiet).lost == [FIRST.hex()]
+    with opened(folder) as store:
+        store.delete(SECOND)
+    assert restore(backup, folder, quiet).copied == 1
+    assert contents(folder) == without(SECOND)
+    assert back_up(folder, backup, quiet).lost == []
+
+
+def test_a_gateway_that_started_on_an_empty_disk_does_not_empty_the_backup(folder, backup):
+    shutil.rmtree(folder)
+    assert contents(folder) == {}
+    assert len(back_up(folder, backup, quiet).lost) == len(PHOTOS)
+    with pytest.raises(Misuse, match="move it away"):
+        restore(backup, folder, quiet)
+    shutil.rmtree(folder)
+    restore(backup, folder, quiet)
+    assert contents(folder) == PHOTOS
+    assert (folder / "holds").exists()
+
+
+@pytest.mark.parametrize("position", [0, 30, -1])
+def test_a_damaged_file_is_named_and_not_copied_in_either_direction(folder, backup, tmp_path, position):
+    for place in (folder, backup):
+        data = bytearray(path_of(place, FIRST).read_bytes())
+        data[position] ^= 1
+        path_of(place, FIRST).write_bytes(data)
+    assert back_up(folder, tmp_path / "second", quiet).damaged == [FIRST.hex()]
+    assert restore(backup, tmp_path / "restored", quiet).damaged == [FIRST.hex()]
+    assert contents(tmp_path / "restored") == without(FIRST)
+
+
+def test_an_interrupted_backup_is_not_restored_and_resumes(folder, tmp_path):
+    def interrupt(done, total):
+        if done == total // 2:
+            raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        back_up(folder, tmp_path / "backup", interrupt)
+    with pytest.raises(Misuse, match="not a complete backup"):
+        restore(tmp_path / "backup", tmp_path / "restored", quiet)
+    back_up(folder, tmp_path / "backup", quiet)
+    restore(tmp_path / "backup", tmp_path / "restored", quiet)
+    assert contents(tmp_path / "restored") == PHOTOS
+
+
+def test_a_running_gateway_is_not_restored_into(folder, backup):
+    with opened(folder), pytest.raises(OSError, match="stop the gateway"):
+        restore(backup, folder, quiet)
+
+
+def test_another_folder_is_not_used_as_a_backup(folder, tmp_path):
+    for other in (tmp_path, folder / "inside"):
+        with pytest.raises(Misuse):
+            back_up(folder, other, quiet)
