@@ -24,6 +24,7 @@ from comity.ledger.keys.loader import KeyLocation, parse_key_location
 from comity.ledger.keys.token_uri import SCHEME
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
+from comity.nodes._map_config import read_map_settings
 
 if TYPE_CHECKING:
     from comity.api.gateway.config import CopySettings, GatewayConfig
@@ -551,6 +552,7 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         console=table.truth("console") if "console" in table else True,
         trusted_proxies=_networks(table, "trusted_proxies") if "trusted_proxies" in table else gateway.LOOPBACK,
         cors_origins=_origins(table, "cors_origins") if "cors_origins" in table else (),
+        map=read_map_settings(table.table("map")) if "map" in table else gateway.MapSettings(),
         tracing=_tracing(table.table("tracing")) if "tracing" in table else None,
         log_level=table.choice("log_level", LOG_LEVELS) if "log_level" in table else "info",
     )

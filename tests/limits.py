@@ -46,6 +46,9 @@ SUBJECTS: dict[str, str] = {
     "token": "api.tokens",
     "queries": "api.gateway.routes.records api.gateway.routes.reference"
     " api.gateway.routes.contracts api.gateway.routes.statistics contracts.identify",
+    "boards and downloads of the console": "api.gateway.routes._fleet api.gateway.routes._bundles"
+    " api.gateway.routes._figures api.gateway.routes._log_browser api.gateway.routes._sealing",
+    "list of participants to enrol": "api.formats._enrolment_list",
     "look-up": "api.gateway.lookup",
     "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",
     "EPCIS or WCO export of one subject": "api.history:MAX_HISTORY_ENTRIES",

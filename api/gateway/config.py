@@ -5,9 +5,11 @@ Every size limit is checked before the input is parsed.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
+from urllib.parse import urlsplit
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.runtime.tracing import TracingTarget
@@ -101,6 +103,21 @@ class ReferenceFiles:
 
 
 @dataclass(frozen=True, slots=True)
+class MapSettings:
+    """The console's map. `tiles` is a URL template; `places` has latitude and longitude in micro-degrees by code."""
+
+    tiles: str = ""
+    attribution: str = ""
+    places: Mapping[str, tuple[int, int]] = field(default_factory=dict)
+
+    @property
+    def tile_origin(self) -> str:
+        """The tile server's origin, for the content security policy; empty if no other host serves the tiles."""
+        url = urlsplit(self.tiles)
+        return f"{url.scheme}://{url.netloc}" if url.netloc else ""
+
+
+@dataclass(frozen=True, slots=True)
 class GatewayConfig:
     """The configuration of one gateway. Port 0 lets the system choose, and `serve_gateway` reports the chosen port.
 
@@ -145,3 +162,4 @@ class GatewayConfig:
     trusted_proxies: tuple[str, ...] = LOOPBACK
     # Web origins whose pages may call the gateway from a browser.
     cors_origins: tuple[str, ...] = ()
+    map: MapSettings = field(default_factory=MapSettings)

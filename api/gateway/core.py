@@ -25,6 +25,7 @@ from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
 from comity.api.gateway.access import CACHE_TTL_S, AccessControl, Principal
+from comity.api.gateway.cache._reports import ReportCache
 from comity.api.gateway.cache.proofs import ProofCache
 from comity.api.gateway.cache.tiles import TileCache
 from comity.api.gateway.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
@@ -115,6 +116,7 @@ class Gateway:
         self._parsed_checkpoint = pool.finality.checkpoint
         self.given_tiles = TileCache()
         self.counts = StateCountCache(pool)
+        self.reports = ReportCache()
         # The store comes first: it creates the folder and locks other gateways out.
         store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
         folder = None if config.attachments is None else config.attachments.directory

@@ -15,6 +15,8 @@ them. Declarations, movements and participants have lists with further facets; a
     work           who must act, in which role, contract               urgent, with priority, longest waiting
     due            authority that has custody                          earliest deadline first
     trade          month, heading, home, partner, whether recognised   by time of lodging
+    trips          viewer (carrier, receiver, declarants)              by time of planning
+    crossings      authority of departure                              by time of handover
 """
 
 from __future__ import annotations
@@ -41,6 +43,8 @@ RECORDS = "records"
 WORK = "work"
 DUE = "due"
 TRADE = "trade"
+TRIPS = "trips"
+CROSSINGS = "crossings"
 # The facets of each list, in the order in which a row has them.
 FACETS: dict[str, tuple[str, ...]] = {
     DECLARATIONS: ("viewer", "home", "partner", "status", "recognition"),
@@ -50,9 +54,11 @@ FACETS: dict[str, tuple[str, ...]] = {
     WORK: ("by", "role", "contract"),
     DUE: ("custody",),
     TRADE: ("month", "heading", "home", "partner", "recognised"),
+    TRIPS: ("viewer",),
+    CROSSINGS: ("departure",),
 }
 # Lists sorted by a number and then by record key. The others are sorted by key alone.
-NUMBERED = frozenset({DECLARATIONS, RECORDS, WORK, DUE, TRADE})
+NUMBERED = frozenset({DECLARATIONS, RECORDS, WORK, DUE, TRADE, TRIPS, CROSSINGS})
 # The viewer that stands for everyone who may see all records.
 ALL = "*"
 FLAGGED = ("flagged",)
@@ -119,8 +125,17 @@ def _movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]
             yield Row(MOVEMENTS, (declarant, phase))
     for authority in active_terminal_authorities(record):
         yield Row(MOVEMENTS, (all_terminals(authority), phase))
+    yield from _dated_movement_rows(record, declarant_of)
     if record.deadline_s is not None:
         yield Row(DUE, (record.custody.authority,), _number(record.deadline_s * 1000))
+
+
+def _dated_movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]:
+    plan = record.plan
+    for viewer in filter(None, (ALL, plan.carrier, plan.receiver, *map(declarant_of, record.came_with()))):
+        yield Row(TRIPS, (viewer,), _number(plan.planned_ms))
+    for handover in record.custody_passages()[1:2]:
+        yield Row(CROSSINGS, (plan.departure,), _number(handover.since_ms))
 
 
 def _declaration_rows(record: Declaration) -> Iterator[Row]:

@@ -17,6 +17,7 @@ from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.parsing.codes import hash_digits
 from comity.ledger.statement import parse_statement, parse_statement_sequence
 from comity.ledger.time_format import DAY, time_text
+from comity.nodes.cli import _enrol_list
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.connection import (
     gateway_option,
@@ -73,15 +74,18 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
     "--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar, such as kz-kgd/registrar."
 )
 @click.option(
+    "--list",
+    "list_path",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="Enrol every row of this workbook or CSV, which has the columns id and key. Other options give the defaults.",
+)
+@click.option(
     "--participant",
-    required=True,
     metavar="ID",
     help="Participant id to enrol. It can never be erased: name the post or the firm, not a person.",
 )
-@click.option(
-    "--public-key", required=True, type=click.Path(path_type=Path, dir_okay=False), help="The participant's .pub file."
-)
-@click.option("--role", "roles", required=True, multiple=True, help="A role; repeat for each.")
+@click.option("--public-key", type=click.Path(path_type=Path, dir_okay=False), help="The participant's .pub file.")
+@click.option("--role", "roles", multiple=True, help="A role; repeat for each. For a list: truck, if not given.")
 @click.option("--valid-from-ms", type=int, help="Block time from which the key is valid; immediately if not given.")
 @click.option("--valid-until-ms", type=int, help="Block time at which the key expires; never if not given.")
 @click.option("--description", help="The firm or the post. It can never be erased: do not name a person.")
@@ -95,28 +99,40 @@ def enrol(
     gateway: str,
     key: KeyLocation,
     registrar: str,
-    participant: str,
-    public_key: Path,
+    participant: str | None,
+    public_key: Path | None,
     roles: tuple[str, ...],
     valid_from_ms: int | None,
     valid_until_ms: int | None,
     description: str | None,
     post: str | None,
     as_json: bool,
+    list_path: Path | None = None,
 ) -> None:
-    """Enrol a participant's key, and wait until both authorities have made it final."""
+    """Enrol a participant's key, or a list of participants, and wait until both authorities have made it final.
+
+    If a row of a list is faulty, nobody is enrolled. A second run skips the rows that are enrolled already.
+    """
     for option, at_ms in (("--valid-from-ms", valid_from_ms), ("--valid-until-ms", valid_until_ms)):
         if at_ms is not None and (unit := likely_time_unit(at_ms)):
             got = f"{at_ms}, which looks like {unit}"
             stop(f"{option}: expected milliseconds since 1970, got {got}", EXIT_USAGE)
-    payload: dict[str | int, cbor.Value] = {"key": read_public_key(public_key).cose_key, "roles": list(roles)}
     optional = {
         "valid_from_ms": valid_from_ms,
         "valid_until_ms": valid_until_ms,
         "description": description,
         "post": post,
     }
-    payload.update({name: value for name, value in optional.items() if value is not None})
+    given = {name: value for name, value in optional.items() if value is not None}
+    if list_path is not None:
+        if participant or public_key:
+            stop("--list takes the ids and keys from the file: leave out --participant and --public-key", EXIT_USAGE)
+        _enrol_list.report(_enrol_list.enrol_list(gateway, key, registrar, list_path, roles, given), as_json)
+        return
+    if participant is None or public_key is None or not roles:
+        stop("expected --participant, --public-key and --role, or else --list", EXIT_USAGE)
+    payload: dict[str | int, cbor.Value] = {"key": read_public_key(public_key).cose_key, "roles": list(roles)}
+    payload.update(given.items())
     statement = signed_statement(private_key(key), "registry.enrol", registrar, participant, payload)
     with open_client(gateway) as client:
         show_receipt(client.submit(statement.raw, wait="final"), as_json)

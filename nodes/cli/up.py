@@ -25,9 +25,17 @@ from comity.nodes.cli import require_extras
     show_default=True,
     help="Seconds that you have for each decision, before the simulated officers make it.",
 )
+@click.option(
+    "--history",
+    "history_days",
+    type=click.IntRange(0, 90),
+    default=21,
+    show_default=True,
+    help="Days of simulated traffic with which a new network begins.",
+)
 @click.option("--bridge", is_flag=True, help="Trucks use VDA 5050, and `comity bridge` signs for them.")
 @click.option("--quiet", is_flag=True, help="Print only the addresses.")
-def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool) -> None:
+def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool, history_days: int = 0) -> None:
     """Run two authorities with live traffic, and a console for each, until Ctrl-C.
 
     Prints the addresses of both consoles. In a console, one click creates a key, which is enrolled automatically. Only
@@ -37,4 +45,5 @@ def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool)
     from comity.nodes.demo.traffic import TrafficTiming
     from comity.nodes.demo.up import UpOptions, run_up
 
-    raise SystemExit(run_up(UpOptions(keep, TrafficTiming(trucks=trucks, patience_s=float(patience)), quiet, bridge)))
+    pace = TrafficTiming(trucks=trucks, patience_s=float(patience))
+    raise SystemExit(run_up(UpOptions(keep, pace, quiet, bridge, history_days)))

@@ -22,7 +22,7 @@ from comity.api.client.http import AsyncClient, ClientError, Overloaded, Rejecte
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import Value
-from comity.ledger.statement import sign_statement
+from comity.ledger.statement import Statement, sign_statement
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.authoring.scenario import Authority, Declaration, Post, Route, Scenario, Seal, Truck
 from comity.nodes.demo.authoring.story import MINUTE_S, new_seal, positions_along
@@ -83,6 +83,8 @@ class TrafficGenerator:
     authority.
     """
 
+    FIRST_NUMBER_S: Final = 1_735_689_600
+
     def __init__(
         self,
         scenario: Scenario,
@@ -102,8 +104,8 @@ class TrafficGenerator:
         self._clients = clients
         self._pace = pace
         self._changed = changed
-        # Start from the seconds since 2026, so that a restarted network never reuses a number.
-        self._number = int(time.time()) - 1_767_225_600
+        # Start from the seconds since 2025, so that a restarted network never reuses a number.
+        self._number = int(time.time()) - self.FIRST_NUMBER_S
         self._first = self._number
         self._free: asyncio.Queue[Truck] = asyncio.Queue()
         self._officers: set[str] = set()  # authorities with a visiting officer
@@ -176,19 +178,25 @@ class TrafficGenerator:
         statement_id = await self.say(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
         await upload_photo(self._clients[ground], photo, statement_id)
 
-    async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
-        """Sign a statement, resend it until it is final, and return its id. Raises RejectedStatement."""
+    def now_s(self) -> float:
+        return time.time()
+
+    def sign(self, who: str, kind: str, subject: str, payload: Mapping[str, Any]) -> Statement:
         members: dict[str | int, Value] = dict(payload.items())
-        statement = sign_statement(
+        return sign_statement(
             self._keys[who],
             kind=kind,
             iss=who,
             sub=subject,
-            iat_s=int(time.time()),
+            iat_s=int(self.now_s()),
             cti=secrets.token_bytes(16),
             payload=members,
             genesis_sha256=self.genesis_sha256,
         )
+
+    async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
+        """Sign a statement, resend it until it is final, and return its id. Raises RejectedStatement."""
+        statement = self.sign(who, kind, subject, payload)
         while True:
             try:
                 await self._clients[ground].submit(statement.raw, wait="final")
@@ -312,7 +320,7 @@ class Trip:
         return await self.traffic.record(self.home.name, "movements", self.mrn)
 
     def _national_number(self, authority: Authority) -> str:
-        today = datetime.datetime.now(datetime.UTC).date()
+        today = datetime.datetime.fromtimestamp(self.traffic.now_s(), datetime.UTC).date()
         if authority.country == "KZ":
             return f"51804/{today:%d%m%y}/{self.number % 10_000_000:07}"
         return f"9405{today.year}{int(authority is self.partner)}{self.number % 1_000_000_000:09}"[:18]
@@ -347,7 +355,7 @@ class Trip:
 
     async def plan(self) -> None:
         truck = self.truck
-        places = [self.leaves.place, self.enters.place]
+        places = self._places()
         plan = {
             "declarations": [self.ucr],
             "truck": truck.id,
@@ -356,7 +364,7 @@ class Trip:
             "receiver": self._receiver(),
             "containers": [self.container],
             "exit_post": places[0],
-            "entry_post": places[1],
+            "entry_post": places[-1],
             "route": places,
             "corridor_m": self.route.corridor_m,
             "limit_to_border_s": self.route.border_leg_min * MINUTE_S,
@@ -364,6 +372,14 @@ class Trip:
         }
         await self.customs(self.home, "escort.plan", self.mrn, plan)
         self.traffic.counts.planned += 1
+
+    def _places(self) -> list[str]:
+        """Return the two posts and the bends of the road between them."""
+        bends = [
+            f"{self.home.country}/ROAD-{number}@{point.latitude_udeg},{point.longitude_udeg}"
+            for number, point in enumerate(self.route.points[1:-1], 1)
+        ]
+        return [self.leaves.place, *bends, self.enters.place]
 
     async def load(self) -> None:
         load = {"containers": [self.container], "mass_g": self.mass_g}

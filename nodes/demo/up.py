@@ -25,14 +25,17 @@ from rich.console import Console
 from comity.api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
 from comity.api.runtime.proxies import httpx_mounts
 from comity.api.tokens import sign_token
+from comity.contracts.queries.dwell import post_code
+from comity.contracts.registry.v1_2.contract import MAX_KEYS
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
+from comity.nodes.demo._history import DAY_S, RecordedTraffic
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.dashboard import Dashboard
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.pictures import copy_from
+from comity.nodes.demo.pictures import copy_from, picture, upload_photo
 from comity.nodes.demo.script_player import COSE_ALGORITHMS
 from comity.nodes.demo.steps import CheckFailed
 from comity.nodes.demo.traffic import TrafficCounts, TrafficGenerator, TrafficTiming
@@ -42,7 +45,17 @@ from comity.nodes.provisioning.rehearsal_network import Network, document_statem
 ENROL_EVERY_S: Final = 0.3
 VISITOR_KEY_MS: Final = 7 * 86_400_000
 VISITOR: Final = "/visitor-"  # as they appear in the names that the page generates
-ROLES: Final = (("customs.officer", "officer"), ("customs.registrar", "registrar"), ("carrier", "carrier"))
+HEAD_OF_POST: Final = "head"
+ROLES: Final = (
+    (HEAD_OF_POST, "head of post"),
+    ("customs.officer", "officer"),
+    ("customs.registrar", "registrar"),
+    ("declarant", "declarant"),
+    ("carrier", "carrier"),
+    ("auditor", "auditor"),
+)
+_FIRMS: Final = ("declarant", "carrier")
+_HISTORY_TIMEOUT_S: Final = 300.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +66,7 @@ class UpOptions:
     pace: TrafficTiming = field(default_factory=TrafficTiming)
     quiet: bool = False
     bridge: bool = False
+    history_days: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,15 +82,31 @@ class DemoNetwork:
     def console(self, authority: str) -> str:
         return f"{self.running.url(authority)}/console/"
 
+    def entrance(self, authority: str, role: str) -> str:
+        """Return the address at which a visitor takes a role. A declarant or carrier joins a firm that has traffic."""
+        people = self.scenario.participants.values()
+        firm = next((each.id for each in people if each.authority == authority and role in each.roles), "")
+        return f"{self.console(authority)}#try={role}" + (f"&as={firm}" if role in _FIRMS and firm else "")
+
 
 @asynccontextmanager
 async def demonstration(
-    root: Path, pace: TrafficTiming, changed: Callable[[TrafficCounts], None] = lambda _: None, *, bridged: bool = False
+    root: Path,
+    pace: TrafficTiming,
+    changed: Callable[[TrafficCounts], None] = lambda _: None,
+    *,
+    bridged: bool = False,
+    history_days: int = 0,
 ) -> AsyncIterator[DemoNetwork]:
-    """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed."""
+    """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
+
+    A new network begins with `history_days` of simulated traffic.
+    """
     scenario = load_scenario(shipped_scenario())
-    network = _network(root, scenario)
+    history_days = 0 if (root / "network").exists() else history_days
+    network = _network(root, scenario, history_days)
     keys = _keys(root, network, scenario)
+    history = await _record_history(scenario, keys, network) if history_days else None
     (root / "logs").mkdir(exist_ok=True)
     async with AsyncExitStack() as ending:
         board = Dashboard(title="comity up")
@@ -102,8 +132,11 @@ async def demonstration(
             copies.append(both)
         ledger = genesis_sha256_of(network.genesis.read_bytes())
         traffic = TrafficGenerator(scenario, keys, clients, pace, changed, genesis_sha256=ledger)
-        await _enrol(scenario, keys, traffic)
-        await _start_documents(network, traffic)
+        if history is None:
+            await _enrol(scenario, keys, traffic)
+            await _start_documents(network, traffic)
+        else:
+            await _until_executed(running, history.size)
         if bridged:
             from comity.nodes.demo.bridged_trucks import bridge
 
@@ -120,12 +153,37 @@ async def demonstration(
             for name in clients
         ]
         helpers += [asyncio.create_task(copy_from(other, own)) for other, own in copies if not copying]
+        if history is not None:
+            helpers.append(asyncio.create_task(_upload_photos(history, clients)))
         try:
             yield DemoNetwork(scenario, running, keys, clients, traffic)
         finally:
             for task in helpers:
                 task.cancel()
             await asyncio.gather(*helpers, return_exceptions=True)
+
+
+async def _record_history(scenario: Scenario, keys: dict[str, PrivateKey], network: Network) -> RecordedTraffic:
+    history = RecordedTraffic(scenario, keys, network)
+    await _enrol(scenario, keys, history)
+    await _start_documents(network, history)
+    await history.simulate(time.time())
+    history.write()
+    return history
+
+
+async def _until_executed(running: RunningNetwork, size: int) -> None:
+    deadline_s = time.monotonic() + _HISTORY_TIMEOUT_S
+    for authority in running.network.authorities:
+        while (await running.status(authority.name))["final_size"] < size:
+            if time.monotonic() > deadline_s:
+                raise CheckFailed(f"the history is not final after {_HISTORY_TIMEOUT_S:.0f} s: try --history 0")
+            await asyncio.sleep(ENROL_EVERY_S)
+
+
+async def _upload_photos(history: RecordedTraffic, clients: dict[str, AsyncClient]) -> None:
+    for authority, name, text, statement_id in reversed(history.photos):
+        await upload_photo(clients[authority], picture(name, text), statement_id)
 
 
 async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.Event) -> None:
@@ -138,11 +196,14 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
         root.mkdir(parents=True, exist_ok=True)
         say("Two authorities start: four validators and two gateways.")
         changed = (lambda _: None) if options.quiet else _teller(say)
-        async with demonstration(root, options.pace, changed, bridged=options.bridge) as started:
+        if options.history_days and not (root / "network").exists():
+            say(f"They first verify and execute {options.history_days} days of simulated traffic.")
+        starting = demonstration(root, options.pace, changed, bridged=options.bridge, history_days=options.history_days)
+        async with starting as started:
             for name in started.clients:
                 say(f"\n{started.scenario.authority(name).title}")
                 for role, title in ROLES:
-                    say(f"  {title:<10} {started.console(name)}#try={role}")
+                    say(f"  {title:<13} {started.entrance(name, role)}")
             say("\nOpen one in a browser and press the button. Two browsers show both sides. Ctrl-C ends all of it.")
             traffic, stopped = asyncio.create_task(started.traffic.run()), asyncio.create_task(stop.wait())
             done, _ = await asyncio.wait([stopped, traffic], return_when=asyncio.FIRST_COMPLETED)
@@ -171,16 +232,31 @@ def _teller(say: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
     return tell
 
 
-def _network(root: Path, scenario: Scenario) -> Network:
+def _network(root: Path, scenario: Scenario, history_days: int = 0) -> Network:
     folder = root / "network"
     if folder.exists():
         return load_network(folder)
-    return init_network(
+    network = init_network(
         folder,
         origin=scenario.origin,
         authorities=[(each.name, each.country) for each in scenario.authorities],
         parameters=scenario.parameters,
         documents=True,
+        time_ms=int(time.time() - history_days * DAY_S) * 1000,
+    )
+    for gateway in network.gateways:
+        with gateway.config.open("a") as config:
+            config.write(_map_settings(scenario))
+    return network
+
+
+def _map_settings(scenario: Scenario) -> str:
+    """Return the part of a gateway's configuration that puts each post where its routes begin."""
+    starts = {post_code(scenario.posts[each.departure].place): each.points[0] for each in scenario.routes.values()}
+    return "".join(
+        f'\n[[map.places]]\ncode = "{code}"\n'
+        f"latitude = {point.latitude_udeg / 1e6}\nlongitude = {point.longitude_udeg / 1e6}\n"
+        for code, point in starts.items()
     )
 
 
@@ -268,9 +344,22 @@ async def _enrol_visitors(
                     "roles": asked["roles"],
                     "valid_until_ms": int(time.time() * 1000) + VISITOR_KEY_MS,
                 }
+                firm = traffic.scenario.participants.get(asked["participant"])
+                joins_firm = firm is not None and set(firm.roles) <= set(_FIRMS)
+                if joins_firm:
+                    del payload["roles"]
+                    payload |= _make_room(await ask(f"/v1/participants/{asked['participant']}"))
+                kind = "registry.rotate" if joins_firm else "registry.enrol"
                 with contextlib.suppress(ClientError):  # the visitor retries, or sees the reason
-                    await traffic.say(registrar, authority, "registry.enrol", asked["participant"], payload)
+                    await traffic.say(registrar, authority, kind, asked["participant"], payload)
                     traffic.welcome(authority, asked["participant"], asked["roles"])
+
+
+def _make_room(participant: dict[str, Any]) -> dict[str, Any]:
+    """Return the fields by which a new key replaces the earliest visitor's, if the firm cannot have more keys."""
+    keys = participant.get("record", {}).get("keys", ())
+    visitors = [key for key in keys if (key["valid_until_ms"] or 0) > time.time() * 1000]
+    return {"replaces": bytes.fromhex(visitors[0]["kid"])} if len(visitors) >= MAX_KEYS - 1 else {}
 
 
 def run_up(options: UpOptions) -> int:

@@ -63,7 +63,9 @@ async def get_console(
 ) -> Response:
     if not gateway.config.console:
         raise Problem("not_found")
-    return page_response(request, pages_of("console"), name, HEADERS)
+    tile_origin = gateway.config.map.tile_origin
+    policy = CONTENT_SECURITY_POLICY.replace("img-src 'self'", f"img-src 'self' {tile_origin}".rstrip())
+    return page_response(request, pages_of("console"), name, {**HEADERS, "Content-Security-Policy": policy})
 
 
 @router.get("/docs", include_in_schema=False)

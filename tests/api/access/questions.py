@@ -9,7 +9,9 @@ import json
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from hashlib import sha256
+from io import BytesIO
 from typing import Any
+from zipfile import ZipFile
 
 from fastapi import FastAPI
 from starlette.routing import Match, Route
@@ -65,6 +67,11 @@ def _certified(body: bytes) -> set[str]:
     return {statement.sub for _, statement in parse_certificate(body).statements}
 
 
+def _bundled(body: bytes) -> set[str]:
+    with ZipFile(BytesIO(body)) as bundle:
+        return {name.partition(".")[0] for name in bundle.namelist() if name != "missing.txt"}
+
+
 def _numbers(body: bytes) -> set[str]:
     """Return the records found, and the national numbers shown with them."""
     found = json.loads(body)["found"]
@@ -75,6 +82,7 @@ def _numbers(body: bytes) -> set[str]:
 def _of_everybody() -> Iterator[Question]:
     for path in (
         "/v1/envelope-keys",
+        "/v1/map",
         "/v1/reference/unlocode/CNBKT",
         "/v1/reference/hs/100199",
         "/v1/outcomes",
@@ -106,7 +114,7 @@ def _of_everybody() -> Iterator[Question]:
 def _of_records() -> Iterator[Question]:
     for path in ("", "/status-proof", "/notifications", "/goods", "/comparison"):
         yield Question(f"/v1/declarations/{s.UCR}{path}")
-    for path in ("", "/status-proof", "/events", "/pass"):
+    for path in ("", "/status-proof", "/events", "/pass", "/pass/code"):
         yield Question(f"/v1/movements/{s.MRN}{path}")
     yield Question(f"/v1/movements/{s.WAITING_MRN}", "that waits for a terminal of departure")
     yield Question(f"/v1/movements/{s.MRN}/certificate", found=_certified)
@@ -136,6 +144,11 @@ def _of_lists() -> Iterator[Question]:
     yield Question("/v1/statistics/dwell")
     yield Question("/v1/statistics/dwell/passages?interval=border")
     yield Question("/v1/statistics/trade")
+    yield Question("/v1/statistics/traffic")
+    yield Question("/v1/statistics/mirror")
+    yield Question("/v1/fleet", found=_listed("trips", "mrn"))
+    yield Question("/v1/trips", found=_listed("trips", "mrn"))
+    yield Question("/v1/certificates", found=_bundled)
 
 
 def _of_statements(story: s.Story[Any]) -> Iterator[Question]:
@@ -149,6 +162,8 @@ def _of_statements(story: s.Story[Any]) -> Iterator[Question]:
 def _of_the_log() -> Iterator[Question]:
     yield Question("/log/tile/0/000.p/5", "of hashes")
     yield Question("/log/tile/entries/000.p/5", "of entries")
+    yield Question("/v1/entries")
+    yield Question("/v1/archive")
     yield Question("/v1/evidence")
     yield Question(f"/v1/evidence/{EVIDENCE.id}")
 
@@ -189,6 +204,9 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question("/v1/gates/2", "", "DELETE", sided=True)
     yield Question("/v1/gates", sided=True)
     yield Question("/v1/import", "", "POST", b"<a/>", "application/xml")
+    yield Question("/v1/seal/declaration", "", "POST", b"{}", "application/json")
+    yield Question(f"/v1/seal/document?subject={s.UCR}&name=empty.pdf", "", "POST", b"", "application/pdf")
+    yield Question("/v1/enrolment-lists", "", "POST", b"id,key\n", "text/csv", sided=True)
     files = ((ENVELOPE, story.envelope), (GOODS, story.goods), (DOCUMENT, story.document))
     for kind, data in (*files, (TELEMETRY, s.TRACK), (PHOTO, s.PICTURE)):
         path = f"/v1/attachments/{sha256(data).hexdigest()}"

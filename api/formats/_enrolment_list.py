@@ -1,0 +1,174 @@
+"""Reads a list of participants to enrol from a workbook or CSV: one row each, with an id and a public key."""
+
+from __future__ import annotations
+
+import base64
+import datetime
+import re
+import unicodedata
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any
+
+from cryptography.exceptions import UnsupportedAlgorithm
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
+
+from comity.api.formats.errors import FormatError
+from comity.api.formats.interface import InputFile
+from comity.api.formats.report import Report
+from comity.api.formats.tabular._grid import Cell, Sheet
+from comity.api.formats.tabular._mapping import ColumnMapping
+from comity.api.formats.tabular._reader import _sheets
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.payloads import validate_payload, validate_subject
+from comity.ledger.algorithms import EDDSA, ES256, PublicKey
+from comity.ledger.errors import LedgerError
+
+MAX_LISTED_PARTICIPANTS = 2_000
+MAX_LIST_BYTES = 2 * 1024 * 1024
+KIND = "registry.enrol"
+
+# The headings of each column, in lower case and without spaces or punctuation.
+_HEADINGS = {
+    "id": (
+        "id",
+        "participant",
+        "participantid",
+        "truck",
+        "truckid",
+        "идентификатор",
+        "участник",
+        "қатысушы",
+        "编号",
+        "标识",
+    ),
+    "key": ("key", "publickey", "ключ", "открытыйключ", "кілт", "ашықкілт", "公钥", "密钥"),
+    "roles": ("role", "roles", "роль", "роли", "рөл", "角色"),
+    "description": ("description", "name", "описание", "наименование", "сипаттама", "描述", "名称"),
+    "valid_until": ("validuntil", "expires", "expiry", "действуетдо", "срокдействия", "мерзімі", "有效期至"),
+    "post": ("post", "пост", "бекет", "口岸"),
+}
+_COLUMN_OF = {heading: column for column, headings in _HEADINGS.items() for heading in headings}
+# By these headings, the CSV reader recognises the separator and the code page.
+_MAPPING = ColumnMapping(columns={heading: heading for heading in _COLUMN_OF})
+_COLUMN_OF_FIELD = {"sub": "id", "valid_until_ms": "valid_until"}
+_YEAR_FIRST = re.compile(r"(\d{4})[-/.年](\d{1,2})[-/.月](\d{1,2})日?([T ]00:00(:00)?)?")
+_DAY_FIRST = re.compile(r"(\d{1,2})\.(\d{1,2})\.(\d{4})( 0?0:00(:00)?)?")
+_PEM_LINES = re.compile(r"-----(BEGIN|END) PUBLIC KEY-----|\s")
+
+
+@dataclass(slots=True)
+class ListedParticipant:
+    """One row of the list. `problems` has a message for each faulty column."""
+
+    row: int
+    id: str
+    payload: dict[str, Any] = field(default_factory=dict)
+    kid: bytes = b""
+    problems: dict[str, str] = field(default_factory=dict)
+
+
+def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",)) -> list[ListedParticipant]:
+    """Read every row. `roles` applies to rows that name none. Raises FormatError if the file has no such table."""
+    if len(data) > MAX_LIST_BYTES:
+        raise FormatError("too_large", f"expected at most {MAX_LIST_BYTES} bytes, got {len(data)}")
+    sheets = _sheets(InputFile(data), _MAPPING, Report())
+    rows = [row for sheet in sheets if not sheet.hidden for row in _rows(sheet)]
+    if not rows:
+        raise FormatError("malformed", "expected a heading with the columns id and key, and rows below it")
+    if len(rows) > MAX_LISTED_PARTICIPANTS:
+        raise FormatError("too_many", f"expected at most {MAX_LISTED_PARTICIPANTS} rows, got {len(rows)}")
+    listed = [_participant(number, cells, roles) for number, cells in rows]
+    _mark_repeats(listed)
+    return listed
+
+
+def _columns(cells: Mapping[int, Cell]) -> dict[str, int]:
+    """Return the position of each column that a row names, if it is the heading."""
+    found: dict[str, int] = {}
+    for position, cell in cells.items():
+        column = _COLUMN_OF.get(re.sub(r"[\W_]+", "", unicodedata.normalize("NFKC", cell.text).casefold()))
+        if column is not None:
+            found.setdefault(column, position)
+    return found if {"id", "key"} <= found.keys() else {}
+
+
+def _rows(sheet: Sheet) -> Iterator[tuple[int, dict[str, Cell]]]:
+    columns: dict[str, int] = {}
+    for number, cells in sorted(sheet.rows.items()):
+        if heading := _columns(cells):
+            columns = heading
+        elif named := {name: cells[position] for name, position in columns.items() if position in cells}:
+            yield number, named
+
+
+def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -> ListedParticipant:
+    texts = {name: cell.text.strip() for name, cell in cells.items()}
+    listed = ListedParticipant(number, unicodedata.normalize("NFKC", texts.get("id", "")).lower())
+    payload = listed.payload
+    payload["roles"] = re.findall(r"[^\s,;]+", texts.get("roles", "").lower()) or list(roles)
+    payload |= {name: texts[name] for name in ("description", "post") if name in texts}
+    try:
+        key = parse_public_key(texts.get("key", ""))
+        payload["key"], listed.kid = key.cose_key, key.kid
+    except ValueError as error:
+        listed.problems["key"] = str(error)
+    try:
+        if "valid_until" in texts:
+            payload["valid_until_ms"] = _end_of_day_ms(texts["valid_until"])
+    except ValueError:
+        listed.problems["valid_until"] = f"expected a date such as 2027-12-31, got {texts['valid_until']!r:.40}"
+    for check in (lambda: validate_subject(KIND, listed.id), lambda: validate_payload(KIND, {"key": b"?"} | payload)):
+        try:
+            check()
+        except PayloadError as error:
+            name = error.path.partition("[")[0]
+            listed.problems[_COLUMN_OF_FIELD.get(name, name)] = str(error).removeprefix(f"{error.path}: ")
+    for name, cell in cells.items():
+        if cell.is_broken:
+            listed.problems[name] = f"expected a value, got the formula or error {cell.text!r:.40}"
+    return listed
+
+
+def _end_of_day_ms(text: str) -> int:
+    """Return the end of a UTC day. A date with slashes and the year last is ambiguous, and is refused."""
+    text = unicodedata.normalize("NFKC", text)
+    if match := _YEAR_FIRST.fullmatch(text):
+        year, month, day = map(int, match.groups()[:3])
+    elif match := _DAY_FIRST.fullmatch(text):
+        day, month, year = map(int, match.groups()[:3])
+    else:
+        raise ValueError(text)
+    return int(datetime.datetime(year, month, day, 23, 59, 59, tzinfo=datetime.UTC).timestamp()) * 1000
+
+
+def parse_public_key(text: str) -> PublicKey:
+    """Parse a COSE_Key or a SubjectPublicKeyInfo, as hex, base64 or PEM. Raises ValueError."""
+    if "PRIVATE" in text:
+        raise ValueError("this is a private key: replace it, and list only the public one")
+    compact = _PEM_LINES.sub("", text)
+    for decode in (bytes.fromhex, lambda each: base64.b64decode(f"{each}{'=' * (-len(each) % 4)}", b"-_", True)):
+        for parse in (PublicKey.from_canonical_cose_key, _from_key_info):
+            with suppress(ValueError, LedgerError, UnsupportedAlgorithm):
+                return parse(decode(compact))
+    got = f"{len(compact)} other characters" if compact else "nothing"
+    raise ValueError(f"expected a public key (a .pub file in hex or base64, or PEM), got {got}")
+
+
+def _from_key_info(der: bytes) -> PublicKey:
+    key = load_der_public_key(der)
+    if isinstance(key, ed25519.Ed25519PublicKey):
+        return PublicKey.from_material(EDDSA, key.public_bytes_raw())
+    if isinstance(key, ec.EllipticCurvePublicKey) and isinstance(key.curve, ec.SECP256R1):
+        return PublicKey.from_material(ES256, key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)[1:])
+    raise ValueError("unsupported algorithm")
+
+
+def _mark_repeats(listed: Sequence[ListedParticipant]) -> None:
+    first_rows: dict[str | bytes, int] = {}
+    for each in listed:
+        for column, value in (("id", each.id), ("key", each.kid)):
+            if value and first_rows.setdefault(value, each.row) != each.row:
+                each.problems.setdefault(column, f"the same {column} as in row {first_rows[value]}")

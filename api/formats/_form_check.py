@@ -1,0 +1,55 @@
+"""Checks a declaration that a person has edited, and reports every invalid field at once."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from comity.api.formats.report import Problem
+from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
+from comity.contracts.declaration.goods_list import check_full_content, fold_if_large
+from comity.contracts.kernel.schema import PayloadError, Schema, Type
+from comity.contracts.payloads import SCHEMAS, validate_payload, validate_subject
+from comity.ledger.errors import LedgerError
+
+_GOODS = "content.goods"
+
+
+def declaration_problems(kind: str, subject: str, payload: Mapping[str, Any]) -> list[Problem]:
+    """Return what is wrong with an open payload whose goods items are all in place."""
+    errors = list(_map_errors(SCHEMAS[kind], "", payload))
+    try:
+        validate_subject(kind, subject)
+        if not errors:
+            check_full_content(payload["content"])
+            validate_payload(kind, {**payload, "content": fold_if_large(subject, payload["content"], bytes)[0]})
+    except PayloadError as error:
+        errors.append(error)
+    except LedgerError as error:
+        return [Problem(f"{error.args[0]}; split the goods into several declarations", _GOODS)]
+    return [Problem(str(error).removeprefix(f"{error.path}: "), error.path) for error in errors]
+
+
+def _map_errors(schema: Schema, path: str, values: Mapping[str, Any]) -> Iterator[PayloadError]:
+    for field in schema.fields:
+        if field.name in values:
+            yield from _errors(field.type, f"{path}.{field.name}".lstrip("."), values[field.name])
+        elif field.required:
+            yield from _caught(Schema((field,)), path, {})
+
+
+def _errors(kind: Type, path: str, value: Any) -> Iterator[PayloadError]:
+    if kind.schema is not None and isinstance(value, dict):
+        yield from _map_errors(kind.schema, path, value)
+    elif kind.element is not None and isinstance(value, list) and 0 < len(value) <= MAX_LISTED_ITEMS:
+        for position, element in enumerate(value):
+            yield from _errors(kind.element, f"{path}[{position}]", element)
+    else:
+        yield from _caught(kind, path, value)
+
+
+def _caught(kind: Type | Schema, path: str, value: Any) -> Iterator[PayloadError]:
+    try:
+        kind.check(path, value)
+    except PayloadError as error:
+        yield error

@@ -1,0 +1,106 @@
+"""Reduces movements to the rows of a board, and lists the ones that a caller may see."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Mapping
+from typing import Any
+
+from comity.api.gateway._periods import Period, records_within
+from comity.api.gateway.access import Principal
+from comity.api.gateway.core import Gateway
+from comity.api.gateway.lists import viewers_of
+from comity.api.gateway.models import Model
+from comity.contracts.catalogue import read_record
+from comity.contracts.queries.lists import TRIPS
+
+# The stage of the journey that each state belongs to. A stopped movement keeps the stage of the state it came from.
+_STAGES = {
+    "preparing": ("requested", "planned", "loaded", "sealed"),
+    "to_border": ("started",),
+    "at_border": ("at_border", "offered", "disputed"),
+    "to_destination": ("handed_over", "sent_back"),
+    "arrived": ("arrived", "unloaded", "discrepancy", "recovery"),
+}
+_STAGE_OF = {state: stage for stage, states in _STAGES.items() for state in states}
+_ENDED = "ended"
+_TROUBLED = frozenset(("held", "disputed", "overdue", "unloaded", "discrepancy", "recovery", "sent_back", "aborted"))
+
+
+class TripPosition(Model):
+    at_ms: int
+    latitude_udeg: int
+    longitude_udeg: int
+
+
+class Trip(Model):
+    """A movement as a row of a board. `trouble` is an incident code, a finding or a state; null if all is well."""
+
+    mrn: str
+    state: str
+    stage: str
+    trouble: str | None
+    vehicle: str
+    truck: str
+    carrier: str
+    departure: str
+    destination: str
+    exit_post: str
+    entry_post: str
+    declarations: list[str]
+    mass_g: int | None
+    planned_ms: int
+    since_ms: int
+    deadline_ms: int | None
+    position: TripPosition | None
+
+
+def mass_of(view: Mapping[str, Any]) -> int | None:
+    """Return the latest weighing of a movement's goods."""
+    masses = view["masses_g"]
+    mass_g: int | None = masses["accepted"] or masses["offered"] or masses["loaded"]
+    return mass_g
+
+
+def trip_of(view: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the `Trip` for the view of a movement."""
+    position = view["position"]
+    return {
+        **{name: view[name] for name in ("mrn", "state", "carrier", "departure", "destination")},
+        "stage": _stage(view),
+        "trouble": _trouble(view),
+        "vehicle": view["vehicle"] or "",
+        "truck": view["truck"] or "",
+        "exit_post": view["exit_post"],
+        "entry_post": view["entry_post"],
+        "declarations": [each["ucr"] for each in view["declarations"]],
+        "mass_g": mass_of(view),
+        "planned_ms": view["planned"]["time_ms"],
+        "since_ms": view["since"]["time_ms"],
+        "deadline_ms": view["legs"]["deadline_ms"],
+        "position": position and {name: position[name] for name in TripPosition.model_fields},
+    }
+
+
+def _stage(view: Mapping[str, Any]) -> str:
+    state = view["came_from"] if view["state"] in ("held", "overdue") else view["state"]
+    return _STAGE_OF.get(state, _ENDED)
+
+
+def _trouble(view: Mapping[str, Any]) -> str | None:
+    state: str = view["state"]
+    if state == "held" and view["incidents"]:
+        return str(view["incidents"][-1]["code"])
+    return state if state in _TROUBLED else None
+
+
+def view_of(raw: bytes) -> dict[str, Any]:
+    record_type, record = read_record("escort", raw)
+    return record_type.view(record)
+
+
+async def planned_within(
+    gateway: Gateway, caller: Principal, period: Period, after: bytes = b""
+) -> AsyncIterator[tuple[bytes, dict[str, Any]]]:
+    """Yield the list position and view of the caller's movements that were planned within a period, newest first."""
+    async for listed in records_within(gateway, TRIPS, (await viewers_of(gateway, caller),), period, after):
+        yield listed.position, view_of(listed.value)

@@ -1,0 +1,32 @@
+"""Reads the table `[map]` of a gateway's configuration."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from comity.api.gateway.config import MapSettings
+    from comity.nodes.config import _Table
+
+# The host goes into a Content-Security-Policy header, so it may have nothing but a name and a port.
+_TEMPLATE = re.compile(r"(https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?)?/(?!/)[^\s\\]*", re.ASCII)
+_EXAMPLE = "https://tiles.example/{z}/{x}/{y}.png"
+_UDEG = 1_000_000
+
+
+def read_map_settings(table: _Table) -> MapSettings:
+    """Return the settings of the console's map. Raises ConfigError."""
+    from comity.api.gateway.config import MapSettings
+
+    tiles = table.text("tiles") if "tiles" in table else ""
+    if tiles and not (_TEMPLATE.fullmatch(tiles) and all(part in tiles for part in ("{z}", "{x}", "{y}"))):
+        raise table.fault("tiles", f"expected a URL template such as {_EXAMPLE}, got {tiles!r}")
+    places = {}
+    for place in table.tables("places") if "places" in table else ():
+        latitude, longitude = place.decimal("latitude", -90, 90), place.decimal("longitude", -180, 180)
+        places[place.text("code")] = (round(latitude * _UDEG), round(longitude * _UDEG))
+        place.end()
+    attribution = table.text("attribution") if "attribution" in table else ""
+    table.end()
+    return MapSettings(tiles, attribution, places)
