@@ -38,7 +38,7 @@ class Trip(Model):
     mrn: str
     state: str
     stage: str
-    trouble: str | None
+    trouble: str | None = None
     vehicle: str
     truck: str
     carrier: str
@@ -47,11 +47,11 @@ class Trip(Model):
     exit_post: str
     entry_post: str
     declarations: list[str]
-    mass_g: int | None
+    mass_g: int | None = None
     planned_ms: int
     since_ms: int
-    deadline_ms: int | None
-    position: TripPosition | None
+    deadline_ms: int | None = None
+    position: TripPosition | None = None
 
 
 def mass_of(view: Mapping[str, Any]) -> int | None:

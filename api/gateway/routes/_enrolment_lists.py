@@ -38,7 +38,7 @@ class EnrolmentRow(Model):
     row: int
     id: str
     status: Literal["new", "enrolled", "faulty"]
-    kid: str | None
+    kid: str | None = None
     payload: dict[str, Any]
     problems: dict[str, str]
 

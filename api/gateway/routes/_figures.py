@@ -53,7 +53,7 @@ class TrafficDocument(Model):
 class MirrorFigure(TradeFigure):
     """`undecided_g` waits for the partner. `contested_g` was refused, suspended or withdrawn by it."""
 
-    name: str | None
+    name: str | None = None
     undecided_g: int
     contested_g: int
 

@@ -42,13 +42,13 @@ router = APIRouter(tags=["records"])
 
 class MapPlace(Model):
     code: str
-    name: str | None
+    name: str | None = None
     latitude_udeg: int
     longitude_udeg: int
 
 
 class MapDocument(Model):
-    tiles: str | None
+    tiles: str | None = None
     attribution: str
     places: list[MapPlace]
 
@@ -69,7 +69,7 @@ class FleetDocument(Model):
 
 class TripPage(Model):
     trips: list[Trip]
-    next: str | None
+    next: str | None = None
 
 
 class PassCode(Model):

@@ -47,7 +47,7 @@ class LogRow(Model):
 class LogPage(Model):
     size: int
     entries: list[LogRow]
-    next: int | None
+    next: int | None = None
 
 
 _ROW = {

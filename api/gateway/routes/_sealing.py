@@ -70,7 +70,7 @@ class SealedDraft(Model):
 
     problems: list[DraftProblem]
     sealed: list[str]
-    payload: dict[str, Any] | None
+    payload: dict[str, Any] | None = None
 
 
 class SealedFile(Model):

@@ -1,0 +1,199 @@
+"""A network that begins with simulated history, and the operations behind the console's boards and downloads."""
+
+from __future__ import annotations
+
+import asyncio
+import datetime
+import io
+import json
+import subprocess
+import time
+import zipfile
+from collections import Counter
+
+import httpx
+import pytest
+import pytest_asyncio
+import segno
+
+from comity.api.tokens import sign_token
+from comity.contracts.documents.certificate import parse_certificate
+from comity.contracts.documents.crossing_pass import parse_pass
+from comity.contracts.documents.pass_code import decode_pass_code
+from comity.ledger.algorithms import ES256, PrivateKey
+from comity.nodes.demo.authoring.custom_stories import recognition_of
+from comity.nodes.demo.processes import comity_command
+from comity.nodes.demo.traffic import TrafficTiming, Trip
+from comity.nodes.demo.up import demonstration
+
+pytestmark = [pytest.mark.processes, pytest.mark.asyncio(loop_scope="module")]
+KZ, DAY_MS = "kz-kgd", 86_400_000
+OFFICER, CARRIER, DECLARANT = f"{KZ}/officer", "kz/zhetysu-trans", "kz/abai-agro"
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def border(tmp_path_factory):
+    async with demonstration(tmp_path_factory.mktemp("history"), TrafficTiming(step_s=0), history_days=3) as started:
+        yield started
+
+
+async def ask(border, who, path, method="GET", **request):
+    origin = border.running.network.origin
+    token = sign_token(border.keys[who], issuer=who, origin=origin, now_s=int(time.time()), authority=KZ)
+    async with httpx.AsyncClient(base_url=border.running.url(KZ), trust_env=False, timeout=120) as http:
+        return await http.request(method, path, headers={"authorization": f"Bearer {token}"}, **request)
+
+
+async def everything(border, who, path, name, continuation, **query):
+    found, more = [], {}
+    while True:
+        page = (await ask(border, who, path, params={**query, **more})).json()
+        found += page[name]
+        if page["next"] is None:
+            return found
+        more = {continuation: page["next"]}
+
+
+async def run(*arguments):
+    command = comity_command(*map(str, arguments))
+    return await asyncio.to_thread(subprocess.run, command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+async def test_the_downloaded_archive_of_the_history_passes_an_audit(border, tmp_path):
+    zipfile.ZipFile(io.BytesIO((await ask(border, OFFICER, "/v1/archive")).content)).extractall(tmp_path)
+    (tmp_path / "own.trust").write_bytes((await ask(border, OFFICER, "/log/trust")).content)
+    result = await run("audit", tmp_path / "archive", "--policy", tmp_path / "own.trust")
+    assert result.returncode == 0, result.stdout
+    assert (await ask(border, CARRIER, "/v1/archive")).status_code == 404
+
+
+async def test_the_days_add_up_to_the_handovers_in_the_log(border):
+    today = datetime.datetime.now(datetime.UTC).date()
+    query = {"from": str(today - datetime.timedelta(days=5)), "to": str(today + datetime.timedelta(days=1))}
+    figures = (await ask(border, OFFICER, "/v1/statistics/traffic", params=query | {"utc_offset_min": 480})).json()
+    expected = Counter()
+    async for record in border.clients[KZ].movements(state="discharged"):
+        handover = datetime.datetime.fromtimestamp(record["custody"]["since_ms"] / 1000 + 8 * 3600, datetime.UTC)
+        expected[str(handover.date()), record["departure"]] += record["masses_g"]["accepted"]
+    assert len(expected) > 2
+    assert {(each["day"], each["departure"]): each["mass_g"] for each in figures["figures"]} == expected
+
+
+async def test_filters_of_the_log_select_exactly_the_matching_entries_across_pages(border):
+    log = await everything(border, OFFICER, "/v1/entries", "entries", "before", limit=200)
+    first, last = log[-40]["block_time_ms"], log[20]["block_time_ms"]
+    subject = next(each["subject"] for each in log if each["kind"] == "escort.plan")
+    for query, matches in (
+        ({"signer": f"{KZ}/system"}, lambda each: each["signer"] == f"{KZ}/system"),
+        ({"kind": "registry"}, lambda each: each["kind"].startswith("registry.")),
+        ({"kind": "escort.accept"}, lambda each: each["kind"] == "escort.accept"),
+        ({"subject": subject}, lambda each: each["subject"] == subject),
+        ({"from_ms": first, "until_ms": last}, lambda each: first <= each["block_time_ms"] < last),
+    ):
+        found = await everything(border, OFFICER, "/v1/entries", "entries", "before", limit=7, **query)
+        assert found == list(filter(matches, log)) != []
+    assert (await ask(border, OFFICER, "/v1/entries", params={"signer": KZ})).json()["entries"] == []
+
+
+async def test_a_carrier_gets_the_certificates_of_its_own_trips_in_a_period(border):
+    period = {"from_ms": int(time.time() * 1000) - 2 * DAY_MS}
+    trips = await everything(border, OFFICER, "/v1/trips", "trips", "cursor", limit=3)
+    own = {each["mrn"] for each in trips if each["carrier"] == CARRIER and each["planned_ms"] >= period["from_ms"]}
+    bundle = zipfile.ZipFile(io.BytesIO((await ask(border, CARRIER, "/v1/certificates", params=period)).content))
+    listed = await everything(border, CARRIER, "/v1/trips", "trips", "cursor", **period)
+    assert {parse_certificate(bundle.read(name)).mrn for name in bundle.namelist()} == {each["mrn"] for each in listed}
+    assert own <= {each["mrn"] for each in listed}
+    assert 0 < len(own) < len(trips)
+
+
+async def test_trouble_comes_first_and_only_a_truck_that_may_pass_gets_a_code(border):
+    trucks = border.scenario.trucks
+    sound, broken = (Trip(border.traffic, trucks[f"kz/truck/t-00{each}"], 7_000_000 + each, 0) for each in (1, 2))
+    for trip in (sound, broken):
+        for step in (trip.declare, trip.plan, trip.load, trip.seal, trip.start):
+            await step()
+    await broken.break_seal()
+    fleet = (await ask(border, CARRIER, "/v1/fleet")).json()
+    assert [(each["mrn"], each["stage"], each["trouble"]) for each in fleet["trips"]] == [
+        (broken.mrn, "to_border", "01"),
+        (sound.mrn, "to_border", None),
+    ]
+    assert (await ask(border, "cn/tacheng-machinery", "/v1/fleet")).json()["trips"] == []
+    code = (await ask(border, CARRIER, f"/v1/movements/{sound.mrn}/pass/code")).json()
+    assert parse_pass(decode_pass_code(code["text"].encode())).facts.mrn == sound.mrn
+    assert [list(map(int, row)) for row in code["rows"]] == list(map(list, segno.make(code["text"], error="l").matrix))
+    assert (await ask(border, CARRIER, f"/v1/movements/{broken.mrn}/pass/code")).status_code == 409
+
+
+def declaration(goods):
+    parties = {"consignor": "Abai Agro", "consignee": "Tacheng Grain", "origin": "KZ", "destination": "CN"}
+    content = {**parties, "gross_mass_g": 30_000_000, "containers": [], "goods": goods}
+    return {"home": KZ, "partner": "cn-gacc", "content": content}
+
+
+def with_bytes(text):
+    return json.loads(text, object_hook=lambda each: bytes.fromhex(each["hex"]) if "hex" in each else each)
+
+
+async def test_every_faulty_field_of_a_draft_is_named(border):
+    goods = [{"hs": "10x199", "description": "a", "mass_g": 1}, {"description": "b", "mass_g": -1}]
+    draft = {"kind": "declaration.lodge", "subject": "no ucr", "payload": declaration(goods)}
+    answer = (await ask(border, DECLARANT, "/v1/seal/declaration", "POST", json=draft)).json()
+    fields = {"sub", "content.goods[0].hs", "content.goods[1].hs", "content.goods[1].mass_g"}
+    assert ({each["field"] for each in answer["problems"]}, answer["payload"]) == (fields, None)
+
+
+@pytest.mark.parametrize("items", [1, 300])
+async def test_what_the_gateway_seals_is_hidden_on_the_ledger_and_opens_for_the_officer(border, items):
+    ucr, invoice = f"SEALED-{items}", b"%PDF-1.7 invoice"
+    query = {"subject": ucr, "name": "счёт.pdf"}
+    document = (await ask(border, DECLARANT, "/v1/seal/document", "POST", params=query, content=invoice)).json()
+    item = {"hs": "440710", "description": "pine", "mass_g": 1000, "value": {"amount": 520_000, "currency": "USD"}}
+    payload = declaration([item] * items)
+    payload["content"]["attachments"] = [{"hex": document["sha256"]}]
+    draft = {"kind": "declaration.lodge", "subject": ucr, "payload": payload}
+    sealed = await ask(border, DECLARANT, "/v1/seal/declaration", "POST", json=draft)
+    assert "520000" not in sealed.text
+    await border.traffic.say(DECLARANT, KZ, "declaration.lodge", ucr, with_bytes(sealed.text)["payload"])
+    assert (await ask(border, OFFICER, f"/v1/declarations/{ucr}/content")).json()["content"] == payload["content"]
+    assert (await ask(border, OFFICER, f"/v1/declarations/{ucr}/documents/{document['sha256']}")).content == invoice
+
+
+async def test_the_mirror_tells_undecided_goods_from_refused_ones(border):
+    say = border.traffic.say
+    for number, mass_g in ((1, 2_000), (2, 5_000)):
+        ucr, goods = f"HONEY-{number}", [{"hs": "040900", "description": "honey", "mass_g": mass_g}]
+        await say(DECLARANT, KZ, "declaration.lodge", ucr, declaration(goods))
+        await say(OFFICER, KZ, "declaration.register", ucr, {})
+        await say(OFFICER, KZ, "declaration.accept", ucr, {"number": f"51804/010126/000000{number}"})
+    refusal = recognition_of(border.scenario, 1, "no certificate")
+    await say("cn-gacc/officer", KZ, "declaration.refuse_recognition", "HONEY-2", refusal)
+    figures = (await ask(border, OFFICER, "/v1/statistics/mirror")).json()["figures"]
+    honey = next(each for each in figures if each["heading"] == "0409")
+    assert (honey["declared_g"], honey["undecided_g"], honey["contested_g"]) == (7_000, 2_000, 5_000)
+
+
+async def test_a_list_is_enrolled_once_and_a_faulty_list_not_at_all(border, tmp_path):
+    rows = [f"kz/truck/new-{each};{PrivateKey.generate(ES256).public.cose_key.hex()}" for each in range(200)]
+    sheet, registrar = tmp_path / "trucks.csv", border.running.network.authorities[0].key("registrar")
+    command = ("enrol", "--gateway", border.running.url(KZ), "--as", f"{KZ}/registrar", "--key", registrar)
+    sheet.write_text("\n".join(["id;key", *rows, "kz/truck/bad;00"]))
+    faulty = await run(*command, "--list", sheet)
+    assert (faulty.returncode, "row 202, key" in faulty.stdout) == (2, True)
+    for count, summary in ((150, "150 enrolled, 0 enrolled before"), (200, "50 enrolled, 150 enrolled before")):
+        sheet.write_text("\n".join(["id;key", *rows[:count]]))
+        result = await run(*command, "--list", sheet)
+        assert (result.returncode, summary in result.stdout) == (0, True), result.stdout
+    key = rows[0].partition(";")[2]
+    lines = [
+        "id,key",
+        f"kz/truck/new-0,{key}",
+        rows[1].replace("new-1;", "other,"),
+        rows[2].replace("new-2;", "t-001,"),
+    ]
+    read = await ask(border, f"{KZ}/registrar", "/v1/enrolment-lists", "POST", content="\n".join(lines))
+    assert [(each["status"], *each["problems"]) for each in read.json()["rows"]] == [
+        ("enrolled",),
+        ("faulty", "key"),
+        ("faulty", "id"),
+    ]
