@@ -79,6 +79,7 @@ class FakeLedger:
     gives_proofs_together: bool = True
     # What validators say of further cosignatures; None: they collect none.
     further: wire.FurtherReply | None = None
+    trust_file: bytes = b"comity trust v1\n"
     # Whether validators keep lists of their records: those of before did not.
     has_lists: bool = True
     final_size: int = 0
@@ -442,7 +443,7 @@ class FakeValidator(service.ValidatorServicer):
 
     async def GetMembership(self, request: wire.MembershipQuery, context: Any) -> wire.Membership:
         member = wire.MemberStatus(name=self.name, party="kz-kgd", role="voter", reachable=True, leader=True, size=1)
-        trust = b"comity trust v1\n" if request.with_trust_file else b""
+        trust = self.ledger.trust_file if request.with_trust_file else b""
         return wire.Membership(
             number=0, digest=bytes(32), text="text", committed=True, members=[member], trust_file=trust
         )

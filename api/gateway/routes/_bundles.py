@@ -23,6 +23,7 @@ from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayD
 from comity.api.problems import Problem
 from comity.contracts.documents.certificate import SUFFIX
 from comity.ledger.archive import export
+from comity.ledger.errors import LedgerError
 from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import parse_policy
@@ -131,8 +132,12 @@ async def get_archive(gateway: GatewayDep, caller: CallerDep) -> Response:
     trust = await gateway.pool.trust_file()
     if not trust:
         raise Problem("not_found", "this gateway's validators run a release that has no trust files")
+    try:
+        policy = export.archive_policy(parse_policy(trust).for_note(parse_note(note)))
+    except LedgerError as error:
+        raise Problem("not_found", f"the validators' trust file cannot be used: {error}") from error
     head = {
-        export.POLICY: export.archive_policy(parse_policy(trust).for_note(parse_note(note))),
+        export.POLICY: policy,
         export.TRUST: trust,
         export.MEMBERSHIP: b"".join((await gateway.pool.membership()).changes),
         export.CHECKPOINT: note,

@@ -63,6 +63,7 @@ def ledger_of(story: Story[RealLedger]) -> FakeLedger:
     served.tile, served.status_proof = chain.tile, book.status_proof
     served.note = book.note  # type: ignore[method-assign]
     served.further = wire.FurtherReply(asked=True, size=book.size, checkpoint=book.note())
+    served.trust_file = book.policy()
     served.evidence = {EVIDENCE.id: EVIDENCE.encode()}
     served.finalise()
     return served
@@ -71,8 +72,8 @@ def ledger_of(story: Story[RealLedger]) -> FakeLedger:
 class FiniteStreamGateway(Gateway):
     """A gateway whose event streams end at the end of the log."""
 
-    async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[StreamEvent]:
-        async for event in super().events(principal, first, subject):
+    async def events(self, principal: Principal, first: int, *filters: Any) -> AsyncIterator[StreamEvent]:
+        async for event in super().events(principal, first, *filters):
             if event.statement is None:
                 return
             yield event
