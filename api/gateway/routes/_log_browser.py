@@ -26,10 +26,10 @@ from comity.api.gateway.routes.paging import Limit, page_size
 from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
-from comity.ledger.statement import Statement
-from comity.ledger.tlog.entry import parse_entry
+from comity.ledger.statement import Statement, parse_statement
 
 MAX_SCANNED_ENTRIES = 20_480
+_STATEMENT_TAG = b"\xd2"
 
 router = APIRouter(tags=["log"])
 
@@ -103,14 +103,19 @@ async def list_entries(
     wanted = (signer.encode(), kind.encode())
     async for entry in entries:
         # Searching the bytes first spares the parsing of nearly all entries.
-        statement = parse_entry(entry.raw) if all(each in entry.raw for each in wanted) else None
-        if not isinstance(statement, Statement) or not _matches(statement, signer, subject, kind):
+        statement = _statement(entry.raw) if all(each in entry.raw for each in wanted) else None
+        if statement is None or not _matches(statement, signer, subject, kind):
             continue
         if len(rows) == limit:
             following = rows[-1]["index"]
             break
         rows.append(_row(entry, statement))
     return json_response({"size": size, "entries": rows, "next": following}, 200, NO_STORE)
+
+
+def _statement(raw: bytes) -> Statement | None:
+    """Return None for the genesis record and for a block record."""
+    return parse_statement(raw) if raw.startswith(_STATEMENT_TAG) else None
 
 
 def _matches(statement: Statement, signer: str, subject: str, kind: str) -> bool:

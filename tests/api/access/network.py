@@ -33,7 +33,7 @@ from tests.api.access.story import DAY_MS, ENVELOPE_KEYS, Story
 from tests.api.conftest import bearer
 from tests.api.fakes import FakeLedger, FakeValidator
 from tests.api.gateway.reference_tables_support import GOODS, LOCODES
-from tests.contracts.crossings import RealLedger, corridor_registrar
+from tests.contracts.crossings import POLICY, RealLedger, corridor_registrar
 from tests.ledger.corridor import ORIGIN
 from tests.ledger.evidence.bundles import BUNDLES
 
@@ -63,7 +63,7 @@ def ledger_of(story: Story[RealLedger]) -> FakeLedger:
     served.tile, served.status_proof = chain.tile, book.status_proof
     served.note = book.note  # type: ignore[method-assign]
     served.further = wire.FurtherReply(asked=True, size=book.size, checkpoint=book.note())
-    served.trust_file = book.policy()
+    served.trust_file = POLICY
     served.evidence = {EVIDENCE.id: EVIDENCE.encode()}
     served.finalise()
     return served
