@@ -328,6 +328,10 @@ class AsyncClient:
         """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors."""
         return await self._run(self._driver.attachments_about(subject))
 
+    async def deletions(self, after: int = 0) -> list[dict[str, Any]]:
+        """List a page of the files that the gateway has deleted, after a deletion's number. For customs, auditors."""
+        return await self._run(self._driver.deletions(after))
+
     async def delete_attachment(self, sha256: str, *, absent: bool = False) -> None:
         """Delete a file permanently at this gateway. For an authority; the ledger is unchanged.
 

@@ -482,6 +482,12 @@ def attachments_about(subject: str, retry: Retry, rng: random.Random) -> Convers
     return member(document, "attachments", list)
 
 
+def deletions(after: int, retry: Retry, rng: random.Random) -> Conversation[list[dict[str, Any]]]:
+    """Fetch one page of the gateway's deletions."""
+    document = yield from fetch_query("/v1/deletions", {"after": after}, retry, rng)
+    return member(document, "deletions", list)
+
+
 def delete_attachment(sha256: str, retry: Retry, rng: random.Random, absent: bool = False) -> Conversation[None]:
     """Delete an attachment. It is not retried, because a second attempt would find nothing."""
     query = "?absent=true" if absent else ""

@@ -415,6 +415,10 @@ class Client:
         """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors."""
         return self._run(self._driver.attachments_about(subject))
 
+    def deletions(self, after: int = 0) -> list[dict[str, Any]]:
+        """List a page of the files that the gateway has deleted, after a deletion's number. For customs, auditors."""
+        return self._run(self._driver.deletions(after))
+
     def delete_attachment(self, sha256: str, *, absent: bool = False) -> None:
         """Delete a file permanently at this gateway. For an authority; the ledger is unchanged.
 

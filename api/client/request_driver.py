@@ -245,6 +245,9 @@ class RequestDriver:
     def attachments_about(self, subject: str) -> Conversation[list[dict[str, Any]]]:
         return exchange.attachments_about(subject, self.retry, self._rng)
 
+    def deletions(self, after: int) -> Conversation[list[dict[str, Any]]]:
+        return exchange.deletions(after, self.retry, self._rng)
+
     def delete_attachment(self, sha256: str, absent: bool = False) -> Conversation[None]:
         return exchange.delete_attachment(sha256, self.retry, self._rng, absent)
 

@@ -20,6 +20,13 @@ from typing import NamedTuple
 FILE_MODE = 0o600
 _TABLES = """
 CREATE TABLE IF NOT EXISTS deleted (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS deletions (number INTEGER PRIMARY KEY, sha256 BLOB NOT NULL);
+-- The order of deletions. The trigger also numbers those of a release that does not know this table.
+BEGIN;
+INSERT INTO deletions (sha256) SELECT sha256 FROM deleted WHERE NOT EXISTS (SELECT 1 FROM deletions) ORDER BY at_s;
+CREATE TRIGGER IF NOT EXISTS number_deletion AFTER INSERT ON deleted
+BEGIN INSERT INTO deletions (sha256) VALUES (NEW.sha256); END;
+COMMIT;
 CREATE TABLE IF NOT EXISTS about (subject TEXT, sha256 BLOB, PRIMARY KEY (subject, sha256)) WITHOUT ROWID;
 CREATE INDEX IF NOT EXISTS about_sha256 ON about (sha256);
 CREATE TABLE IF NOT EXISTS files (
@@ -70,6 +77,12 @@ class AttachmentIndex:
             self._db.execute("INSERT OR IGNORE INTO deleted VALUES (?, ?)", (sha256, at_s))
             self._db.execute("DELETE FROM about WHERE sha256 = ?", (sha256,))
             self._db.execute("DELETE FROM files WHERE sha256 = ?", (sha256,))
+
+    def deletions(self, after: int, limit: int) -> list[tuple[int, bytes]]:
+        """Return the numbered deletions after a number, oldest first."""
+        with self._as_os_errors():
+            query = "SELECT number, sha256 FROM deletions WHERE number > ? ORDER BY number LIMIT ?"
+            return self._db.execute(query, (after, limit)).fetchall()
 
     def add(self, sha256: bytes, subject: str) -> None:
         with self._as_os_errors(), self._db:

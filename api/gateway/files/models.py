@@ -36,6 +36,19 @@ class AttachmentsAbout(Model):
     attachments: list[AttachmentAbout]
 
 
+class Deletion(Model):
+    """A file that was erased or has expired. Deletions are numbered from 1 at each gateway."""
+
+    number: int
+    sha256: Hex32
+
+
+class Deletions(Model):
+    """A page of deletions, oldest first."""
+
+    deletions: list[Deletion]
+
+
 class DeletedAttachment(Model):
     """Confirmation that an attachment was deleted."""
 

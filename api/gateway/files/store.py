@@ -169,6 +169,11 @@ class AttachmentStore:
         with self._changing:
             return self._index.is_deleted(sha256)
 
+    def deletions(self, after: int, limit: int) -> list[tuple[int, bytes]]:
+        """Return the deletions after a number, oldest first: the number of each, and the file's hash."""
+        with self._changing:
+            return self._index.deletions(after, limit)
+
     def is_damaged(self, sha256: bytes) -> bool:
         """Return whether a file with this hash was moved to `damaged/`."""
         return (self._root / DAMAGED / sha256.hex()).exists()

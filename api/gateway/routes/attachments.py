@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from contextlib import ExitStack
 from typing import Annotated, Any
@@ -14,7 +15,13 @@ from fastapi.responses import Response
 
 from comity.api.attachments.kinds import DOCUMENT, KIND_OF_MEDIA_TYPE, PHOTO, kind_of
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_UCR
-from comity.api.gateway.files.models import AttachmentResult, AttachmentsAbout, DeletedAttachment, EnvelopeKeysDocument
+from comity.api.gateway.files.models import (
+    AttachmentResult,
+    AttachmentsAbout,
+    DeletedAttachment,
+    Deletions,
+    EnvelopeKeysDocument,
+)
 from comity.api.gateway.files.store import AttachmentInfo
 from comity.api.gateway.routes._downloads import Download, download_headers, requested_range
 from comity.api.gateway.routes.common import (
@@ -37,6 +44,7 @@ UPLOAD_TIMEOUT_S = 120.0
 _DOCUMENT_TIMEOUT_FACTOR = 8
 # Smaller files are limited only by the number of open requests.
 _SMALL_FILE_BYTES = 256 * 1024
+_DELETIONS_A_PAGE = 1000
 
 router = APIRouter(tags=["attachments"])
 
@@ -227,6 +235,32 @@ async def list_attachments(
 ) -> Response:
     found = await gateway.attaching.about(caller, about)
     return json_response({"about": about, "attachments": found}, 200, NO_STORE)
+
+
+@router.get(
+    "/v1/deletions",
+    operation_id="listDeletions",
+    summary="The files that this gateway has erased or let expire",
+    description=(
+        "For customs and auditors who keep copies of opened values, and must erase them too. A page has up to "
+        f"{_DELETIONS_A_PAGE} deletions. After a restore from a backup, numbers are used again: start from 0 if the "
+        "last deletion that you read has another hash now."
+    ),
+    response_model=Deletions,
+    responses={
+        200: example({"deletions": [{"number": 1, "sha256": EXAMPLE_ID}]}),
+        **problems("bad_request", *AUTHENTICATION, "not_found", "attachments_not_kept"),
+    },
+)
+async def list_deletions(
+    gateway: GatewayDep,
+    caller: CallerDep,
+    after: Annotated[int, Query(ge=0, lt=2**63, description="The number of the last deletion that you know.")] = 0,
+) -> Response:
+    if not caller.sees_all:
+        raise Problem("not_found")
+    page = await asyncio.to_thread(gateway.attaching.store.deletions, after, _DELETIONS_A_PAGE)
+    return json_response({"deletions": [{"number": n, "sha256": digest.hex()} for n, digest in page]}, 200, NO_STORE)
 
 
 @router.head("/v1/attachments/{sha256}", operation_id="headAttachment", include_in_schema=False)

@@ -182,6 +182,7 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
         yield Question(f"{path}?statement={statement}", what, sided=True)
     yield Question(f"{path}?statement={statement}", what, "HEAD")
     yield Question(f"/v1/attachments?about={s.UCR}")
+    yield Question("/v1/deletions")
     yield Question(f"/v1/declarations/{s.UCR}/documents", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/documents/{sha256(story.document).hexdigest()}", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/content", sided=True)
