@@ -108,7 +108,9 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
     texts = {name: cell.text.strip() for name, cell in cells.items()}
     listed = ListedParticipant(number, unicodedata.normalize("NFKC", texts.get("id", "")).lower())
     payload = listed.payload
-    payload["roles"] = re.findall(r"[^\s,;]+", texts.get("roles", "").lower()) or list(roles)
+    payload["roles"] = re.findall(r"[^\s,;]+", unicodedata.normalize("NFKC", texts.get("roles", "")).lower()) or list(
+        roles
+    )
     payload |= {name: texts[name] for name in ("description", "post") if name in texts}
     try:
         key = parse_public_key(texts.get("key", ""))

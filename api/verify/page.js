@@ -24,6 +24,7 @@ const element = (id) => document.getElementById(id);
 let language = localStorage.getItem(LANGUAGE_KEY) ?? navigator.language.slice(0, 2);
 let policy = null;
 let named = null; // the SHA-256 of the certificate that a scanned code refers to
+let waiting = []; // files that were chosen before there was a policy
 let camera = null;
 const open = new Map(); // the displayed reports and their render functions
 
@@ -121,14 +122,22 @@ async function takeRead(read) {
       trouble(`${name}: ${error.message}`);
     }
   }
+  if (policy === null) {
+    if (others.length) {
+      waiting = others;
+      trouble(words(language).policyMissing);
+    }
+    return;
+  }
+  await verifyAll([...waiting.splice(0), ...others]);
+}
+
+async function verifyAll(read) {
+  const of = (...kinds) => read.filter(({ bytes }) => kinds.includes(kindOf(bytes)));
   // A statement with receipts is a proof, and may also be the subject of another proof.
   const statements = of("statement", "transparent-statement");
   const bare = of("statement");
-  const proofs = others.filter((each) => !bare.includes(each));
-  if (others.length && policy === null) {
-    trouble(words(language).policyMissing);
-    return;
-  }
+  const proofs = read.filter((each) => !bare.includes(each));
   const shown = new Set();
   for (const { name, bytes } of proofs) {
     if (isTypedInRussian(bytes)) {
@@ -281,6 +290,7 @@ element("camera").addEventListener("click", toggleCamera);
 element("remember").addEventListener("change", ({ target }) => (target.checked ? keepPolicy() : localStorage.removeItem(POLICY_KEY)));
 element("forget").addEventListener("click", () => {
   localStorage.removeItem(POLICY_KEY);
+  waiting = [];
   policy = null;
   showPolicy();
 });

@@ -75,7 +75,10 @@ async function brought({ name, policy, foreign, file, now }) {
   drop([theirs]);
   await until(() => page.getElementById("policy").textContent.startsWith("carrier.policy"));
   const believed = await together([shown]);
-  return { first, second, own, believed };
+  page.getElementById("forget").click();
+  await together([shown]);
+  const afterwards = await together([["kz.policy", bytes(policy)]]);
+  return { first, second, own, believed, afterwards };
 }
 
 // A picture with a code. What reads it is the system's and hands on text; headless there is none.

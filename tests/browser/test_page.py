@@ -195,6 +195,11 @@ def test_a_policy_dropped_together_with_the_file_is_not_trusted(shown: dict[str,
     assert found["own"]["titles"] == ["DOES NOT HOLD"]
 
 
+def test_a_file_chosen_before_the_policy_is_verified_when_the_policy_comes(shown: dict[str, Any]) -> None:
+    assert len(shown["brought"]["afterwards"]["titles"]) == 1
+    assert shown["brought"]["afterwards"]["trouble"] == ""
+
+
 def test_a_policy_reformatted_by_an_editor_is_reported_with_advice(shown: dict[str, Any]) -> None:
     for name, says in (("little", "UTF-16"), ("big", "UTF-16"), ("marked", "byte order mark")):
         reports, trouble = shown["refusals"][f"{name}.policy"]
