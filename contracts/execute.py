@@ -391,7 +391,7 @@ class BlockExecution:
             self.late += 1
             self._flag(ctx.issuer.id, key)
         self._working.put(key, record)
-        self.results.append(_result_of(event, record, str(reached), ctx.payload))
+        self.results.append(_result_of(event, record, str(reached)))
 
     def _flag(self, issuer: str, key: str) -> None:
         """Also count a flagged statement against its signer, because a wrong clock affects every record it signs
@@ -403,12 +403,16 @@ class BlockExecution:
             self._working.put(own, participant.amended(flagged=participant.flagged + 1))
 
 
-def _result_of(event: _EventDispatch, record: Any, reached: str, payload: Mapping[str, Any]) -> StatementResult:
+def main_state(contract: Contract, record: Any) -> str:
+    """Return the state that a record's view shows. A contract's main machine may have coarser states."""
+    return str(getattr(record, "state", None) or contract.machines[0].state_of(record, {}))
+
+
+def _result_of(event: _EventDispatch, record: Any, reached: str) -> StatementResult:
     version: int | None = getattr(record, "version", None)
     main = event.contract.machines[0]
-    if event.machine is main:
-        return version, main.name, reached
-    return version, main.name, str(main.state_of(record, payload)), event.machine.name, reached
+    result = version, main.name, main_state(event.contract, record)
+    return result if event.machine is main else (*result, event.machine.name, reached)
 
 
 def execute_block(
