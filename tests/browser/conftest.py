@@ -1,4 +1,4 @@
-"""Shared browser fixtures: two running authorities, a browser, a signed-in officer, and Node."""
+"""Shared browser fixtures: two running authorities, a browser, computers, and Node."""
 
 from __future__ import annotations
 
@@ -7,9 +7,10 @@ import subprocess
 from collections.abc import Iterator
 
 import pytest
+from playwright.sync_api import Browser
 
-from tests.browser.corridor import Corridor, come_in
-from tests.browser.driving import Browser, Page, browsing, chromium
+from tests.browser.console_support import Computers, browsing, chromium
+from tests.browser.corridor import Corridor
 
 MINIMUM_NODE = 20
 
@@ -33,12 +34,17 @@ def corridor(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Corridor]:
     corridor.close()
 
 
-@pytest.fixture(scope="package")
-def browser(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
-    with browsing(tmp_path_factory.mktemp("browser")) as browser:
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    # Playwright runs an event loop in this thread, so it must end before another module's asynchronous tests start.
+    with browsing() as browser:
         yield browser
 
 
-@pytest.fixture(scope="package")
-def officer(browser: Browser, corridor: Corridor) -> Page:
-    return come_in(browser, corridor)
+@pytest.fixture
+def computers(browser: Browser) -> Iterator[Computers]:
+    """Fails the test if a page had a script error, broke its security policy or called another host."""
+    computers = Computers(browser)
+    yield computers
+    computers.close()
+    assert computers.problems == []

@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import json
 import threading
 from collections.abc import Coroutine
 from concurrent.futures import Future
 from pathlib import Path
 from typing import Any, TypeVar
 
-from comity.ledger.algorithms import ES256, PrivateKey
 from comity.nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
 from comity.nodes.demo.up import DemoNetwork, demonstration
-from tests.browser.driving import PATIENCE_S, Browser, Page
 
 KZ, CN = "kz-kgd", "cn-gacc"
+# A machine that does eight other things is slow, not wrong.
+PATIENCE_S = 120.0
 T = TypeVar("T")
 
 
@@ -111,69 +110,3 @@ class Corridor:
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join(30)
         self._loop.close()
-
-
-def come_in(
-    browser: Browser, corridor: Corridor, authority: str = KZ, role: str = "customs.officer", **how: Any
-) -> Page:
-    """The way in of the demonstration: one click."""
-    page = browser.page(f"{corridor.running.console(authority)}#try={role}", **how)
-    page.click("#try")
-    page.until("document.querySelector('.screen')?.dataset.ready")
-    return page
-
-
-_OWN_KEY = """new Promise((done) => { const asked = indexedDB.open('comity'); asked.onsuccess = () => {
-  const read = asked.result.transaction('keys').objectStore('keys').get('own');
-  read.onsuccess = () => done([Array.from(read.result.cose), read.result.privateKey.extractable]); }; })"""
-
-
-def join(browser: Browser, corridor: Corridor, role: str, who: str) -> Page:
-    """A participant that there is already, at a browser of its own: the registrar adds the key that it made."""
-    own = browser.page(corridor.running.console(KZ))
-    own.until("document.querySelector('select[name=role]')")
-    own.run(f"void (document.querySelector('select[name=role]').value = '{role}')")
-    own.type("input[name=id]", who)
-    own.click("button.main")
-    own.until("document.querySelector('.digits')")
-    key, is_extractable = own.run(_OWN_KEY)
-    assert is_extractable is False, "the private key cannot be taken out of the browser"
-    corridor.do(corridor.running.traffic.say(f"{KZ}/registrar", KZ, "registry.rotate", who, {"key": bytes(key)}))
-    own.until("document.querySelector('.screen')?.dataset.ready")
-    return own
-
-
-_KEY = """new Promise((done) => { const asked = indexedDB.open('comity'); asked.onsuccess = () => {
-  const read = asked.result.transaction('keys').objectStore('keys').get('own');
-  read.onsuccess = () => done([read.result.participant, Array.from(read.result.kid)]); }; })"""
-
-
-def end_key(corridor: Corridor, page: Page, after_s: int = 0) -> str:
-    """The key with which somebody works ends, now or soon: another takes its place that nobody has. Whose it was."""
-    who, kid = page.run(_KEY)
-    other = PrivateKey.generate(ES256).public.cose_key
-    ending = {"key": other, "replaces": bytes(kid), "overlap_s": after_s}
-    corridor.do(corridor.running.traffic.say(f"{KZ}/registrar", KZ, "registry.rotate", who, ending))
-    page.ask("Page.reload")
-    return str(who)
-
-
-def speak(page: Page, language: str) -> None:
-    """Choose a language, as a person does."""
-    choose = f"s.value = '{language}'; s.dispatchEvent(new Event('change'))"
-    page.run(f"(() => {{ const s = document.querySelector('header select'); {choose}; }})()")
-
-
-def go(page: Page, address: str) -> None:
-    page.run(f"void (location.hash = {json.dumps(address)})")
-    page.until("document.querySelector('.screen')?.dataset.ready || document.querySelector('button.main')")
-
-
-def fill_in(page: Page, mrn: str, kind: str) -> None:
-    """Open the form of a decision."""
-    page.run(f"void (location.hash = '#/sign/{kind}/{mrn}')")
-    page.until(f"document.querySelector('h1').innerText.includes('{mrn}') && document.querySelector('button.main')")
-
-
-def final(page: Page) -> None:
-    page.until("document.querySelector('.way')?.dataset.state === 'final'")

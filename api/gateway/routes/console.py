@@ -19,7 +19,7 @@ from comity.api.problems import Problem
 
 CONTENT_SECURITY_POLICY = (
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; connect-src 'self'; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+    "font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 )
 HEADERS = {
     "Content-Security-Policy": CONTENT_SECURITY_POLICY,
@@ -28,7 +28,9 @@ HEADERS = {
     "Permissions-Policy": "camera=(), geolocation=(), microphone=()",
     "Cache-Control": "no-cache",
 }
-_DOCS_POLICY = "default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+_DOCS_POLICY = (
+    "default-src 'none'; style-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+)
 # OpenAPI descriptions are CommonMark. HTML in them stays text.
 _MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
 
@@ -87,12 +89,13 @@ def render_api_docs(document: dict[str, Any]) -> str:
             sections.append(
                 f"<h2>{method.upper()} {escape(path)}</h2>"
                 f"<p>{_MARKDOWN.renderInline(operation.get('summary', ''))}.</p>"
-                f"{_MARKDOWN.render(operation.get('description', ''))}<dl class=facts>{parameters}</dl>"
+                f"{_MARKDOWN.render(operation.get('description', ''))}<dl>{parameters}</dl>"
             )
     title = escape(document["info"]["title"])
     about = _MARKDOWN.render(document["info"]["description"])
     return (
         f'<!doctype html><html lang=en><meta charset=utf-8><meta name=viewport content="width=device-width">'
-        f"<title>{title}</title><link rel=stylesheet href=console/style.css><main><h1>{title}</h1>{about}"
+        f"<title>{title}</title><link rel=stylesheet href=console/styles/base.css>"
+        f"<main class=prose><h1>{title}</h1>{about}"
         f"<p>For programs: <a href=openapi.json>openapi.json</a></p>{''.join(sections)}</main></html>"
     )

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import cache
 from hashlib import sha256
 from importlib.resources import files
+from importlib.resources.abc import Traversable
 from typing import Any
 
 from fastapi import Request
@@ -18,6 +19,9 @@ MEDIA_TYPES = {
     "html": "text/html; charset=utf-8",
     "css": "text/css; charset=utf-8",
     "js": "text/javascript; charset=utf-8",
+    "svg": "image/svg+xml",
+    "txt": "text/plain; charset=utf-8",
+    "woff2": "font/woff2",
 }
 # The OpenAPI description of the successful responses of an operation that serves a page.
 FILE_OF_PAGE: dict[int | str, dict[str, Any]] = {
@@ -34,10 +38,16 @@ FILE_OF_PAGE: dict[int | str, dict[str, Any]] = {
 
 @cache
 def pages_of(folder: str) -> dict[str, bytes]:
-    """Return the files of a static page by name."""
-    found = files("comity.api") / folder
-    names = sorted(each.name for each in found.iterdir() if each.name.rpartition(".")[2] in MEDIA_TYPES)
-    return {name: (found / name).read_bytes() for name in names}
+    """Return the files of a static page by their paths within its folder."""
+    return dict(_walk(files("comity.api") / folder, ""))
+
+
+def _walk(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:
+    for each in sorted(folder.iterdir(), key=lambda entry: entry.name):
+        if each.is_dir():
+            yield from _walk(each, f"{prefix}{each.name}/")
+        elif each.name.rpartition(".")[2] in MEDIA_TYPES:
+            yield prefix + each.name, each.read_bytes()
 
 
 def page_response(request: Request, pages: Mapping[str, bytes], name: str, headers: Mapping[str, str]) -> Response:

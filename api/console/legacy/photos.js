@@ -1,7 +1,7 @@
 // Shows photos as thumbnails that enlarge on click. Each is fetched once from the user's own
 // gateway. The other side's photos are replicated there and may lag briefly.
 
-import { hex } from "../verify/cbor.js";
+import { hex } from "../../verify/cbor.js";
 import { make } from "./dom.js";
 import { ask, Trouble, whole } from "./gateway.js";
 import { pair, t } from "./speech.js";

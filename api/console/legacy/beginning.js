@@ -1,7 +1,7 @@
 // Actions that create a movement or a declaration. Like all buttons, they are derived from the
 // contracts' tables.
 
-import { checkDigit } from "../verify/checks.js";
+import { checkDigit } from "../../verify/checks.js";
 import { make } from "./dom.js";
 import { countryOf, get, health, kept, query } from "./gateway.js";
 import { buttons } from "./parts.js";

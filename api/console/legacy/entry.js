@@ -1,6 +1,6 @@
 // Shows one log entry as it was signed. Every fact in the console links to such an entry.
 
-import { decode, hex } from "../verify/cbor.js";
+import { decode, hex } from "../../verify/cbor.js";
 import { make } from "./dom.js";
 import { choice, label } from "./forms.js";
 import { get } from "./gateway.js";
@@ -32,7 +32,7 @@ export const entry = {
       make("h2", {}, t("entry.says")),
       inWords(payload),
       make("details", {}, make("summary", {}, t("entry.signed")), make("pre", {}, JSON.stringify(readable(payload), null, 2))),
-      make("p", { class: "actions" }, make("button", { type: "button", class: "quiet", onclick: ({ target }) => save(target, `v1/statements/${found.id}/proof`, `${found.id.slice(0, 16)}.tlog-proof`) }, t("entry.proof")), make("a", { href: "../verify/" }, t("nav.verify"))),
+      make("p", { class: "actions" }, make("button", { type: "button", class: "quiet", onclick: ({ target }) => save(target, `v1/statements/${found.id}/proof`, `${found.id.slice(0, 16)}.tlog-proof`) }, t("entry.proof")), make("a", { href: "../../verify/" }, t("nav.verify"))),
       saved(),
     ];
   },

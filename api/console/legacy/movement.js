@@ -1,8 +1,8 @@
 // The movement page. It shows both sides' readings next to each other, so that differences stand
 // out.
 
-import { decode, hex } from "../verify/cbor.js";
-import { LANGUAGES } from "../verify/languages.js";
+import { decode, hex } from "../../verify/cbor.js";
+import { LANGUAGES } from "../../verify/languages.js";
 import { dangerOn, findDangerous } from "./dangerous.js";
 import { make } from "./dom.js";
 import { countryOf, get, history, query } from "./gateway.js";

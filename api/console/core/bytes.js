@@ -1,0 +1,72 @@
+// Conversions between bytes and text, and the ledger's canonical encoding.
+
+import { compare, concat, decode, hex } from "../../verify/cbor.js";
+
+export { concat, hex };
+
+const MAX_STATEMENT_BYTES = 32 * 1024;
+
+/** @param {string} text */
+export const utf8 = (text) => new TextEncoder().encode(text);
+/** @param {string} text */
+export const fromHex = (text) => Uint8Array.from(text.match(/../g) ?? [], (each) => Number.parseInt(each, 16));
+/** @param {string} text in either alphabet */
+export const fromBase64 = (text) =>
+  Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (each) => each.charCodeAt(0));
+/** @param {Uint8Array} bytes */
+export const toBase64Url = (bytes) =>
+  btoa(String.fromCharCode(...bytes))
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .replaceAll("=", "");
+/** @param {number} count */
+export const randomBytes = (count) => crypto.getRandomValues(new Uint8Array(count));
+/** @param {BufferSource} bytes */
+export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+
+function head(major, count) {
+  const value = BigInt(count);
+  if (value < 24n) return Uint8Array.of((major << 5) | Number(value));
+  const width = [1, 2, 4].find((bytes) => value < 1n << BigInt(8 * bytes)) ?? 8;
+  const bytes = [(major << 5) | (24 + Math.log2(width))];
+  for (let at = width - 1; at >= 0; at--) bytes.push(Number((value >> BigInt(8 * at)) & 255n));
+  return Uint8Array.from(bytes);
+}
+
+/**
+ * Encode a value as deterministic CBOR (RFC 8949 section 4.2.1). Members that are undefined are left out.
+ * @returns {Uint8Array<ArrayBuffer>}
+ */
+export function encode(value) {
+  if (value === false) return Uint8Array.of(0xf4);
+  if (value === true) return Uint8Array.of(0xf5);
+  if (value === null) return Uint8Array.of(0xf6);
+  if (typeof value === "string") return concat(head(3, utf8(value).length), utf8(value));
+  if (value instanceof Uint8Array) return concat(head(2, value.length), value);
+  if (typeof value === "number" && !Number.isSafeInteger(value)) {
+    throw new TypeError(`expected a whole number, got ${value}`);
+  }
+  if (typeof value === "number" || typeof value === "bigint") {
+    return value < 0 ? head(1, -1n - BigInt(value)) : head(0, value);
+  }
+  if (Array.isArray(value)) return concat(head(4, value.length), ...value.map(encode));
+  const members = (value instanceof Map ? [...value] : Object.entries(value))
+    .filter(([, each]) => each !== undefined)
+    .map(([name, each]) => [encode(name), encode(each)])
+    .sort(([one], [other]) => compare(one, other));
+  return concat(head(5, members.length), ...members.flat());
+}
+
+function asObjects(value) {
+  if (value instanceof Map) return Object.fromEntries([...value].map(([name, each]) => [name, asObjects(each)]));
+  return Array.isArray(value) ? value.map(asObjects) : value;
+}
+
+/**
+ * Decode the payload of a signed statement into plain objects.
+ * @param {string} statement in base64, as the gateway sends it
+ */
+export function payloadOf(statement) {
+  const [, , payload] = decode(fromBase64(statement).subarray(1), MAX_STATEMENT_BYTES);
+  return asObjects(decode(payload, MAX_STATEMENT_BYTES));
+}

@@ -1,0 +1,121 @@
+// Loads data for screens. What was loaded before is shown at once and then refreshed, and stays while offline.
+
+import { useEffect, useRef, useState } from "../vendor/hooks.js";
+import { GatewayError, get, health } from "./gateway.js";
+import { Observable } from "./observable.js";
+import { progress } from "./outbox.js";
+import { recheck, session } from "./session.js";
+
+const MAX_CACHED = 600;
+const RETRY_MS = 1_500;
+
+/** @type {Map<string, { data: any, at_ms: number }>} */
+const cache = new Map();
+let owner = "";
+
+/** When the oldest data on screen whose refresh has failed was loaded, or 0. */
+export const staleSince = new Observable(0);
+
+session.subscribe(({ person }) => {
+  if (owner === (person?.id ?? "")) return;
+  owner = person?.id ?? "";
+  cache.clear();
+});
+
+/** Put data into the cache, such as a list's row for the page that it links to. */
+export function remember(key, data) {
+  cache.delete(key);
+  cache.set(key, { data, at_ms: Date.now() });
+  if (cache.size > MAX_CACHED) cache.delete(cache.keys().next().value ?? "");
+}
+
+/** Return what the cache holds, if anything. */
+export const recall = (key) => cache.get(key)?.data;
+
+/** Load and cache data. The answer to a request of the previous user is not kept. */
+async function loadInto(key, load) {
+  const askedBy = owner;
+  const data = await load();
+  if (askedBy === owner) remember(key, data);
+  return data;
+}
+
+/**
+ * Return cached data if it is younger than `maxAge_ms` or the gateway is unavailable; otherwise load it.
+ * @template T
+ * @param {string} key
+ * @param {() => Promise<T>} load
+ * @returns {Promise<T>}
+ */
+export async function cached(key, load, maxAge_ms = 0) {
+  const known = cache.get(key);
+  if (known && (health.value.away || Date.now() - known.at_ms < maxAge_ms)) return known.data;
+  try {
+    return await loadInto(key, load);
+  } catch (error) {
+    if (known && error instanceof GatewayError && error.isTemporary) return known.data;
+    throw error;
+  }
+}
+
+/** `cached` for one request. */
+export const getCached = (path, maxAge_ms = 0) => cached(path, () => get(path), maxAge_ms);
+
+/**
+ * Load data, again every `every_ms` while the tab is visible, and whenever a statement of this browser is recorded.
+ * @param {string | null} key names the data in the cache; null loads nothing
+ * @param {{ load?: () => Promise<any>, every_ms?: number }} [options] without `load`, the key is the path to get
+ * @returns {{ data: any, error: GatewayError | null, reload: () => void }}
+ */
+export function useData(key, { load, every_ms = 0 } = {}) {
+  const [result, setResult] = useState(/** @type {{ key?: string, data?: any, error?: any }} */ ({}));
+  const latest = useRef({ load, reload: () => {} });
+  latest.current.load = load;
+
+  useEffect(() => {
+    if (key === null) return undefined;
+    let timer = 0;
+    let run = 0;
+    const refresh = async () => {
+      clearTimeout(timer);
+      run += 1;
+      const started = run;
+      let pause_ms = every_ms;
+      try {
+        const data = await loadInto(key, latest.current.load ?? (() => get(key)));
+        if (started !== run) return;
+        setResult({ key, data });
+        if (staleSince.value) staleSince.set(0);
+      } catch (error) {
+        if (started !== run) return;
+        const isTemporary = error instanceof GatewayError && error.isTemporary;
+        const known = isTemporary ? cache.get(key) : undefined;
+        if (known) staleSince.set(Math.min(known.at_ms, staleSince.value || known.at_ms));
+        else cache.delete(key);
+        setResult({ key, data: known?.data, error });
+        if (isTemporary) pause_ms = Math.max(RETRY_MS, Math.min(every_ms, 5_000));
+        else if (!(error instanceof GatewayError)) reportError(error);
+        else if (error.code === "token_untrusted") recheck();
+      }
+      if (pause_ms) timer = setTimeout(refreshIfVisible, pause_ms);
+    };
+    const refreshIfVisible = () => document.hidden || refresh();
+    latest.current.reload = refresh;
+    refresh();
+    const unsubscribe = progress.subscribe(() => {
+      // Statements that are signed together cause one reload.
+      clearTimeout(timer);
+      timer = setTimeout(refresh, 100);
+    });
+    document.addEventListener("visibilitychange", refreshIfVisible);
+    return () => {
+      run = -1;
+      clearTimeout(timer);
+      unsubscribe();
+      document.removeEventListener("visibilitychange", refreshIfVisible);
+    };
+  }, [key, every_ms]);
+
+  const { data, error = null } = result.key === key ? result : { data: key === null ? undefined : recall(key) };
+  return { data, error, reload: () => latest.current.reload() };
+}

@@ -1,0 +1,87 @@
+// Saving, printing and preparing files. A browser sends no token when it follows a link, so files are fetched.
+
+import { hex, sha256 } from "./bytes.js";
+import { getBlob } from "./gateway.js";
+import { t } from "./i18n.js";
+
+const URL_LIFETIME_MS = 60_000;
+// A certificate is assembled, rendered and signed on request, which takes time.
+const DOWNLOAD_TIMEOUT_MS = 120_000;
+const PDF = "application/pdf";
+const JPEG = "image/jpeg";
+const MAX_PHOTO_BYTES = 4 * 1024 * 1024;
+const MAX_PHOTO_PX = 2560;
+
+/**
+ * @param {Blob} blob
+ * @param {string} name
+ */
+export function saveBlob(blob, name) {
+  const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(blob), download: name });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), URL_LIFETIME_MS);
+}
+
+/** @param {string} [accept] */
+export const fetchFile = (path, accept) => getBlob(path, { accept, timeout_ms: DOWNLOAD_TIMEOUT_MS });
+
+/** @param {string} [accept] */
+export const download = async (path, name, accept) => saveBlob(await fetchFile(path, accept), name);
+
+/**
+ * Show a PDF in a new tab, where it can be printed or saved. A browser without a PDF viewer downloads it instead.
+ * Call this during a click: later, the browser would block the tab as a pop-up.
+ * @returns {Promise<boolean>} whether a tab was opened
+ */
+export async function openPdf(path, name) {
+  const tab = navigator.pdfViewerEnabled ? open("", "_blank") : null;
+  if (!tab) return download(path, name, PDF).then(() => false);
+  tab.document.title = name;
+  tab.document.body.textContent = t("loading");
+  try {
+    // The type is forced, so that a file of another type cannot run as a page of this origin.
+    tab.location.href = URL.createObjectURL(new Blob([await fetchFile(path, PDF)], { type: PDF }));
+    return true;
+  } catch (error) {
+    tab.close();
+    throw error;
+  }
+}
+
+/**
+ * Return a photo that the gateway accepts, converting one that is too large or not a JPEG; null if it is no image.
+ * @param {Blob} file
+ */
+export async function asPhoto(file) {
+  const start = new Uint8Array(await file.slice(0, 3).arrayBuffer());
+  if (hex(start) === "ffd8ff" && file.size <= MAX_PHOTO_BYTES) return new Blob([file], { type: JPEG });
+  const picture = await createImageBitmap(file).catch(() => null);
+  if (!picture) return null;
+  const scale = Math.min(1, MAX_PHOTO_PX / Math.max(picture.width, picture.height));
+  const canvas = new OffscreenCanvas(Math.ceil(picture.width * scale), Math.ceil(picture.height * scale));
+  canvas.getContext("2d")?.drawImage(picture, 0, 0, canvas.width, canvas.height);
+  return canvas.convertToBlob({ type: JPEG, quality: 0.85 });
+}
+
+/**
+ * @param {Blob} file
+ * @returns {Promise<import("./outbox.js").Upload>}
+ */
+export async function asUpload(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  return { type: file.type || "application/octet-stream", bytes, hash: await sha256(bytes) };
+}
+
+/** Quote a CSV cell. Text that a spreadsheet would run as a formula gets an apostrophe first. */
+function csvCell(value) {
+  if (typeof value === "number") return String(value);
+  const text = String(value ?? "");
+  const inert = /^\s*[=+\-@＝＋－＠]|^[\t\r]/.test(text) ? `'${text}` : text;
+  return `"${inert.replaceAll('"', '""')}"`;
+}
+
+/**
+ * @param {unknown[][]} rows
+ * @returns {string} with a byte order mark, without which Excel misreads Cyrillic and Chinese
+ */
+export const toCsv = (rows) => `\ufeff${rows.map((cells) => `${cells.map(csvCell).join(",")}\r\n`).join("")}`;

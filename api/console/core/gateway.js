@@ -1,0 +1,247 @@
+// Client for the gateway that served this page. Requests carry the user's token and go to no other host.
+
+import { payloadOf } from "./bytes.js";
+import { Observable } from "./observable.js";
+import { signToken, TOKEN_LIFETIME_S } from "./signing.js";
+
+/**
+ * @typedef {import("./signing.js").SigningKey} SigningKey
+ * @typedef {() => Promise<string | undefined>} TokenSource
+ *
+ * @typedef {object} RequestOptions
+ * @property {string} [method]
+ * @property {BodyInit} [body]
+ * @property {unknown} [json] a body to send as JSON
+ * @property {string} [type] the body's media type
+ * @property {string} [accept]
+ * @property {boolean} [anonymous] send no token
+ * @property {TokenSource} [tokens] instead of the signed-in user's
+ * @property {AbortSignal} [signal]
+ * @property {number} [timeout_ms]
+ */
+
+const ROOT = new URL("../..", import.meta.url);
+const TIMEOUT_MS = 15_000;
+const STATUS_STORAGE_KEY = "comity.status";
+const TOKEN_MARGIN_S = 30;
+const PROBLEM_TYPE = /^urn:comity:problem:([\w-]+)$/;
+
+/** A failed request. `code` is the gateway's problem code, a contract's outcome, or `away` if nothing answered. */
+export class GatewayError extends Error {
+  /** @param {{ status?: number, problem?: any }} [response] */
+  constructor(code, detail, { status = 0, problem = {} } = {}) {
+    super(detail || code);
+    /** @type {string} */
+    this.code = code;
+    this.status = status;
+    this.problem = problem;
+  }
+
+  /** Whether to retry: failures of the gateway or a proxy, timeouts and rate limits, but not a full disk. */
+  get isTemporary() {
+    return this.code === "away" || [408, 429].includes(this.status) || (this.status >= 500 && this.status !== 507);
+  }
+}
+
+/**
+ * The network's last known status. It is public, and stored so that the page also starts without a connection.
+ * @type {Observable<{ status: any, away: boolean }>}
+ */
+export const health = new Observable({
+  status: JSON.parse(localStorage.getItem(STATUS_STORAGE_KEY) ?? "null"),
+  away: false,
+});
+
+/** The audience and ledger stored with the user's key, for when no status is known. */
+let storedScope = { audience: "", ledger: "" };
+/** @type {TokenSource | null} */
+let userTokens = null;
+
+/** @returns {import("./signing.js").TokenScope} */
+export function scope() {
+  const { token_audience: audience, genesis_sha256: ledger } = health.value.status ?? {};
+  return { audience: audience ?? storedScope.audience, ledger: ledger ?? storedScope.ledger };
+}
+
+/**
+ * @param {TokenSource | null} tokens
+ * @param {{ audience?: string, ledger?: string }} [stored]
+ */
+export function authenticate(tokens, { audience = "", ledger = "" } = {}) {
+  userTokens = tokens;
+  storedScope = { audience, ledger };
+}
+
+const now_s = () => Math.floor(Date.now() / 1000);
+
+/**
+ * @param {SigningKey} key
+ * @returns {TokenSource} a source that signs a new token shortly before the last one expires
+ */
+export function tokensOf(key) {
+  let last = { from_s: 0, scope: "", token: Promise.resolve("") };
+  return () => {
+    const age_s = now_s() - last.from_s;
+    const current = JSON.stringify(scope());
+    if (last.scope !== current || age_s < 0 || age_s > TOKEN_LIFETIME_S - TOKEN_MARGIN_S) {
+      last = { from_s: now_s(), scope: current, token: signToken(key, scope(), now_s()) };
+    }
+    return last.token;
+  };
+}
+
+/**
+ * Sign tokens in advance, so that reading can continue for a while after the key has been dropped.
+ * @param {SigningKey} key
+ * @param {number} duration_s
+ * @returns {Promise<TokenSource>}
+ */
+export async function tokensInAdvance(key, duration_s) {
+  const start_s = now_s();
+  const step_s = TOKEN_LIFETIME_S - TOKEN_MARGIN_S;
+  const starts = Array.from({ length: Math.ceil(duration_s / step_s) }, (_, at) => start_s + at * step_s);
+  const tokens = await Promise.all(starts.map((from_s) => signToken(key, scope(), from_s)));
+  return async () => tokens[Math.floor((now_s() - start_s) / step_s)];
+}
+
+/**
+ * Send a request, and return the response if it succeeded.
+ * @param {string} path such as `v1/status`
+ * @param {RequestOptions} [options]
+ * @throws {GatewayError}
+ */
+export async function request(path, options = {}) {
+  const { method = "GET", json, accept, anonymous, tokens = userTokens, signal, timeout_ms = TIMEOUT_MS } = options;
+  const body = json === undefined ? options.body : JSON.stringify(json);
+  const type = json === undefined ? options.type : "application/json";
+  const token = anonymous ? undefined : await tokens?.();
+  const headers = new Headers();
+  if (type) headers.set("Content-Type", type);
+  if (accept) headers.set("Accept", accept);
+  if (token) headers.set("Authorization", `Bearer ${token}`);
+  const init = { method, body, headers, signal: signal ?? AbortSignal.timeout(timeout_ms) };
+  const response = await orAway(fetch(new URL(path, ROOT), { ...init, credentials: "omit" }));
+  if (response.ok) return response;
+  const problem = (await response.json().catch(() => null)) ?? {};
+  // The gateway always sends a problem code. A response without one comes from a proxy and decides nothing.
+  const named = String(problem.type).match(PROBLEM_TYPE)?.[1].replaceAll("-", "_");
+  const code = named ?? (response.status === 413 ? "too_large" : "away");
+  const detail = problem.detail ?? problem.title ?? `HTTP ${response.status}`;
+  throw new GatewayError(code, detail, { status: response.status, problem });
+}
+
+/**
+ * Treat a failed connection, a truncated response or one that a proxy substituted as no response.
+ * @template T
+ * @param {Promise<T>} reading
+ */
+export function orAway(reading) {
+  return reading.catch((error) => {
+    throw new GatewayError("away", String(error));
+  });
+}
+
+/**
+ * @param {string} path
+ * @param {RequestOptions} [options]
+ * @returns {Promise<any>} the response's JSON
+ */
+export const get = async (path, options) => orAway((await request(path, options)).json());
+
+/**
+ * @param {string} path
+ * @param {RequestOptions} [options]
+ */
+export const getBlob = async (path, options) => orAway((await request(path, options)).blob());
+
+/**
+ * Return a handler for `catch` that turns the gateway's refusals into `fallback`. Temporary failures still throw.
+ * @template T
+ * @param {T} fallback
+ */
+export const ifRefused = (fallback) => (error) => {
+  if (error instanceof GatewayError && !error.isTemporary) return fallback;
+  throw error;
+};
+
+/**
+ * Append the values that are set to a path as its query. A list repeats its parameter.
+ * @param {string} path
+ * @param {Record<string, any>} values
+ */
+export function query(path, values) {
+  const given = Object.entries(values)
+    .flatMap(([name, value]) => [value].flat().map((each) => [name, each]))
+    .filter(([, value]) => value !== undefined && value !== null && value !== "");
+  return given.length ? `${path}?${new URLSearchParams(given)}` : path;
+}
+
+/** Encode a subject for a path. Its slashes stay. */
+export const subjectPath = (subject) => subject.split("/").map(encodeURIComponent).join("/");
+
+/**
+ * Follow a list's cursor, and return the items of its pages until there are at least `limit`.
+ * @param {string} path
+ * @param {string} member the list's name in the response
+ * @param {Record<string, any>} [values]
+ */
+export async function getAll(path, member, values = {}, limit = Number.POSITIVE_INFINITY) {
+  const items = [];
+  let cursor;
+  do {
+    const page = await get(query(path, { limit: 200, ...values, cursor }));
+    items.push(...page[member]);
+    cursor = page.next;
+  } while (cursor && items.length < limit);
+  return items;
+}
+
+export async function refreshHealth() {
+  try {
+    const status = await get("v1/status", { anonymous: true });
+    localStorage.setItem(STATUS_STORAGE_KEY, JSON.stringify(status));
+    health.set({ status, away: false });
+  } catch (error) {
+    if (!(error instanceof GatewayError)) throw error;
+    health.update({ away: true });
+  }
+}
+
+/** @returns {{ name: string, country: string }[]} */
+export const authorities = () => health.value.status?.authorities ?? [];
+/** @param {string} authority */
+export const countryOf = (authority) => authorities().find(({ name }) => name === authority)?.country ?? "";
+
+/**
+ * Fetch a subject's statements from entry `from` to the end of the final log, each with its decoded `payload`.
+ * @param {string} subject
+ * @returns {Promise<{ events: any[], next: number }>}
+ */
+export async function statementsAbout(subject, from = 0) {
+  const reading = new AbortController();
+  const signal = AbortSignal.any([reading.signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const result = { events: /** @type {any[]} */ ([]), next: from };
+  try {
+    const { body } = await request(query("v1/events", { subject, from }), { signal });
+    const reader = /** @type {ReadableStream} */ (body).pipeThrough(new TextDecoderStream()).getReader();
+    for (let rest = ""; ; ) {
+      const { done, value } = await orAway(reader.read());
+      if (done) return result;
+      const blocks = (rest + value).split("\n\n");
+      rest = blocks.pop() ?? "";
+      for (const block of blocks) {
+        const id = block.match(/^id: (\d+)$/m);
+        if (id) result.next = Number(id[1]) + 1;
+        const data = block.match(/^data: (.*)$/m);
+        if (data && block.includes("event: statement")) {
+          const event = JSON.parse(data[1]);
+          result.events.push({ ...event, payload: payloadOf(event.statement) });
+        }
+        // This comment marks the current end of the log.
+        if (/^: (final up to|alive)/m.test(block)) return result;
+      }
+    }
+  } finally {
+    reading.abort();
+  }
+}

@@ -1,0 +1,55 @@
+// The user's language and the translations. The terms that printed documents and the verification page share are
+// in verify/words.js; every other folder brings a words.js of its own.
+
+import { LANGUAGES } from "../../verify/languages.js";
+import { WORDS } from "../../verify/words.js";
+import { Observable } from "./observable.js";
+
+export { LANGUAGES };
+
+const STORAGE_KEY = "comity.language";
+const CODES = Object.keys(LANGUAGES);
+/** @type {Map<string, string[]>} */
+const dictionary = new Map(Object.entries(WORDS));
+
+const preferred = localStorage.getItem(STORAGE_KEY) ?? navigator.language.slice(0, 2);
+export const language = new Observable(CODES.includes(preferred) ? preferred : "en");
+
+/** @param {string} code */
+export function setLanguage(code) {
+  localStorage.setItem(STORAGE_KEY, code);
+  language.set(code);
+}
+
+/** @param {Record<string, string[]>} words English, Russian, Kazakh and Chinese, by key */
+export function addWords(words) {
+  for (const [key, texts] of Object.entries(words)) dictionary.set(key, texts);
+}
+
+/** @param {string} key */
+export const hasWord = (key) => dictionary.has(key);
+
+/**
+ * Translate a key and fill in its {placeholders}.
+ * @param {string} key
+ * @param {Record<string, unknown>} [values]
+ */
+export function t(key, values = {}) {
+  const text = dictionary.get(key)?.[CODES.indexOf(language.value)] ?? key;
+  return text.replace(/\{(\w+)\}/g, (placeholder, name) => String(values[name] ?? placeholder));
+}
+
+/**
+ * Translate a contract's term, falling back to a readable form of its name.
+ * @param {string} prefix
+ * @param {string} name
+ */
+export function word(prefix, name) {
+  return hasWord(`${prefix}.${name}`) ? t(`${prefix}.${name}`) : String(name).replaceAll("_", " ");
+}
+
+/** Join a name and its value with the script's own colon. */
+export const pair = (name, value) => `${name}${language.value === "zh" ? "：" : ": "}${value}`;
+
+/** @param {string} key */
+export const englishOf = (key) => dictionary.get(key)?.[0] ?? key;

@@ -1,0 +1,165 @@
+// The people who use this browser, each with a key of their own.
+
+import { encode, fromBase64, hex, sha256 } from "./bytes.js";
+import { duration } from "./format.js";
+import { scope } from "./gateway.js";
+import { read, readAll, remove, startingWith, transact, write } from "./store.js";
+import { CURVE, openLock, UnlockError, unwrap, wrap } from "./vault.js";
+
+/**
+ * @typedef {import("./vault.js").OpenLock} OpenLock
+ *
+ * @typedef {object} StoredKey
+ * @property {Uint8Array} cose the public key
+ * @property {Uint8Array} kid
+ * @property {import("./vault.js").WrappedKey} [wrapped]
+ * @property {CryptoKey} [privateKey] instead of `wrapped`: a demonstration's key, or one from release 0.2 or earlier
+ *
+ * @typedef {object} Person
+ * @property {string} id the record's key in the store
+ * @property {string} participant
+ * @property {string} role the role that was asked for
+ * @property {string} name
+ * @property {StoredKey} key
+ * @property {StoredKey} [next] replaces `key` once it is enrolled
+ * @property {boolean} [isDemo]
+ * @property {{ id: string, authority: string, roles: string[] }} [record] the registry's last answer, for use offline
+ * @property {{ count: number, at_ms: number }} [failures] wrong PINs in a row
+ * @property {string} [audience]
+ * @property {string} [ledger]
+ */
+
+const PREFIX = "person/";
+const FREE_ATTEMPTS = 5;
+const FIRST_DELAY_MS = 30_000;
+const MAX_DELAY_MS = 3_600_000;
+
+/** @returns {Promise<Person[]>} */
+export const people = () => readAll("keys", startingWith(PREFIX));
+
+/** @param {Person} person */
+export const savePerson = (person) => write("keys", person.id, person);
+
+/**
+ * Change a stored person in one transaction, because another tab may be changing other members.
+ * @param {string} id
+ * @param {Partial<Person>} changes
+ * @returns {Promise<Person | undefined>} undefined if the person has been removed
+ */
+export async function updatePerson(id, changes) {
+  let updated;
+  await transact(["keys"], "readwrite", (keys) => {
+    const reading = keys.get(id);
+    reading.onsuccess = () => {
+      updated = reading.result && { ...reading.result, ...changes };
+      if (updated) keys.put(updated, id);
+    };
+  });
+  return updated;
+}
+
+/** Delete a person's key and drafts. What they have signed is still sent. */
+export async function removePerson({ id }) {
+  await remove("drafts", startingWith(`${id}|`));
+  await remove("keys", id);
+}
+
+/**
+ * Generate a key. Without a lock it is stored unencrypted, but cannot be exported.
+ * @param {OpenLock | null} lock
+ * @returns {Promise<StoredKey>}
+ */
+export async function generateKey(lock) {
+  const { privateKey, publicKey } = await crypto.subtle.generateKey(CURVE, lock !== null, ["sign", "verify"]);
+  const { x = "", y = "" } = await crypto.subtle.exportKey("jwk", publicKey);
+  const cose = encode(new Map().set(1, 2).set(-1, 1).set(-2, fromBase64(x)).set(-3, fromBase64(y)));
+  return { cose, kid: await sha256(cose), ...(lock ? { wrapped: await wrap(privateKey, lock) } : { privateKey }) };
+}
+
+/**
+ * @param {{ participant: string, role: string, name: string, isDemo?: boolean }} details
+ * @param {OpenLock | null} lock
+ * @returns {Promise<Person>}
+ */
+export async function newPerson(details, lock) {
+  const key = await generateKey(lock);
+  return { id: PREFIX + hex(key.kid), ...details, ...scope(), key };
+}
+
+/** The encrypted key whose lock the person must open, if any. A pending key has the same lock as the current one. */
+export const wrappedKeyOf = ({ key, next }) => key.wrapped ?? next?.wrapped;
+
+/**
+ * Check a person's PIN or passkey. After five wrong PINs, each further attempt must wait twice as long.
+ * @param {Person} person
+ * @returns {Promise<OpenLock | null>} null if the key has no lock
+ * @throws {UnlockError}
+ */
+export async function openLockOf(person, pin = "") {
+  const wrapped = wrappedKeyOf(person);
+  if (!wrapped) return null;
+  const { count = 0, at_ms = 0 } = (await read("keys", person.id))?.failures ?? {};
+  const delay_ms = count < FREE_ATTEMPTS ? 0 : Math.min(FIRST_DELAY_MS * 2 ** (count - FREE_ATTEMPTS), MAX_DELAY_MS);
+  const left_ms = Math.min(at_ms - Date.now(), 0) + delay_ms;
+  if (left_ms > 0) throw new UnlockError("unlock.wait", { time: duration(left_ms) });
+  // Counted first, so that closing the tab does not take an attempt back.
+  if (wrapped.method === "pin") await updatePerson(person.id, { failures: { count: count + 1, at_ms: Date.now() } });
+  const lock = await openLock(wrapped, pin);
+  await unwrap(wrapped, lock);
+  await updatePerson(person.id, { failures: undefined });
+  return lock;
+}
+
+/**
+ * @param {Person} person
+ * @param {StoredKey} stored
+ * @param {OpenLock | null} lock
+ * @returns {Promise<import("./signing.js").SigningKey>}
+ */
+export async function signingKey({ participant }, { kid, wrapped, privateKey }, lock) {
+  if (privateKey) return { participant, kid, privateKey };
+  if (!wrapped || !lock) throw new UnlockError("unlock.wrong_pin");
+  return { participant, kid, privateKey: await unwrap(wrapped, lock) };
+}
+
+/**
+ * Encrypt a person's keys under another PIN or passkey.
+ * @param {Person} person
+ * @param {OpenLock} old
+ * @param {OpenLock} lock
+ */
+export async function changeLock({ id, key, next }, old, lock) {
+  const rewrap = async (stored) =>
+    stored?.wrapped ? { ...stored, wrapped: await wrap(await unwrap(stored.wrapped, old, true), lock) } : stored;
+  return updatePerson(id, { key: await rewrap(key), next: await rewrap(next) });
+}
+
+/** Turn the single key of release 0.2 or earlier into a person, with its drafts and statements, all or nothing. */
+export function migrate() {
+  const stored = ({ cose, kid, privateKey }) => ({ cose, kid, privateKey });
+  return transact(["keys", "drafts", "outbox"], "readwrite", (keys, drafts, outbox) => {
+    const [own, next, draftKeys, draftValues, entries] = [
+      keys.get("own"),
+      keys.get("next"),
+      drafts.getAllKeys(),
+      drafts.getAll(),
+      outbox.getAll(),
+    ];
+    // Requests complete in order, so all have their results once the last one has.
+    entries.onsuccess = () => {
+      if (!own.result) return;
+      const { participant, role, name = "", caller: record, audience, ledger, kid } = own.result;
+      const id = PREFIX + hex(kid);
+      const person = { id, participant, role: role ?? record?.roles[0], name, record, audience, ledger };
+      keys.put({ ...person, key: stored(own.result), next: next.result && stored(next.result) }, id);
+      keys.delete("own");
+      keys.delete("next");
+      for (const [at, key] of draftKeys.result.entries()) {
+        if (String(key).startsWith(PREFIX)) continue;
+        drafts.put(draftValues.result[at], `${id}|${key}`);
+        drafts.delete(key);
+      }
+      for (const entry of entries.result) outbox.put({ by: participant, ...entry }, entry.id);
+    };
+  });
+}

@@ -1,0 +1,55 @@
+// Reads numbers and identifiers as people type them. Ambiguous input is queried, never guessed.
+
+import { language } from "./i18n.js";
+
+// Thousands and decimal separators: those of each language, and the other common conventions.
+const SEPARATORS = { en: [",", "."], ru: [" ", ","], kk: [" ", ","], zh: [",", "."] };
+const CONVENTIONS = [
+  [",", "."],
+  [".", ","],
+];
+
+/** Return the text with a decimal point and no grouping, or null if it does not follow these separators. */
+function readWith(text, [thousands, fraction]) {
+  const grouped = `[1-9]\\d{0,2}(?:([ ${thousands}])\\d{3})(?:\\3\\d{3})*`;
+  const found = text.match(new RegExp(`^(-?)(\\d+|${grouped})(?:[${fraction}](\\d+))?$`));
+  return found && `${found[1]}${found[2].replace(/\D/g, "")}${found[4] ? `.${found[4]}` : ""}`;
+}
+
+/**
+ * Parse a number and multiply it by `scale`, such as 1000 for kilograms that are signed as grams.
+ * @param {string} text
+ * @param {{ scale?: number, unit?: string, round?: boolean }} [options] `unit` may follow the number
+ * @returns {{ value?: number, either?: number[] }} `either` has both readings of an ambiguous text. Neither is set
+ *   if the text is not a number, or is more precise than the scale allows.
+ */
+export function parseNumber(text, { scale = 1, unit = "", round = false } = {}) {
+  const typed = text.normalize("NFKC").replaceAll("。", ".").replaceAll("−", "-").replace(/\s+/g, " ").trim();
+  const bare = unit && typed.endsWith(unit) ? typed.slice(0, -unit.length).trim() : typed;
+  const own = readWith(bare, SEPARATORS[language.value]);
+  // The page prints no trailing zeros in a fraction, so "33,400" was not copied from a displayed 33.4.
+  const isOwn = own !== null && !/\..*0$/.test(own);
+  const readings = isOwn ? [own] : [...new Set(CONVENTIONS.map((each) => readWith(bare, each)).filter(Boolean))];
+  if (readings.length > 1) return { either: readings.map(Number).sort((one, other) => other - one) };
+  if (!readings.length) return {};
+  const exact = Number(readings[0]) * scale;
+  const value = Math.round(exact);
+  return Number.isSafeInteger(value) && (round || Math.abs(exact - value) < 1e-3) ? { value } : {};
+}
+
+const LATIN_LOOKALIKES = Object.fromEntries([..."АВЕКМНОРСТУХ"].map((letter, at) => [letter, "ABEKMHOPCTYX"[at]]));
+
+/**
+ * Seals, plates and containers are dictated, and typed on Russian and Chinese keyboards. If normalising spaces,
+ * case, full-width or Cyrillic letters gives an identifier that matches `pattern`, return that; otherwise the text.
+ * @param {string} text
+ * @param {string} [pattern]
+ */
+export function normaliseIdentifier(text, pattern) {
+  const typed = text.trim();
+  if (!pattern) return typed;
+  const bare = typed.normalize("NFKC").replace(/\s/g, "");
+  const latin = bare.toUpperCase().replace(/[А-Я]/g, (letter) => LATIN_LOOKALIKES[letter] ?? letter);
+  const spellings = [typed, bare, latin, latin.replace(/^FLEET/, "fleet"), latin.replaceAll("-", ""), bare.toLowerCase()];
+  return spellings.find((each) => new RegExp(pattern, "u").test(each)) ?? typed;
+}

@@ -1,0 +1,44 @@
+// Addresses have the form `#/screen/parameter/...?name=value`.
+
+import { query } from "./gateway.js";
+import { Observable } from "./observable.js";
+
+/** @typedef {{ name: string, params: string[], query: Record<string, string>, path: string }} Route */
+
+/** @returns {Route} */
+function current() {
+  const [path, search = ""] = location.hash.split("?");
+  const [, name = "", ...params] = path.split("/");
+  try {
+    return { name, params: params.map(decodeURIComponent), query: Object.fromEntries(new URLSearchParams(search)), path };
+  } catch {
+    return { name: "", params: [], query: {}, path }; // a truncated or mistyped address
+  }
+}
+
+export const route = new Observable(current());
+addEventListener("hashchange", () => route.set(current()));
+
+/**
+ * @param {string} name
+ * @param {...(string | number)} params
+ */
+export const href = (name, ...params) => `#/${[name, ...params.map(encodeURIComponent)].join("/")}`;
+
+/** @param {string} address */
+export function navigate(address, { replace = false } = {}) {
+  if (replace) history.replaceState(null, "", address);
+  else history.pushState(null, "", address);
+  route.set(current());
+}
+
+/** Change the current address's query, such as a filter, without a new entry in the history. */
+export function setQuery(changes) {
+  navigate(query(route.value.path || "#/", { ...route.value.query, ...changes }), { replace: true });
+}
+
+const OWN_SCREENS = { escort: "movement", declaration: "declaration", registry: "participant" };
+
+/** The address of any contract's record. Contracts without a screen of their own use the generic one. */
+export const recordHref = (contract, subject) =>
+  Object.hasOwn(OWN_SCREENS, contract) ? href(OWN_SCREENS[contract], subject) : href("record", contract, subject);

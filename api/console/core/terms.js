@@ -1,0 +1,42 @@
+// Names, in the user's language, for what the ledger and the gateway call by codes.
+
+import { countryOf } from "./gateway.js";
+import { hasWord, t, word } from "./i18n.js";
+
+const POSTS = { "KZ/BAKHTY": "bakhty", CNBKT: "baketu" };
+// Problems whose message from the gateway adds detail to the translation.
+const EXPLAINED = ["may_not_pass", "authority_unreachable", "bad_identifier", "not_listed", "goods_list_differs"];
+
+/** The name of an action on a button, such as "Release" for `declaration.release`. */
+export function actionName(kind) {
+  const [contract, event] = kind.split(".");
+  return word(`${contract === "escort" ? "movement" : contract}.do`, event);
+}
+
+/** The name of a statement's kind in the past tense. */
+export const eventName = (kind) => word("event", kind);
+
+/** @param {string} place as a plan names it, where coordinates may follow an @ */
+export function postName(place) {
+  const [code] = place.split("@");
+  return Object.hasOwn(POSTS, code) ? t(`post.${POSTS[code]}`) : code;
+}
+
+/** @param {string} code ISO 3166 */
+export function countryName(code) {
+  if (hasWord(`country.${code}`) || !/^[A-Z]{2}$/.test(code)) return word("country", code);
+  return new Intl.DisplayNames([document.documentElement.lang, "en"], { type: "region" }).of(code) ?? code;
+}
+
+/** People call an authority by its country. */
+export const authorityName = (authority) => (countryOf(authority) ? countryName(countryOf(authority)) : authority);
+
+/** The label of a payload's field. `parent` matters: `code` is one thing in an incident and another in an office. */
+export const fieldName = (name, parent = "") =>
+  hasWord(`field.${parent}.${name}`) ? t(`field.${parent}.${name}`) : word("field", name);
+
+/** Describe a failed request. */
+export function errorText({ code, message }) {
+  if (hasWord(`problem.${code}`)) return t(`problem.${code}`) + (EXPLAINED.includes(code) ? ` (${message})` : "");
+  return hasWord(`outcome.${code}`) ? t(`outcome.${code}`) : t("problem.other", { text: message });
+}

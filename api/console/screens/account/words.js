@@ -1,0 +1,28 @@
+// Texts of the user's own screens. English, Russian, Kazakh and Chinese, as strict JSON; model-written.
+export const WORDS = {
+  "account.title": ["My key and settings", "Мой ключ и настройки", "Кілтім және баптаулар", "我的密钥与设置"],
+  "account.key": ["My key", "Мой ключ", "Менің кілтім", "我的密钥"],
+  "account.idle": ["Locks when idle for", "Блокировка при простое", "Әрекетсіз тұрғанда құлыптау", "闲置自动锁定"],
+  "account.unprotected": ["Your key has no PIN: anybody at this computer can sign in your name.", "Ваш ключ не защищён: любой за этим компьютером может подписать от вашего имени.", "Кілтіңіз қорғалмаған: осы компьютердегі кез келген адам сіздің атыңыздан қол қоя алады.", "您的密钥未受保护：任何使用本机的人都能以您的名义签署。"],
+  "account.protect": ["Protect it", "Защитить", "Қорғау", "立即保护"],
+  "account.current_pin": ["Current PIN", "Текущий PIN-код", "Қазіргі PIN-код", "当前 PIN 码"],
+  "account.change": ["Change PIN or passkey", "Сменить PIN-код или ключ доступа", "PIN-кодты не кіру кілтін ауыстыру", "更改 PIN 码或通行密钥"],
+  "account.changed": ["Changed. Use the new one from now on.", "Изменено. Теперь используйте новый.", "Өзгертілді. Енді жаңасын пайдаланыңыз.", "已更改，今后请使用新的解锁方式。"],
+  "account.renewed": ["You now sign with the new key. The old one is deleted from this browser.", "Теперь вы подписываете новым ключом. Старый удалён из браузера.", "Енді жаңа кілтпен қол қоясыз. Ескісі браузерден жойылды.", "已启用新密钥，旧密钥已从本浏览器删除。"],
+  "theme": ["Appearance", "Оформление", "Көрініс", "外观"],
+  "theme.system": ["As the system", "Как в системе", "Жүйедегідей", "跟随系统"],
+  "theme.light": ["Light", "Светлое", "Ашық", "浅色"],
+  "theme.dark": ["Dark", "Тёмное", "Қараңғы", "深色"],
+  "signed.title": ["Signed by me", "Подписано мной", "Мен қол қойғандар", "我的签署"],
+  "signed.about": ["What you signed in this browser recently. Unsent statements go out by themselves, even after you sign out.", "Недавно подписанное в этом браузере. Неотправленное уйдёт само, даже после вашего выхода.", "Осы браузерде жақында қол қойылғандар. Жіберілмегендері сіз шыққаннан кейін де өздігінен жіберіледі.", "您近期在本浏览器签署的内容。未发送的内容会自动发送，退出后也不受影响。"],
+  "help.basics": ["How the console works", "Как работать в консоли", "Консольмен жұмыс", "使用说明"],
+  "help.shortcuts": ["Keyboard shortcuts", "Горячие клавиши", "Пернелер тіркесімі", "快捷键"],
+  "help.signing": ["Signing", "Подписание", "Қол қою", "签署"],
+  "help.signing.text": ["Every form leads to a review. Only the Sign button there signs: Enter in a field and barcode scanners never do. A decision counts once both sides have confirmed it.", "Любая форма ведёт к проверке. Подписывает только кнопка «Подписать»: Enter в поле и сканер штрихкодов ничего не подписывают. Решение действует после подтверждения обеими сторонами.", "Әр нысан тексеруге апарады. Тек «Қол қою» батырмасы қол қояды: өрістегі Enter мен штрихкод сканері қол қоймайды. Шешім екі тарап растағаннан кейін күшіне енеді.", "每个表单都先进入核对页，只有点击“签署”按钮才会签署；在输入框按回车或使用扫码枪均不会签署。双方确认后决定生效。"],
+  "help.desk": ["A shared computer", "Общий компьютер", "Ортақ компьютер", "共用电脑"],
+  "help.desk.text": ["Each person has their own key and drafts. The console locks after five idle minutes; an officer's alerts still sound. Sign out at the end of your shift.", "У каждого свой ключ и свои черновики. Через пять минут простоя консоль блокируется, но оповещения продолжают звучать. В конце смены выйдите.", "Әркімнің өз кілті мен жобалары бар. Бес минут әрекетсіздіктен кейін консоль құлыпталады, бірақ хабарландырулар естіле береді. Ауысым соңында шығыңыз.", "每人有各自的密钥和草稿。闲置五分钟后自动锁定，关员的提醒仍会响起。交班时请退出。"],
+  "help.offline": ["Without a connection", "Без связи", "Байланыс жоқ кезде", "断网时"],
+  "help.offline.text": ["Keep the tab open. You can still open and sign what is in your work queue. The browser keeps it for three days and sends it when the connection returns.", "Не закрывайте вкладку. Задачи из очереди можно открывать и подписывать. Браузер хранит подписанное три дня и отправит, когда связь восстановится.", "Қойындыны жаппаңыз. Кезектегі тапсырмаларды ашып, қол қоюға болады. Браузер оларды үш күн сақтап, байланыс оралғанда жібереді.", "请勿关闭标签页。待办事项仍可打开并签署，浏览器将保存三天，并在恢复连接后发送。"],
+  "help.finding": ["Search", "Поиск", "Іздеу", "搜索"],
+  "help.finding.text": ["Type a plate, seal, container or number as you see or hear it, or only a part of it. Case, spaces and dashes do not matter.", "Введите госномер, пломбу, контейнер или номер так, как видите или слышите, можно частично. Регистр, пробелы и дефисы не важны.", "Көлік нөмірін, пломбаны, контейнерді не құжат нөмірін көргеніңіздей немесе бір бөлігін теріңіз. Регистр, бос орын мен сызықша маңызды емес.", "按所见所闻输入车牌、关锁、集装箱号或单号，也可只输入一部分。不区分大小写、空格和连字符。"]
+};

@@ -1,0 +1,178 @@
+// The application's frame: navigation by role, search, the network's health, and the current screen.
+
+import { staleSince } from "../core/data.js";
+import { dateTime, time } from "../core/format.js";
+import { authorities, health } from "../core/gateway.js";
+import { language, t, word } from "../core/i18n.js";
+import { wrappedKeyOf } from "../core/keyring.js";
+import { useObservable } from "../core/observable.js";
+import { href, navigate, route } from "../core/router.js";
+import { callerOf, lockDesk, session, signOut } from "../core/session.js";
+import { authorityName } from "../core/terms.js";
+import { FOLDERS } from "../screens/index.js";
+import { Button, classes, Empty, html, Icon, Menu, Notice, Page } from "../ui/index.js";
+import { useErrorBoundary, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
+import { Avatar, Brand, LanguageSelect } from "./parts.js";
+import { demoLink, Welcome } from "./welcome.js";
+
+/**
+ * @typedef {import("../core/session.js").Caller} Caller
+ *
+ * @typedef {object} NavigationItem
+ * @property {string} screen
+ * @property {string} label the key of a translation
+ * @property {string} icon
+ * @property {"work" | "reports" | "administration" | "personal"} group
+ * @property {number} order a user's first item is their home screen
+ * @property {(caller: Caller) => boolean} [shown]
+ * @property {string[]} [also] other screens on which the item is marked as current
+ * @property {import("../core/observable.js").Observable<number>} [count]
+ */
+
+const GROUPS = ["work", "reports", "administration", "personal"];
+// Operators need no key to see the network's status.
+const PUBLIC_SCREEN = "network";
+const NOBODY = callerOf({ id: "", authority: "", roles: [] });
+const STALE_AFTER_MS = 10_000;
+
+const SCREENS = new Map(FOLDERS.flatMap(({ screens }) => Object.entries(screens)));
+/** @type {NavigationItem[]} */
+const NAVIGATION = FOLDERS.flatMap(({ navigation }, at) => navigation.filter(({ screen }) => at > 0 || SCREENS.get(screen) === FOLDERS[0].screens[screen])).sort((one, other) => one.order - other.order);
+
+function healthState({ status, away }) {
+  if (away || !status) return { tone: "danger", text: t("health.away") };
+  if (status.state_code === "ready") return { tone: "success", text: t("health.ready") };
+  if (status.ready) return { tone: "warning", text: t("health.faulty") };
+  const key = { waiting_for_authority: "health.waiting_for_authority", no_validator: "health.own" }[status.state_code];
+  return { tone: "danger", text: t(key ?? "health.waiting") };
+}
+
+function Count({ observable }) {
+  const count = useObservable(observable);
+  return count > 0 && html`<span class="count tone-info">${count}</span>`;
+}
+
+function Navigation({ items, current }) {
+  const link = ({ screen, label, icon, also = [], count }) => html`
+    <a href=${href(screen)} aria-current=${[screen, ...also].includes(current) ? "page" : undefined}>
+      <${Icon} name=${icon} /><span>${t(label)}</span>${count && html`<${Count} observable=${count} />`}
+    </a>
+  `;
+  const group = (name) => {
+    const members = items.filter((item) => item.group === name);
+    const title = name !== "work" && name !== "personal" && html`<span class="nav-title">${t(`nav.group.${name}`)}</span>`;
+    return members.length > 0 && html`<div class="nav-group ${name}">${title}${members.map(link)}</div>`;
+  };
+  return html`<nav aria-label=${t("menu")}>${GROUPS.map(group)}</nav>`;
+}
+
+function UserMenu({ person, caller }) {
+  const label = html`
+    <${Avatar} person=${person} />
+    <span class="user-text"><strong>${person.name || person.participant}</strong><span>${word("role", caller.roles[0])}</span></span>
+  `;
+  return html`
+    <${Menu} class="user" label=${label}>
+      <a href=${href("account")}><${Icon} name="settings" />${t("account.title")}</a>
+      <button type="button" id="lock" onClick=${lockDesk}><${Icon} name="lock" />${t("session.lock")}</button>
+      <button type="button" id="sign-out" onClick=${signOut}><${Icon} name="log-out" />${t("session.sign_out")}</button>
+    <//>
+  `;
+}
+
+function SearchBox() {
+  const search = (event) => {
+    event.preventDefault();
+    const text = event.target.elements.q.value.trim();
+    if (text) navigate(href("search", text));
+  };
+  return html`
+    <form class="search" role="search" onSubmit=${search}>
+      <${Icon} name="search" />
+      <input name="q" type="search" autocomplete="off" aria-label=${t("search")} placeholder=${t("search.placeholder")} />
+      <kbd aria-hidden="true">/</kbd>
+    </form>
+  `;
+}
+
+function NetworkState() {
+  const { tone, text } = healthState(useObservable(health));
+  const clock = ({ country }) => html`<span><span class="muted">${country}</span> ${time(Date.now(), country)}</span>`;
+  return html`
+    <span class="clocks">${authorities().map(clock)}</span>
+    <span id="health" class="health tone-${tone}" role="status"><span>${text}</span></span>
+  `;
+}
+
+function Banners({ person, expires_ms }) {
+  const { tone, text } = healthState(useObservable(health));
+  const stale_ms = useObservable(staleSince);
+  const isStale = stale_ms > 0 && (health.value.away || Date.now() - stale_ms > STALE_AFTER_MS);
+  const renew = (label) => html`<${Button} small href=${href("renewal")}>${t(label)}<//>`;
+  const isUnprotected = !wrappedKeyOf(person) && !person.isDemo;
+  return html`
+    <div id="notice" class="banners" role="status">
+      ${
+        (tone === "danger" || isStale) &&
+        html`<${Notice} tone="warning" icon="wifi-off" title=${tone === "danger" && text}>
+          ${tone === "danger" && t("health.kept")} ${isStale && t("health.stale", { time: dateTime(stale_ms) })}
+        <//>`
+      }
+      ${isUnprotected && html`<${Notice} tone="warning" action=${renew("account.protect")}>${t("account.unprotected")}<//>`}
+      ${expires_ms && html`<${Notice} tone="warning" action=${renew("enter.renew")}>${t("enter.ends", { time: dateTime(expires_ms) })}<//>`}
+    </div>
+  `;
+}
+
+function Screen({ component: Component, ...props }) {
+  const [error] = useErrorBoundary(reportError);
+  if (!error) return html`<${Component} ...${props} />`;
+  return html`<${Page} title=${t("screen.failed")}><${Empty} icon="triangle-alert" title=${t("screen.failed.advice")}>${String(error)}<//><//>`;
+}
+
+function Workspace({ caller, person, expires_ms }) {
+  const { name, params, query, path } = route.value;
+  const [isMenuOpen, setMenuOpen] = useState(false);
+  const main = useRef(/** @type {HTMLElement | null} */ (null));
+  const items = NAVIGATION.filter(({ screen, shown }) => (person ? (shown?.(caller) ?? true) : screen === PUBLIC_SCREEN));
+  const current = SCREENS.has(name) && (name !== "decide" || caller.seesAll) ? name : items[0].screen;
+  useLayoutEffect(() => {
+    setMenuOpen(false);
+    main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [path]);
+  return html`
+    <div class=${classes("app", isMenuOpen && "menu-open")}>
+      <aside class="sidebar" aria-label="Comity">
+        <${Brand} note=${authorityName(health.value.status?.authority ?? "")} />
+        <${Navigation} items=${items} current=${current} />
+        ${person ? html`<${UserMenu} person=${person} caller=${caller} />` : html`<${Button} href="#/">${t("session.sign_in")}<//>`}
+      </aside>
+      <div class="workspace" onClick=${({ target }) => target.closest(".menu-button") || setMenuOpen(false)}>
+        <header class="topbar">
+          <${Button} class="menu-button" variant="quiet" icon="menu" aria-label=${t("menu")} aria-expanded=${isMenuOpen}
+            onClick=${() => setMenuOpen(!isMenuOpen)} />
+          ${person && html`<${SearchBox} />`}
+          <span class="spacer"></span>
+          <${NetworkState} />
+          <${LanguageSelect} />
+        </header>
+        <main id="page" tabindex="-1" ref=${main} data-screen=${current}>
+          ${person && html`<${Banners} person=${person} expires_ms=${expires_ms} />`}
+          <${Screen} key=${path} component=${SCREENS.get(current)} params=${current === name ? params : []} query=${query} caller=${caller} />
+        </main>
+      </div>
+    </div>
+  `;
+}
+
+export function App() {
+  const { phase, person, caller, expires_ms } = useObservable(session);
+  const { name } = useObservable(route);
+  document.documentElement.lang = useObservable(language);
+  if (phase === "active" && !demoLink()) {
+    return html`<${Workspace} key=${person?.id} caller=${caller} person=${person} expires_ms=${expires_ms} />`;
+  }
+  if (name === PUBLIC_SCREEN && phase === "signed_out") return html`<${Workspace} key="public" caller=${NOBODY} />`;
+  return html`<${Welcome} />`;
+}

@@ -1,0 +1,38 @@
+// Keyboard shortcuts. None of them signs anything.
+
+import { href, navigate } from "../core/router.js";
+
+// Russian and Kazakh layouts have other characters on these keys.
+const CYRILLIC = { KeyJ: { о: "j" }, KeyK: { л: "k" }, Slash: { ".": "/", "№": "/", ",": "?" } };
+
+function step(by) {
+  const rows = [...document.querySelectorAll("#page tbody tr, #page .queue-item")];
+  const links = rows.map((row) => row.querySelector("a")).filter((link) => link !== null);
+  const at = links.findIndex((link) => link === document.activeElement);
+  links[Math.max(0, Math.min(links.length - 1, at + by))]?.focus();
+}
+
+const SHORTCUTS = new Map([
+  ["j", () => step(1)],
+  ["k", () => step(-1)],
+  ["/", () => /** @type {HTMLElement | null} */ (document.querySelector("[name=q]"))?.focus()],
+  ["?", () => navigate(href("help"))],
+]);
+
+export function startShortcuts() {
+  addEventListener("keydown", (event) => {
+    if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open], .welcome")) return;
+    const field = /** @type {HTMLElement | null} */ (/** @type {Element} */ (event.target).closest("input, textarea, select"));
+    if (event.key === "Escape") {
+      const menu = document.querySelector("details.menu[open]");
+      if (menu) menu.removeAttribute("open");
+      else if (field) field.blur();
+      else history.back();
+      return;
+    }
+    const shortcut = !field && SHORTCUTS.get(CYRILLIC[event.code]?.[event.key] ?? event.key);
+    if (!shortcut) return;
+    event.preventDefault();
+    shortcut();
+  });
+}

@@ -1,0 +1,198 @@
+// The small parts of the design system. A tone is one of neutral, info, success, warning and danger.
+
+import { dateTime } from "../core/format.js";
+import { GatewayError } from "../core/gateway.js";
+import { classes, html } from "../core/html.js";
+import { t } from "../core/i18n.js";
+import { href, recordHref } from "../core/router.js";
+import { errorText } from "../core/terms.js";
+import { useId, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
+import ICONS from "../vendor/icons.js";
+import { h } from "../vendor/preact.js";
+
+/** @typedef {"neutral" | "info" | "success" | "warning" | "danger"} Tone */
+
+const TONE_ICONS = { neutral: "info", info: "info", success: "circle-check", warning: "triangle-alert", danger: "circle-alert" };
+
+/** @param {{ name: string }} props a name from vendor/icons.js */
+export function Icon({ name }) {
+  const shapes = ICONS[name].map(([tag, attributes]) => h(tag, attributes));
+  return html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true">${shapes}</svg>`;
+}
+
+/** @param {{ tone?: Tone, children?: any }} props */
+export const Badge = ({ tone = "neutral", children }) => html`<span class="badge tone-${tone}">${children}</span>`;
+
+/**
+ * A button, or with `href` a link that looks like one. It never submits a form unless its `type` says so.
+ * @param {{ variant?: "primary" | "danger" | "quiet", small?: boolean, icon?: string, [attribute: string]: any }} props
+ */
+export function Button({ variant, small, icon, children, class: extra, ...attributes }) {
+  const style = classes("button", variant, small && "small", !children && "icon-only", extra);
+  const content = [icon && html`<${Icon} name=${icon} />`, children];
+  if (attributes.href) return html`<a class=${style} ...${attributes}>${content}</a>`;
+  return html`<button type="button" class=${style} ...${attributes}>${content}</button>`;
+}
+
+/**
+ * Run slow work from a button: `busy` while it runs, and `error` if the gateway refuses it.
+ * @template {any[]} A
+ * @param {(...args: A) => Promise<any>} work
+ */
+export function useAction(work) {
+  const [state, setState] = useState(/** @type {{ busy?: boolean, error?: GatewayError, result?: any }} */ ({}));
+  const running = useRef(false);
+  /** @param {A} args */
+  const run = async (...args) => {
+    if (running.current) return;
+    running.current = true;
+    setState({ busy: true });
+    try {
+      setState({ result: await work(...args) });
+    } catch (error) {
+      setState({ error: error instanceof GatewayError ? error : new GatewayError("unexpected", String(error)) });
+      if (!(error instanceof GatewayError)) reportError(error);
+    } finally {
+      running.current = false;
+    }
+  };
+  return { ...state, run };
+}
+
+/** A button for slow work such as a download. It shows the failure, or the text that `action` resolves to. */
+export function ActionButton({ action, children, ...attributes }) {
+  const { run, busy, error, result } = useAction(action);
+  return html`
+    <${Button} ...${attributes} aria-busy=${busy} onClick=${run}>${children}<//>
+    ${error && html`<span class="action-note text-danger" role="alert">${errorText(error)}</span>`}
+    ${typeof result === "string" && html`<span class="action-note muted" role="status">${result}</span>`}
+  `;
+}
+
+/** @param {{ tone?: Tone, icon?: string, title?: any, action?: any, role?: string, children?: any }} props */
+export function Notice({ tone = "info", icon, title, action, role, children }) {
+  return html`
+    <div class="notice tone-${tone}" role=${role}>
+      <${Icon} name=${icon ?? TONE_ICONS[tone]} />
+      <div class="notice-text">${title && html`<strong>${title}</strong>`}${children && html`<div>${children}</div>`}</div>
+      ${action}
+    </div>
+  `;
+}
+
+export const ErrorNotice = ({ error }) => error && html`<${Notice} tone="danger" role="alert">${errorText(error)}<//>`;
+
+/** What a list shows when it has no rows: say why, and what to do. */
+export function Empty({ icon = "inbox", title, action, children }) {
+  return html`
+    <div class="empty">
+      <span class="empty-icon"><${Icon} name=${icon} /></span>
+      <strong>${title}</strong>
+      ${children && html`<p>${children}</p>`}
+      ${action}
+    </div>
+  `;
+}
+
+/** Render `children(data)` once a `useData` result has data; until then, a placeholder or the error. */
+export function Loaded({ result: { data, error }, children }) {
+  if (data !== undefined) return children(data);
+  if (error) return html`<${ErrorNotice} error=${error} />`;
+  return html`<div class="loading" role="status" aria-busy="true"><span class="sr-only">${t("loading")}</span></div>`;
+}
+
+/** A titled panel. `flush` removes the padding, for a table or a map. */
+export function Card({ title, count, actions, flush, class: extra, children, ...attributes }) {
+  const heading = html`<h2>${title}${count !== undefined && html` <span class="count">${count}</span>`}</h2>`;
+  return html`
+    <section class=${classes("card", extra)} ...${attributes}>
+      ${title && html`<div class="card-head">${heading}${actions && html`<div class="actions">${actions}</div>`}</div>`}
+      <div class=${classes("card-body", flush && "flush")}>${children}</div>
+    </section>
+  `;
+}
+
+/** One figure. Put several into `<div class="stats">`. */
+export function Stat({ label, value, note, tone, icon, href: address }) {
+  const Tag = address ? "a" : "div";
+  return html`
+    <${Tag} class="stat" href=${address}>
+      <span class="stat-label">${icon && html`<${Icon} name=${icon} />`}${label}</span>
+      <span class=${classes("stat-value", tone && `text-${tone}`)}>${value}</span>
+      ${note && html`<span class="stat-note">${note}</span>`}
+    <//>
+  `;
+}
+
+/** @param {{ items: any[], columns?: boolean }} props pairs of a label and a value; those without a value are left out */
+export function Facts({ items, columns }) {
+  const shown = items.filter((item) => item && (item[1] || item[1] === 0));
+  return html`
+    <dl class=${classes("facts", columns && "columns")}>
+      ${shown.map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}
+    </dl>
+  `;
+}
+
+/** @param {{ label: string, tabs: { label: string, href: string, current?: boolean, count?: any, tone?: Tone }[] }} props */
+export function Tabs({ label, tabs }) {
+  const tab = ({ label: text, href: address, current, count, tone }) => html`
+    <a href=${address} aria-current=${current ? "true" : undefined}>
+      ${text}${count !== undefined && html`<span class=${classes("count", count && tone && `tone-${tone}`)}>${count}</span>`}
+    </a>
+  `;
+  return html`<nav class="tabs" aria-label=${label}>${tabs.map(tab)}</nav>`;
+}
+
+/** A progress line. `reached` counts the steps that are done; `tone` colours the last of them. */
+export function Steps({ steps, reached, tone = "success" }) {
+  const step = (label, at) => html`
+    <li class=${classes(at < reached && "done", at === reached - 1 && `tone-${tone}`)}
+      aria-current=${at === reached - 1 ? "step" : undefined}>${label}</li>
+  `;
+  return html`<ol class="steps">${steps.map(step)}</ol>`;
+}
+
+/** A modal dialog, open while it is rendered. */
+export function Dialog({ title, onClose, wide, children }) {
+  const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  const id = useId();
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  return html`
+    <dialog ref=${dialog} class=${classes("dialog", wide && "wide")} aria-labelledby=${id} onClose=${onClose}>
+      <div class="card-head">
+        <h2 id=${id}>${title}</h2>
+        <${Button} variant="quiet" icon="x" aria-label=${t("close")} onClick=${() => dialog.current?.close()} />
+      </div>
+      <div class="card-body">${children}</div>
+    </dialog>
+  `;
+}
+
+/** A button that opens a list of links or buttons. */
+export function Menu({ label, class: extra = "button", children }) {
+  const details = useRef(/** @type {HTMLDetailsElement | null} */ (null));
+  useLayoutEffect(() => {
+    const close = ({ target }) => {
+      if (details.current && !details.current.firstElementChild?.contains(target)) details.current.open = false;
+    };
+    addEventListener("click", close);
+    return () => removeEventListener("click", close);
+  }, []);
+  return html`
+    <details class="menu" ref=${details}>
+      <summary class=${extra}>${label}<${Icon} name="chevron-down" /></summary>
+      <div class="menu-items">${children}</div>
+    </details>
+  `;
+}
+
+export const Time = ({ ms }) => (ms ? html`<time datetime=${new Date(ms).toISOString()}>${dateTime(ms)}</time>` : "—");
+
+/** A link to a record of any contract. The keys j and k step through these. */
+export const RecordLink = ({ contract, subject, children }) =>
+  html`<a class="record-link" href=${recordHref(contract, subject)}>${children ?? subject}</a>`;
+
+/** Link a fact to the log entry that states it. */
+export const EntryLink = ({ id, children }) =>
+  id ? html`<a class="entry-link" href=${href("entry", id)} title=${t("entry.open")}>${children}</a>` : children;

@@ -1,0 +1,256 @@
+// Form fields. Each takes `form`, `name` and `label`, and optionally `hint`, `optional`, and `check(value)`, which
+// returns an error message. A field is required unless it is `optional`.
+
+import { currencyDigits, fileSize, fromLocalIso, localIso, money, number } from "../core/format.js";
+import { classes, html } from "../core/html.js";
+import { language, t } from "../core/i18n.js";
+import { normaliseIdentifier, parseNumber } from "../core/parse.js";
+import { useState } from "../vendor/hooks.js";
+import { Button, Icon } from "./basics.js";
+import { useCheck } from "./form.js";
+
+const isBlank = (value) => value === undefined || value?.length === 0 || (typeof value === "string" && !value.trim());
+
+/** Register a field's checks, and return its value, its error and the attributes of its control. */
+function useField({ form, name, label, what = label, hint, optional, check }, checkFormat) {
+  const error = useCheck(form, name, () => {
+    const value = form.get(name);
+    if (isBlank(value)) return !optional && t("sign.missing", { what });
+    return checkFormat?.(value) || check?.(value);
+  });
+  const id = form.idOf(name);
+  const described = classes(hint && `${id}-hint`, error && `${id}-error`);
+  const control = { id, name, "aria-describedby": described, "aria-invalid": error ? "true" : undefined };
+  return { value: form.get(name), error, control };
+}
+
+function Frame({ props: { label, hint, optional, hideLabel }, field: { error, control }, isGroup, children }) {
+  const title = [label, optional && html` <span class="optional">(${t("optional")})</span>`];
+  const titleClass = classes("label", hideLabel && "sr-only");
+  const body = html`
+    ${hint && html`<span class="hint" id="${control.id}-hint">${hint}</span>`}
+    ${error && html`<span class="field-error" id="${control.id}-error">${error}</span>`}
+    ${children}
+  `;
+  const style = classes("field", error && "invalid");
+  if (!isGroup) return html`<div class=${style}><label class=${titleClass} for=${control.id}>${title}</label>${body}</div>`;
+  return html`
+    <fieldset class=${style} id=${control.id} aria-describedby=${control["aria-describedby"]}>
+      <legend class=${titleClass}>${title}</legend>${body}
+    </fieldset>
+  `;
+}
+
+/**
+ * With a `pattern`, the text is an identifier, and is respelled to match (`normaliseIdentifier`). `suggestions` are
+ * offered while typing. `type` may also be `password` or `date`.
+ */
+export function TextField(props) {
+  const { form, name, label, what = label, pattern, multiline, maxLength, suggestions, type = "text" } = props;
+  const matches = (text) => new RegExp(pattern, "u").test(normaliseIdentifier(text, pattern));
+  const field = useField(props, (text) => pattern && !matches(text) && t("form.wrong_format", { what }));
+  const respell = ({ target }) => form.set(name, normaliseIdentifier(target.value, pattern));
+  const attributes = {
+    ...field.control,
+    value: field.value ?? "",
+    maxlength: pattern ? undefined : maxLength,
+    placeholder: props.placeholder,
+    autocomplete: "off",
+    onInput: ({ target }) => form.set(name, target.value),
+    onChange: type === "text" ? respell : undefined,
+  };
+  const listId = suggestions && `${field.control.id}-list`;
+  const control = multiline
+    ? html`<textarea rows="2" ...${attributes} />`
+    : html`<input type=${type} spellcheck=${false} list=${listId} autofocus=${props.autofocus} ...${attributes} />`;
+  return html`
+    <${Frame} props=${props} field=${field}>
+      ${control}
+      ${suggestions && html`<datalist id=${listId}>${suggestions.map((each) => html`<option value=${each} />`)}</datalist>`}
+    <//>
+  `;
+}
+
+/**
+ * The value is a whole number: what was typed, times `scale`. It is stored once it is understood, so that a change of
+ * language cannot reinterpret it; until then the value is the text. `echo(value)` confirms how it was understood.
+ */
+export function NumberField(props) {
+  const { form, name, label, what = label, scale = 1, unit, round, echo, min = 0, max = Number.MAX_SAFE_INTEGER } = props;
+  const [typed, setTyped] = useState({ text: "", value: /** @type {any} */ (undefined), language: "" });
+  const parse = (text) => parseNumber(text, { scale, unit, round });
+  const field = useField(props, (value) => {
+    if (typeof value === "number") {
+      if (value < min) return t("form.too_small", { what, n: number(min / scale) });
+      return value > max && t("form.too_large", { what, n: number(max / scale) });
+    }
+    const [one, other] = (parse(value).either ?? []).map((each) => number(each));
+    return t(one ? "form.two_numbers" : "form.no_number", { what, text: value, one, other });
+  });
+  const { value } = field;
+  const formatted = typeof value === "number" ? number(value / scale) : (value ?? "");
+  const text = typed.value === value && typed.language === language.value ? typed.text : formatted;
+  const onInput = ({ target }) => {
+    const parsed = parse(target.value).value ?? (target.value.trim() || undefined);
+    setTyped({ text: target.value, value: parsed, language: language.value });
+    form.set(name, parsed);
+  };
+  return html`
+    <${Frame} props=${props} field=${field}>
+      <span class="number-input">
+        <input inputmode="decimal" autocomplete="off" ...${field.control} value=${text} onInput=${onInput} />
+        ${unit && html`<span class="unit">${unit}</span>`}
+        <span class="echo" aria-live="polite">${echo && typeof value === "number" && /\D/.test(text) && `= ${echo(value)}`}</span>
+      </span>
+    <//>
+  `;
+}
+
+const unitName = (key) => t(key, { n: "" }).trim();
+
+/** Spell a quantity out without separators, such as "33400 kg 500 g". */
+function inWholeUnits(value, scale, large, small) {
+  const [whole, rest] = [Math.trunc(value / scale), value % scale];
+  return [(whole || !rest) && t(large, { n: whole }), rest && t(small, { n: rest })].filter(Boolean).join(" ");
+}
+
+/** Typed in kilograms; the value is in grams. */
+export const MassField = (props) =>
+  html`<${NumberField} scale=${1000} unit=${unitName("unit.kg")}
+    echo=${(grams) => inWholeUnits(grams, 1000, "unit.kg", "unit.g")} ...${props} />`;
+
+/** Typed in minutes; the value is in seconds. */
+export const MinutesField = (props) =>
+  html`<${NumberField} scale=${60} round unit=${unitName("unit.min")}
+    echo=${(seconds) => inWholeUnits(seconds, 60, "unit.min", "unit.s")} ...${props} />`;
+
+/** Typed as an ordinary amount of `currency`; the value is in its minor units. */
+export const MoneyField = ({ currency = "", ...props }) =>
+  html`<${NumberField} scale=${10 ** currencyDigits(currency)} unit=${currency}
+    echo=${(amount) => money({ amount, currency })} ...${props} />`;
+
+/** Typed in the authority's official time; the value is in milliseconds since 1970. */
+export function MomentField(props) {
+  const field = useField(props);
+  const onInput = ({ target }) => props.form.set(props.name, target.value && fromLocalIso(target.value));
+  return html`
+    <${Frame} props=${props} field=${field}>
+      <input type="datetime-local" ...${field.control} value=${field.value ? localIso(field.value) : ""} onInput=${onInput} />
+    <//>
+  `;
+}
+
+/** `options` are `{ value, label }`, with text as values. */
+export function SelectField(props) {
+  const field = useField(props);
+  return html`
+    <${Frame} props=${props} field=${field}>
+      <select ...${field.control} value=${field.value ?? ""} onChange=${({ target }) => props.form.set(props.name, target.value)}>
+        <option value="">${t("form.select")}</option>
+        ${props.options.map(({ value, label }) => html`<option value=${value}>${label}</option>`)}
+      </select>
+    <//>
+  `;
+}
+
+function Choices({ props, type, isChosen, choose }) {
+  const field = useField(props);
+  const option = ({ value, label, hint }) => html`
+    <label class="choice">
+      <input type=${type} name=${field.control.id} data-name=${props.name} value=${String(value)} checked=${isChosen(value)}
+        onChange=${({ target }) => props.form.set(props.name, choose(value, target.checked))} />
+      <span>${label}${hint && html`<span class="hint">${hint}</span>`}</span>
+    </label>
+  `;
+  return html`
+    <${Frame} props=${props} field=${field} isGroup>
+      <div class=${classes("choices", props.inline && "inline")}>${props.options.map(option)}</div>
+    <//>
+  `;
+}
+
+/** `options` are `{ value, label, hint }`. `inline` puts short ones in a row. */
+export const RadioField = (props) =>
+  html`<${Choices} props=${props} type="radio" isChosen=${(value) => value === props.form.get(props.name)} choose=${(value) => value} />`;
+
+/** Like `RadioField`, but the value is the list of all chosen values. */
+export function CheckboxesField(props) {
+  const chosen = props.form.get(props.name) ?? [];
+  const choose = (changed, isOn) => {
+    const values = props.options.map(({ value }) => value).filter((each) => (each === changed ? isOn : chosen.includes(each)));
+    return values.length ? values : undefined;
+  };
+  return html`<${Choices} props=${props} type="checkbox" isChosen=${(value) => chosen.includes(value)} choose=${choose} />`;
+}
+
+/** One box. The value is true or absent. */
+export function CheckboxField({ form, name, label, hint }) {
+  return html`
+    <label class="choice alone">
+      <input type="checkbox" name=${name} checked=${Boolean(form.get(name))}
+        onChange=${({ target }) => form.set(name, target.checked || undefined)} />
+      <span>${label}${hint && html`<span class="hint">${hint}</span>`}</span>
+    </label>
+  `;
+}
+
+/** An area that takes files by drop or by click, and calls `onFiles` with a list of them. */
+export function DropZone({ onFiles, compact, children, ...attributes }) {
+  const [isOver, setOver] = useState(false);
+  const hover = (isInside) => (event) => {
+    event.preventDefault();
+    setOver(isInside);
+    if (event.type === "drop") onFiles([...event.dataTransfer.files]);
+  };
+  const choose = ({ target }) => {
+    onFiles([...target.files]);
+    // Otherwise, choosing the same file again after editing it would fire no event.
+    target.value = "";
+  };
+  return html`
+    <label class=${classes("drop-zone", compact && "compact", isOver && "over")}
+      onDragOver=${hover(true)} onDragLeave=${hover(false)} onDrop=${hover(false)}>
+      <input type="file" class="sr-only" ...${attributes} onChange=${choose} />
+      <${Icon} name="upload" /><span>${children ?? t("form.drop")}</span>
+    </label>
+  `;
+}
+
+/** The value is a `File`. */
+export function FileField(props) {
+  const { form, name, accept } = props;
+  const field = useField(props);
+  const chosen = field.value instanceof Blob && /** @type {File} */ (field.value);
+  return html`
+    <${Frame} props=${props} field=${field}>
+      ${
+        chosen &&
+        html`<span class="chosen-file">
+          <${Icon} name="paperclip" /><span>${chosen.name}</span><span class="muted">${fileSize(chosen.size)}</span>
+          <${Button} small variant="quiet" onClick=${() => form.set(name, undefined)}>${t("form.remove")}<//>
+        </span>`
+      }
+      <${DropZone} compact accept=${accept} ...${field.control} onFiles=${([file]) => file && form.set(name, file)} />
+    <//>
+  `;
+}
+
+/** A list of rows that can be added and removed. `children(name, index)` renders the fields of one row. */
+export function ListField(props) {
+  const { form, name, label, newItem = () => ({}), addLabel = t("form.add", { what: label }), children } = props;
+  const field = useField(props);
+  const items = field.value ?? [];
+  const remove = (at) => form.set(name, items.length > 1 ? items.toSpliced(at, 1) : undefined);
+  const row = (_, at) => html`
+    <div class="list-row">
+      <div class="list-fields">${children(`${name}.${at}`, at)}</div>
+      <${Button} variant="quiet" icon="x" aria-label="${t("form.remove")} ${at + 1}" onClick=${() => remove(at)} />
+    </div>
+  `;
+  return html`
+    <${Frame} props=${props} field=${field} isGroup>
+      ${items.map(row)}
+      <div><${Button} small icon="plus" data-add=${name} onClick=${() => form.set(name, [...items, newItem()])}>${addLabel}<//></div>
+    <//>
+  `;
+}

@@ -1,0 +1,183 @@
+// The state of a form, and the summary that lists all its errors at the top.
+
+import { openDraft } from "../core/drafts.js";
+import { html } from "../core/html.js";
+import { t } from "../core/i18n.js";
+import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
+
+/** An error that is found only while the statement is built. `field` names the field that it is about. */
+export class FormError extends Error {
+  constructor(message, field = "") {
+    super(message);
+    this.field = field;
+  }
+}
+
+function withValue(container, [step, ...rest], value) {
+  const copy = Array.isArray(container) ? [...container] : { ...container };
+  const inner = container?.[step] ?? (/^\d+$/.test(rest[0]) ? [] : {});
+  copy[step] = rest.length ? withValue(inner, rest, value) : value;
+  if (copy[step] === undefined && !Array.isArray(copy)) delete copy[step];
+  return copy;
+}
+
+/** A form's values and errors. A field's name is its path in the values, such as `seals.0.id`. */
+export class FormState {
+  /**
+   * The checks of the fields on screen. Each returns an error message or nothing.
+   * @type {Map<string, () => string | undefined | false>}
+   */
+  checks = new Map();
+  /** @type {Set<string>} The fields that failed the last check; each error disappears once it is corrected. */
+  failed = new Set();
+  /** @type {FormError | null} */
+  error = null;
+  attempts = 0;
+  isSaved = false;
+
+  constructor(id, values, draft, render) {
+    this.id = id;
+    /** @type {Record<string, any>} */
+    this.values = values;
+    this.draft = draft;
+    this.render = render;
+    /** False until the draft has been read. */
+    this.isReady = !draft;
+  }
+
+  /** @param {string} name */
+  get(name) {
+    return name.split(".").reduce((value, step) => value?.[step], this.values);
+  }
+
+  /** @param {string} name */
+  set(name, value) {
+    this.replace(withValue(this.values, name.split("."), value === "" ? undefined : value));
+  }
+
+  /** Replace all values. */
+  replace(values) {
+    this.values = values;
+    this.error = null;
+    this.isSaved = false;
+    this.render();
+    this.save();
+  }
+
+  async save() {
+    if (!(await this.draft?.write(this.values))) return;
+    this.isSaved = true;
+    this.render();
+  }
+
+  /** Delete the stored draft. */
+  async discard() {
+    this.isSaved = false;
+    await this.draft?.remove();
+  }
+
+  /** The id of a field's control. */
+  idOf(name) {
+    return `${this.id}-${name}`;
+  }
+
+  errorOf(name) {
+    if (this.error?.field === name) return this.error.message;
+    return (this.failed.has(name) && this.checks.get(name)?.()) || undefined;
+  }
+
+  /** Check every field, and return whether all are valid. */
+  validate() {
+    const failing = [...this.checks].filter(([, check]) => check()).map(([name]) => document.getElementById(this.idOf(name)) ?? name);
+    const position = (one, other) => (one.compareDocumentPosition?.(other) & Node.DOCUMENT_POSITION_PRECEDING ? 1 : -1);
+    const isShown = failing.every((each) => typeof each !== "string");
+    const nameOf = (each) => (typeof each === "string" ? each : each.id.slice(this.id.length + 1));
+    this.failed = new Set((isShown ? failing.sort(position) : failing).map(nameOf));
+    this.fail(null);
+    return this.failed.size === 0;
+  }
+
+  /** @param {FormError | null} error */
+  fail(error) {
+    this.error = error;
+    this.attempts += 1;
+    this.render();
+  }
+}
+
+/**
+ * @param {Record<string, any>} [initial]
+ * @param {string} [draftName] `kind/subject`, to keep the values as the signed-in person's draft
+ */
+export function useForm(initial = {}, draftName = "") {
+  const [, setCount] = useState(0);
+  const id = useId();
+  const form = useMemo(
+    () => new FormState(id, initial, draftName && openDraft(draftName), () => setCount((count) => count + 1)),
+    [draftName],
+  );
+  useLayoutEffect(() => {
+    if (!draftName) return;
+    form.draft.read().then((values) => {
+      Object.assign(form, { values: values ?? form.values, isSaved: Boolean(values), isReady: true });
+      form.render();
+    });
+  }, [form]);
+  return form;
+}
+
+/**
+ * Register a check while the calling component is on screen, and return its current error.
+ * @param {FormState} form
+ * @param {string} name
+ * @param {() => string | undefined | false} check
+ */
+export function useCheck(form, name, check) {
+  form.checks.set(name, check);
+  useLayoutEffect(() => {
+    form.checks.set(name, check);
+    return () => form.checks.get(name) === check && form.checks.delete(name);
+  });
+  return form.errorOf(name);
+}
+
+function ErrorSummary({ form }) {
+  const box = useRef(/** @type {HTMLElement | null} */ (null));
+  const errors = [...form.failed].map((name) => [name, form.errorOf(name)]).filter(([, message]) => message);
+  if (form.error) errors.push([form.error.field, form.error.message]);
+  useEffect(() => box.current?.focus(), [form.attempts]);
+  if (!errors.length) return null;
+  const focus = (name) => {
+    const control = document.getElementById(form.idOf(name));
+    control?.closest("details")?.setAttribute("open", "");
+    (control?.querySelector("input") ?? control)?.focus();
+  };
+  const item = ([name, message]) =>
+    html`<li>${name ? html`<button type="button" onClick=${() => focus(name)}>${message}</button>` : message}</li>`;
+  return html`
+    <div class="error-summary" role="alert" tabindex="-1" ref=${box}>
+      <strong>${t("form.problems")}</strong>
+      <ul>${errors.map(item)}</ul>
+    </div>
+  `;
+}
+
+/** Calls `onSubmit(values)` if every field is valid. A `FormError` that it throws joins the summary. */
+export function Form({ form, onSubmit, children }) {
+  const isBusy = useRef(false);
+  const submit = async (event) => {
+    event.preventDefault();
+    if (isBusy.current || !form.validate()) return;
+    isBusy.current = true;
+    try {
+      await onSubmit(form.values);
+    } catch (error) {
+      if (!(error instanceof FormError)) throw error;
+      form.fail(error);
+    } finally {
+      isBusy.current = false;
+    }
+  };
+  if (!form.isReady) return null;
+  return html`<form class="form" novalidate onSubmit=${submit}><${ErrorSummary} form=${form} />${children}</form>`;
+}

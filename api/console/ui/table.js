@@ -1,0 +1,130 @@
+// The table of every list: sortable, counted, paged, exported as CSV, and stacked on a phone.
+
+import { saveBlob, toCsv } from "../core/files.js";
+import { decimal, localIso } from "../core/format.js";
+import { classes, html } from "../core/html.js";
+import { language, t } from "../core/i18n.js";
+import { useState } from "../vendor/hooks.js";
+import { Button, Empty, Icon, Time } from "./basics.js";
+
+/**
+ * @typedef {object} Column
+ * @property {string} title
+ * @property {(row: any) => string | number | null | undefined} [value] sorts and exports the column
+ * @property {(row: any) => any} [cell] what is shown, if not the value
+ * @property {"number" | "time" | "actions"} [type] the value of a time is in milliseconds
+ * @property {any} [total] shown below the column
+ * @property {boolean} [exportOnly]
+ *
+ * @typedef {{ column: number, descending?: boolean }} Order
+ */
+
+function cellOf(column, row) {
+  if (column.cell) return column.cell(row);
+  const value = column.value(row);
+  if (column.type === "time") return html`<${Time} ms=${value} />`;
+  if (value === null || value === undefined || value === "") return "—";
+  return column.type === "number" ? decimal(value) : value;
+}
+
+function sorted(rows, columns, order) {
+  const value = order && columns[order.column]?.value;
+  if (!value) return rows;
+  const collator = new Intl.Collator(language.value, { numeric: true });
+  const compare = (one, other) =>
+    typeof one === "number" && typeof other === "number" ? one - other : collator.compare(one ?? "", other ?? "");
+  return rows
+    .map((row) => [value(row), row])
+    .sort(([one], [other]) => (order.descending ? compare(other, one) : compare(one, other)))
+    .map(([, row]) => row);
+}
+
+function exportCsv(name, columns, rows) {
+  const exported = columns.filter(({ value }) => value);
+  const cell = ({ type, value }, row) =>
+    type === "time" && value(row) ? localIso(value(row)).replace("T", " ") : value(row);
+  const lines = [exported.map(({ title }) => title), ...rows.map((row) => exported.map((each) => cell(each, row)))];
+  saveBlob(new Blob([toCsv(lines)], { type: "text/csv" }), `${name}.csv`);
+}
+
+function Heading({ column, direction, onSort }) {
+  if (column.type === "actions") return html`<th scope="col"><span class="sr-only">${column.title}</span></th>`;
+  const arrow = direction && html`<${Icon} name=${direction === "ascending" ? "arrow-up" : "arrow-down"} />`;
+  return html`
+    <th scope="col" class=${column.type && `cell-${column.type}`} aria-sort=${direction}>
+      ${onSort ? html`<button type="button" onClick=${onSort}>${column.title}${arrow}</button>` : column.title}
+    </th>
+  `;
+}
+
+function Pager({ page, pages, onPage }) {
+  return html`
+    <${Button} small variant="quiet" icon="chevron-left" aria-label=${t("table.previous")} disabled=${page === 0}
+      onClick=${() => onPage(page - 1)} />
+    <span>${page + 1} / ${pages}</span>
+    <${Button} small variant="quiet" icon="chevron-right" aria-label=${t("list.next")} disabled=${page === pages - 1}
+      onClick=${() => onPage(page + 1)} />
+  `;
+}
+
+/**
+ * @param {object} props
+ * @param {string} props.label
+ * @param {(Column | false)[]} props.columns
+ * @param {any[]} props.rows
+ * @param {(row: any) => string | number} [props.rowKey]
+ * @param {(row: any) => string | false | undefined} [props.rowTone] marks a row that needs attention
+ * @param {Order} [props.order] the initial order; without it, that of `rows`
+ * @param {any} [props.empty] an `Empty`
+ * @param {string} [props.csv] the exported file's name, without its extension
+ * @param {any} [props.more] a control that loads further rows
+ * @param {boolean} [props.plain] no footer, for a few rows within a record
+ * @param {number} [props.pageSize]
+ */
+export function Table({ label, rows, rowKey, rowTone, empty, csv, more, plain, pageSize = 50, ...props }) {
+  const [order, setOrder] = useState(props.order);
+  const [chosenPage, setPage] = useState(0);
+  if (!rows.length && !more) return empty ?? html`<${Empty} title=${t("table.empty")} />`;
+  const all = props.columns.filter((column) => column !== false);
+  const columns = all.filter(({ exportOnly }) => !exportOnly);
+  const ordered = sorted(rows, columns, order);
+  const pages = Math.max(1, Math.ceil(rows.length / pageSize));
+  const page = Math.min(chosenPage, pages - 1);
+
+  const heading = (column, at) => {
+    const isCurrent = order?.column === at;
+    const direction = isCurrent ? (order.descending ? "descending" : "ascending") : undefined;
+    const sort = () => {
+      setOrder({ column: at, descending: isCurrent ? !order.descending : Boolean(column.type) });
+      setPage(0);
+    };
+    return html`<${Heading} column=${column} direction=${direction} onSort=${column.value && rows.length > 1 && sort} />`;
+  };
+  const cell = (column, content) =>
+    html`<td class=${column.type && `cell-${column.type}`} data-title=${column.title}><div>${content}</div></td>`;
+  const line = (row, at) => html`
+    <tr key=${rowKey?.(row) ?? at} class=${classes(rowTone?.(row) && `marked tone-${rowTone(row)}`)}>
+      ${columns.map((column) => cell(column, cellOf(column, row)))}
+    </tr>
+  `;
+  const hasTotals = columns.some(({ total }) => total !== undefined);
+  const footer = html`
+    <div class="table-foot">
+      <span>${t("table.rows", { n: decimal(rows.length) + (more ? "+" : "") })}</span>
+      ${more}
+      <span class="spacer"></span>
+      ${pages > 1 && html`<${Pager} page=${page} pages=${pages} onPage=${setPage} />`}
+      <${Button} small variant="quiet" icon="download" onClick=${() => exportCsv(csv ?? label, all, ordered)}>CSV<//>
+    </div>
+  `;
+  return html`
+    <div class="table-scroll" tabindex="0" role="group" aria-label=${label}>
+      <table class="table">
+        <thead><tr>${columns.map(heading)}</tr></thead>
+        <tbody>${ordered.slice(page * pageSize, (page + 1) * pageSize).map(line)}</tbody>
+        ${hasTotals && html`<tfoot><tr>${columns.map((column) => cell(column, column.total))}</tr></tfoot>`}
+      </table>
+    </div>
+    ${(!plain || pages > 1) && footer}
+  `;
+}

@@ -1,0 +1,137 @@
+"""Opens the console in the system's Chromium, through Playwright, and does what its users do."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlencode, urlsplit
+
+import pytest
+from playwright.sync_api import Browser, BrowserContext, Page, expect, sync_playwright
+
+from tests.browser.corridor import KZ, PATIENCE_S, Corridor
+
+PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
+DESKTOP = {"width": 1440, "height": 900}
+PHONE = {"width": 390, "height": 844}
+AXE = Path(__file__).parents[2] / "node_modules/axe-core/axe.min.js"
+TIMEOUT_MS = float(os.environ.get("COMITY_BROWSER_TIMEOUT_S", PATIENCE_S)) * 1000
+
+expect.set_options(timeout=TIMEOUT_MS)
+
+
+def chromium() -> str:
+    found = next((path for name in PROGRAMS if (path := shutil.which(name))), None)
+    if found is None:
+        pytest.skip("no Chromium is installed: the page is not opened in a browser")
+    return found
+
+
+@contextmanager
+def browsing() -> Iterator[Browser]:
+    program = chromium()
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=program, args=["--disable-gpu"])
+        yield browser
+        browser.close()
+
+
+class Computers:
+    """Browser profiles that share nothing. `problems` collects script errors and requests to other hosts."""
+
+    def __init__(self, browser: Browser) -> None:
+        self._browser = browser
+        self._contexts: list[BrowserContext] = []
+        self.problems: list[str] = []
+
+    def open(self, url: str, language: str = "en", **options: Any) -> Page:
+        """Open a page on a new computer. `options` are those of Playwright's `new_context`."""
+        context = self._browser.new_context(**{"viewport": DESKTOP, "locale": language, **options})
+        context.set_default_timeout(TIMEOUT_MS)
+        context.on("weberror", lambda error: self.problems.append(error.error.stack or error.error.message))
+        context.on("console", self._note_policy_violation)
+        context.on("request", self._note_other_host)
+        self._contexts.append(context)
+        page = context.new_page()
+        page.goto(url)
+        return page
+
+    def enter(
+        self,
+        corridor: Corridor,
+        role: str = "customs.officer",
+        authority: str = KZ,
+        link: dict[str, str] | None = None,
+        **options: Any,
+    ) -> Page:
+        """Sign in by the demonstration's link. `link` adds to it, such as `as`, an existing participant."""
+        page = self.open(f"{corridor.running.console(authority)}#{urlencode({'try': role, **(link or {})})}", **options)
+        page.click("#try")
+        settled(page)
+        return page
+
+    def _note_policy_violation(self, message: Any) -> None:
+        if re.search("Content Security Policy|Trusted", message.text):
+            self.problems.append(message.text)
+
+    def _note_other_host(self, request: Any) -> None:
+        if urlsplit(request.url).hostname not in (None, "127.0.0.1", "localhost"):
+            self.problems.append(f"request to {request.url}")
+
+    def close(self) -> None:
+        for context in self._contexts:
+            context.close()
+
+
+def settled(page: Page) -> None:
+    """Wait until a screen of the workspace has loaded."""
+    expect(page.locator("main[data-screen] h1")).to_be_visible()
+    expect(page.locator(".loading")).to_have_count(0)
+
+
+def go(page: Page, address: str) -> None:
+    """Follow a link such as `#/help`."""
+    page.evaluate(
+        "(to) => new Promise((done) => { location.hash = to; setTimeout(() => requestAnimationFrame(done)); })",
+        address,
+    )
+    settled(page)
+
+
+def speak(page: Page, language: str) -> None:
+    page.select_option("#language", language)
+    expect(page.locator("html")).to_have_attribute("lang", language)
+
+
+def sign(page: Page, until: str = "final") -> None:
+    """Review the open form, sign it, and wait for the statement to reach a state."""
+    page.click("[data-review]")
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", until)
+
+
+def accessibility_faults(page: Page) -> list[str]:
+    """Run axe on the page in both themes."""
+    if not AXE.exists():
+        pytest.skip("axe is not installed: run make web-tools")
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE.read_text())
+    faults = []
+    for scheme, options in (("dark", {"runOnly": ["color-contrast", "link-in-text-block"]}), ("light", {})):
+        page.emulate_media(color_scheme=scheme)
+        found = page.evaluate(
+            "(given) => axe.run({ ...given, preload: false, resultTypes: ['violations'] }).then((r) => r.violations)",
+            options,
+        )
+        faults += [f"{scheme}: {each['id']}: {node['html'][:160]}" for each in found for node in each["nodes"]]
+    return faults
+
+
+def overflows(page: Page) -> bool:
+    """Whether the page is wider than the window."""
+    return bool(page.evaluate("document.documentElement.scrollWidth > innerWidth"))

@@ -1,0 +1,69 @@
+// Copies the console's libraries from node_modules to api/console/vendor, with their licences.
+// With --check it writes nothing, and fails if a copy differs from the pinned package.
+
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+
+const MODULES = new URL("../../node_modules/", import.meta.url);
+const VENDOR = new URL("../../api/console/vendor/", import.meta.url);
+const PACKAGES = ["preact", "htm", "leaflet", "uplot", "lucide-static", "@fontsource-variable/inter"];
+const ICONS = `
+  activity archive arrow-down arrow-left arrow-right arrow-up badge-check bell bell-off calendar camera chart-column
+  chart-line check chevron-down chevron-left chevron-right circle-alert circle-check circle-help circle-x clipboard-check
+  clock copy download external-link eye file-check file-spreadsheet file-text fingerprint flag flask-conical funnel gauge
+  gavel git-compare-arrows history inbox info key-round landmark layout-dashboard list lock log-out map map-pin menu
+  network package paperclip pen-line plus printer qr-code radio-tower refresh-cw route scale scan-line scroll-text search
+  send settings shield-alert shield-check trash-2 triangle-alert truck upload user user-plus users vote wifi-off x
+`
+  .trim()
+  .split(/\s+/);
+
+const bytes = (path) => readFileSync(new URL(path, MODULES));
+const text = (path) => String(bytes(path)).replace(/\n?\/\/# sourceMappingURL=.*/, "");
+
+function icon(name) {
+  const shapes = text(`lucide-static/icons/${name}.svg`).matchAll(/<(?!svg)(\w+) ([^>]*)\/>/g);
+  const attributes = (source) => Object.fromEntries([...source.matchAll(/([\w-]+)="([^"]*)"/g)].map((m) => m.slice(1)));
+  return `  "${name}": ${JSON.stringify([...shapes].map(([, tag, source]) => [tag, attributes(source)]))},\n`;
+}
+
+function licence(name) {
+  const { version } = JSON.parse(text(`${name}/package.json`));
+  return `===== ${name} ${version} =====\n\n${text(`${name}/LICENSE`).replaceAll("\r", "").trim()}\n`;
+}
+
+// The page's security policy forbids markup from strings, so Leaflet is made to insert text instead.
+const leaflet = text("leaflet/dist/leaflet.js").replaceAll(".innerHTML=", ".textContent=");
+
+const files = {
+  "LICENSES.txt": PACKAGES.map(licence).join("\n"),
+  "preact.js": text("preact/dist/preact.mjs"),
+  "preact.d.ts": 'export * from "preact";\n',
+  "hooks.js": text("preact/hooks/dist/hooks.mjs").replace('from"preact"', 'from"./preact.js"'),
+  "hooks.d.ts": 'export * from "preact/hooks";\n',
+  "htm.js": text("htm/dist/htm.module.js"),
+  "htm.d.ts": "declare const htm: { bind(h: Function): (strings: TemplateStringsArray, ...values: any[]) => any };\nexport default htm;\n",
+  "leaflet.js": `/* Modified: assigns textContent where the original assigns markup. */\n${leaflet}\nexport default globalThis.leaflet;\n`,
+  "leaflet.d.ts": 'import * as L from "leaflet";\nexport default L;\n',
+  "leaflet.css": text("leaflet/dist/leaflet.css").replaceAll("\r", ""),
+  "uplot.js": `${text("uplot/dist/uPlot.iife.min.js")}\nexport default uPlot;\n`,
+  "uplot.d.ts": 'import uPlot from "uplot";\nexport default uPlot;\n',
+  "uplot.css": text("uplot/dist/uPlot.min.css"),
+  "icons.js": `export default {\n${ICONS.map(icon).join("")}};\n`,
+  "icons.d.ts": "declare const icons: Record<string, [string, Record<string, string>][]>;\nexport default icons;\n",
+};
+for (const script of ["latin", "cyrillic", "cyrillic-ext"]) {
+  files[`inter-${script}.woff2`] = bytes(`@fontsource-variable/inter/files/inter-${script}-wght-normal.woff2`);
+}
+
+if (process.argv.includes("--check")) {
+  const present = readdirSync(VENDOR);
+  const matches = (name) => present.includes(name) && name in files && readFileSync(new URL(name, VENDOR)).equals(Buffer.from(files[name]));
+  const wrong = [...new Set([...present, ...Object.keys(files)])].filter((name) => !matches(name));
+  if (wrong.length) {
+    console.error(`api/console/vendor differs from the pinned packages in ${wrong.join(", ")}: run make vendor`);
+    process.exit(1);
+  }
+} else {
+  mkdirSync(VENDOR, { recursive: true });
+  for (const [name, content] of Object.entries(files)) writeFileSync(new URL(name, VENDOR), content);
+}
