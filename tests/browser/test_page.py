@@ -196,8 +196,8 @@ def test_a_policy_dropped_together_with_the_file_is_not_trusted(shown: dict[str,
 
 
 def test_a_file_chosen_before_the_policy_is_verified_when_the_policy_comes(shown: dict[str, Any]) -> None:
-    assert len(shown["brought"]["afterwards"]["titles"]) == 1
-    assert shown["brought"]["afterwards"]["trouble"] == ""
+    assert len(shown["broughtAlong"]["afterwards"]["titles"]) == 1
+    assert shown["broughtAlong"]["afterwards"]["trouble"] == ""
 
 
 def test_a_policy_reformatted_by_an_editor_is_reported_with_advice(shown: dict[str, Any]) -> None:
