@@ -8,7 +8,7 @@ SOURCES := comity docker/bundle
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock clean
+.PHONY: setup web-tools web-check web-format vendor auditor demo up picture test test-all check docs bench soak chaos model fuzz bundle image generate lock clean
 
 setup: $(STAMP)
 
@@ -25,6 +25,24 @@ auditor:
 	$(PYTHON) -m venv .venv-auditor
 	.venv-auditor/bin/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/auditor.txt -r requirements/build.txt
 	.venv-auditor/bin/pip install --quiet --disable-pip-version-check --no-deps --no-build-isolation .
+
+# The pages' type checker, linter and formatter, and axe. Only checks and tests need Node.
+web-tools: node_modules/.package-lock.json
+
+node_modules/.package-lock.json: package-lock.json
+	npm ci --silent
+
+web-check: web-tools
+	node_modules/.bin/biome ci --error-on-warnings
+	node_modules/.bin/tsc
+	node tests/browser/vendor.mjs --check
+
+web-format: web-tools
+	node_modules/.bin/biome check --write
+
+# Copy the console's libraries, at the versions of package-lock.json, to api/console/vendor.
+vendor: web-tools
+	node tests/browser/vendor.mjs
 
 # Regenerate the screenshot of the console.
 picture: setup
@@ -46,7 +64,7 @@ test: setup
 test-all: test
 	$(BIN)/pytest -q -n 3 --dist worksteal -m 'slow and not soak' $(TESTS)
 
-check: setup
+check: setup web-check
 	$(BIN)/ruff format --no-cache --check .
 	$(BIN)/ruff check --no-cache .
 	$(BIN)/mypy $(SOURCES)

@@ -19,7 +19,9 @@ const spelled = (language, value) => (value instanceof Said ? value.in(language)
 // messages too. `english` overrides the English text where the command line uses a different name.
 export class Said {
   constructor(key, values = {}, english = undefined) {
-    Object.assign(this, { key, values, english });
+    this.key = key;
+    this.values = values;
+    this.english = english;
   }
 
   in = (language) => (language === "en" && this.english !== undefined ? this.english : known(this.key) ? say(language, this.key, this.values) : (this.english ?? this.key));

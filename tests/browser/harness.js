@@ -1,7 +1,10 @@
 // Drives the page as a person does: puts files into it and reads what it shows. Reports to the test's own server.
 const frame = document.getElementById("page");
 const bytes = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
-const pause = () => new Promise((resolve) => { setTimeout(resolve, 20); });
+const pause = () =>
+  new Promise((resolve) => {
+    setTimeout(resolve, 20);
+  });
 
 async function until(holds) {
   while (!holds()) await pause();
@@ -10,7 +13,8 @@ async function until(holds) {
 function drop(files) {
   const { DataTransfer, File, Event } = frame.contentWindow;
   const transfer = new DataTransfer();
-  for (const [name, content] of files) transfer.items.add(new File([content], name, { type: name.endsWith(".png") ? "image/png" : "" }));
+  for (const [name, content] of files)
+    transfer.items.add(new File([content], name, { type: name.endsWith(".png") ? "image/png" : "" }));
   const input = frame.contentDocument.getElementById("files");
   input.files = transfer.files;
   input.dispatchEvent(new Event("change"));
@@ -23,11 +27,18 @@ async function one({ name, policy, file, statement, now }) {
   page.getElementById("trouble").textContent = "";
   page.getElementById("forget").click();
   drop([["kz.policy", bytes(policy)]]);
-  await until(() => page.getElementById("policy").textContent.startsWith("kz.policy") || page.getElementById("trouble").textContent);
-  if (page.getElementById("trouble").textContent) return { holds: false, checks: ["policy"], trouble: page.getElementById("trouble").textContent };
+  await until(
+    () =>
+      page.getElementById("policy").textContent.startsWith("kz.policy") || page.getElementById("trouble").textContent,
+  );
+  if (page.getElementById("trouble").textContent)
+    return { holds: false, checks: ["policy"], trouble: page.getElementById("trouble").textContent };
   drop([[name, bytes(file)], ...(statement === null ? [] : [[name.replace(/\.[^.]*$/, ".cose"), bytes(statement)]])]);
   // What the file is about may be a proof by itself, and have a report of its own.
-  const find = () => [...page.querySelectorAll(".report")].find((each) => each.querySelector(".file").textContent.startsWith(`${name}: `));
+  const find = () =>
+    [...page.querySelectorAll(".report")].find((each) =>
+      each.querySelector(".file").textContent.startsWith(`${name}: `),
+    );
   await until(find);
   const report = find();
   return {
@@ -49,7 +60,11 @@ async function together(files) {
   drop(files);
   await until(() => page.querySelector(".report .checks") || page.getElementById("trouble").textContent);
   const titles = [...page.querySelectorAll(".report h2")].map((each) => each.textContent);
-  return { titles, trouble: page.getElementById("trouble").textContent, policy: page.getElementById("policy").textContent };
+  return {
+    titles,
+    trouble: page.getElementById("trouble").textContent,
+    policy: page.getElementById("policy").textContent,
+  };
 }
 
 // What is said of a file of which there is nothing to report.
@@ -64,7 +79,10 @@ async function refused({ name, file }) {
 async function brought({ name, policy, foreign, file, now }) {
   frame.contentWindow.Date.now = () => now * 1000;
   const page = frame.contentDocument;
-  const [theirs, shown] = [["carrier.policy", bytes(foreign)], [name, bytes(file)]];
+  const [theirs, shown] = [
+    ["carrier.policy", bytes(foreign)],
+    [name, bytes(file)],
+  ];
   page.getElementById("forget").click();
   const first = await together([theirs, shown]);
   drop([["kz.policy", bytes(policy)]]);
@@ -100,7 +118,11 @@ async function remembered() {
   await until(() => frame.contentDocument !== page && frame.contentDocument?.documentElement?.dataset.ready);
   const kept = frame.contentDocument.getElementById("policy").textContent;
   frame.contentDocument.getElementById("forget").click();
-  return { kept, after: frame.contentDocument.getElementById("policy").textContent, stored: frame.contentWindow.localStorage.getItem("comity.policy") };
+  return {
+    kept,
+    after: frame.contentDocument.getElementById("policy").textContent,
+    stored: frame.contentWindow.localStorage.getItem("comity.policy"),
+  };
 }
 
 async function spoken() {

@@ -1,6 +1,7 @@
 // Verifies each case of a JSON file with the page's own modules, under Node: node run.mjs CASES.json
-import { readFile } from "node:fs/promises";
+
 import { webcrypto } from "node:crypto";
+import { readFile } from "node:fs/promises";
 
 globalThis.crypto ??= webcrypto;
 const { verify } = await import("../../api/verify/checks.js");
@@ -9,9 +10,27 @@ const bytes = (text) => (text === null ? null : Uint8Array.from(Buffer.from(text
 const cases = JSON.parse(await readFile(process.argv[2], "utf8"));
 const reports = [];
 for (const { policy, file, statement, now } of cases) {
-  const { holds, checks, kind, summary, notChecked, told } = await verify(bytes(file), { policy: bytes(policy), statement: bytes(statement), now });
-  const spoken = [summary, ...notChecked, ...checks.map(({ detail }) => detail), ...told.map(({ what }) => what)].filter((each) => each.in);
-  const said = Object.fromEntries(Object.keys(LANGUAGES).map((language) => [language, spoken.map((each) => each.in(language))]));
-  reports.push({ said, holds, kind, summary, notChecked, checks: checks.map(({ name, verdict, detail }) => [name, verdict, detail]) });
+  const { holds, checks, kind, summary, notChecked, told } = await verify(bytes(file), {
+    policy: bytes(policy),
+    statement: bytes(statement),
+    now,
+  });
+  const spoken = [
+    summary,
+    ...notChecked,
+    ...checks.map(({ detail }) => detail),
+    ...told.map(({ what }) => what),
+  ].filter((each) => each.in);
+  const said = Object.fromEntries(
+    Object.keys(LANGUAGES).map((language) => [language, spoken.map((each) => each.in(language))]),
+  );
+  reports.push({
+    said,
+    holds,
+    kind,
+    summary,
+    notChecked,
+    checks: checks.map(({ name, verdict, detail }) => [name, verdict, detail]),
+  });
 }
 process.stdout.write(JSON.stringify(reports));

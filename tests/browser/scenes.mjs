@@ -19,31 +19,49 @@ globalThis.fetch = async (url, options) => {
 let isRefused = () => false;
 const request = (work) => {
   const made = {};
-  setTimeout(() => { made.result = work(); made.onsuccess?.(); });
+  setTimeout(() => {
+    made.result = work();
+    made.onsuccess?.();
+  });
   return made;
 };
-globalThis.indexedDB = { open: () => request(() => ({ transaction: (name) => {
-  const transaction = { objectStore: () => {
-    const does = (work, value) => {
-      const made = {};
-      setTimeout(() => {
-        if (isRefused(value)) {
-          transaction.error = new Error("the file cannot be read");
-          return transaction.onabort();
-        }
-        made.result = work(stores[name]);
-        return transaction.oncomplete();
-      });
-      return made;
-    };
-    return { get: (key) => does((all) => structuredClone(all.get(key))), getAll: () => does((all) => [...all.values()]), put: (value, key) => does((all) => void all.set(key, structuredClone(value)), value), delete: (key) => does((all) => void all.delete(key)) };
-  } };
-  return transaction;
-} })) };
+globalThis.indexedDB = {
+  open: () =>
+    request(() => ({
+      transaction: (name) => {
+        const transaction = {
+          objectStore: () => {
+            const does = (work, value) => {
+              const made = {};
+              setTimeout(() => {
+                if (isRefused(value)) {
+                  transaction.error = new Error("the file cannot be read");
+                  return transaction.onabort();
+                }
+                made.result = work(stores[name]);
+                return transaction.oncomplete();
+              });
+              return made;
+            };
+            return {
+              get: (key) => does((all) => structuredClone(all.get(key))),
+              getAll: () => does((all) => [...all.values()]),
+              put: (value, key) => does((all) => void all.set(key, structuredClone(value)), value),
+              delete: (key) => does((all) => void all.delete(key)),
+            };
+          },
+        };
+        return transaction;
+      },
+    })),
+};
 
 const json = (document, status = 200) => new Response(JSON.stringify(document), { status });
 const load = (name) => import(`../../api/console/${name}.js`);
-const moment = () => new Promise((done) => { setTimeout(done, 20); });
+const moment = () =>
+  new Promise((done) => {
+    setTimeout(done, 20);
+  });
 
 const SCENES = {
   // The answer about one movement comes when the page of another is open already.
@@ -57,7 +75,9 @@ const SCENES = {
     };
     const texts = { one: await event("one"), other: await event("other") };
     let goOn;
-    const held = new Promise((done) => { goOn = done; });
+    const held = new Promise((done) => {
+      goOn = done;
+    });
     answers["/v1/events"] = async (query) => {
       if (query.get("subject") === "one") await held;
       return new Response(texts[query.get("subject")]);
@@ -80,7 +100,9 @@ const SCENES = {
     answers["/v1/participants/kz-kgd/new"] = () => json({ record: {} });
     const both = await Promise.all([keyInUse(), keyInUse()]);
     const taken = await takeNextKey();
-    return [...both, taken, await keyInUse()].map((key) => key?.participant ?? null).concat((await keyInUse(taken)) === taken);
+    return [...both, taken, await keyInUse()]
+      .map((key) => key?.participant ?? null)
+      .concat((await keyInUse(taken)) === taken);
   },
 
   // A draft that cannot be kept once, as its photo is gone.
@@ -99,7 +121,8 @@ const SCENES = {
   // A look-up whose first page has only what is others'.
   async search() {
     const { search } = await load("finding");
-    answers["/v1/lookup"] = (query) => json(query.get("cursor") ? { found: [{ subject: "one" }], next: null } : { found: [], next: "more" });
+    answers["/v1/lookup"] = (query) =>
+      json(query.get("cursor") ? { found: [{ subject: "one" }], next: null } : { found: [], next: "more" });
     return (await search.load(["kz/terminal/bakhty"])).found;
   },
 

@@ -41,7 +41,8 @@ const files = {
   "hooks.js": text("preact/hooks/dist/hooks.mjs").replace('from"preact"', 'from"./preact.js"'),
   "hooks.d.ts": 'export * from "preact/hooks";\n',
   "htm.js": text("htm/dist/htm.module.js"),
-  "htm.d.ts": "declare const htm: { bind(h: Function): (strings: TemplateStringsArray, ...values: any[]) => any };\nexport default htm;\n",
+  "htm.d.ts":
+    "declare const htm: { bind(h: Function): (strings: TemplateStringsArray, ...values: any[]) => any };\nexport default htm;\n",
   "leaflet.js": `/* Modified: assigns textContent where the original assigns markup. */\n${leaflet}\nexport default globalThis.leaflet;\n`,
   "leaflet.d.ts": 'import * as L from "leaflet";\nexport default L;\n',
   "leaflet.css": text("leaflet/dist/leaflet.css").replaceAll("\r", ""),
@@ -57,7 +58,8 @@ for (const script of ["latin", "cyrillic", "cyrillic-ext"]) {
 
 if (process.argv.includes("--check")) {
   const present = readdirSync(VENDOR);
-  const matches = (name) => present.includes(name) && name in files && readFileSync(new URL(name, VENDOR)).equals(Buffer.from(files[name]));
+  const matches = (name) =>
+    present.includes(name) && name in files && readFileSync(new URL(name, VENDOR)).equals(Buffer.from(files[name]));
   const wrong = [...new Set([...present, ...Object.keys(files)])].filter((name) => !matches(name));
   if (wrong.length) {
     console.error(`api/console/vendor differs from the pinned packages in ${wrong.join(", ")}: run make vendor`);

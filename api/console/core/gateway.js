@@ -28,7 +28,11 @@ const PROBLEM_TYPE = /^urn:comity:problem:([\w-]+)$/;
 
 /** A failed request. `code` is the gateway's problem code, a contract's outcome, or `away` if nothing answered. */
 export class GatewayError extends Error {
-  /** @param {{ status?: number, problem?: any }} [response] */
+  /**
+   * @param {string} code
+   * @param {string} detail
+   * @param {{ status?: number, problem?: any }} [response]
+   */
   constructor(code, detail, { status = 0, problem = {} } = {}) {
     super(detail || code);
     /** @type {string} */
@@ -49,7 +53,7 @@ export class GatewayError extends Error {
  */
 export const health = new Observable({
   status: JSON.parse(localStorage.getItem(STATUS_STORAGE_KEY) ?? "null"),
-  away: false,
+  away: /** @type {boolean} */ (false),
 });
 
 /** The audience and ledger stored with the user's key, for when no status is known. */

@@ -86,7 +86,10 @@ export async function newPerson(details, lock) {
   return { id: PREFIX + hex(key.kid), ...details, ...scope(), key };
 }
 
-/** The encrypted key whose lock the person must open, if any. A pending key has the same lock as the current one. */
+/**
+ * The encrypted key whose lock the person must open, if any. A pending key has the same lock as the current one.
+ * @param {Person} person
+ */
 export const wrappedKeyOf = ({ key, next }) => key.wrapped ?? next?.wrapped;
 
 /**

@@ -10,7 +10,8 @@ const CONVENTIONS = [
 ];
 
 /** Return the text with a decimal point and no grouping, or null if it does not follow these separators. */
-function readWith(text, [thousands, fraction]) {
+function readWith(text, separators) {
+  const [thousands, fraction] = separators;
   const grouped = `[1-9]\\d{0,2}(?:([ ${thousands}])\\d{3})(?:\\3\\d{3})*`;
   const found = text.match(new RegExp(`^(-?)(\\d+|${grouped})(?:[${fraction}](\\d+))?$`));
   return found && `${found[1]}${found[2].replace(/\D/g, "")}${found[4] ? `.${found[4]}` : ""}`;
@@ -50,6 +51,13 @@ export function normaliseIdentifier(text, pattern) {
   if (!pattern) return typed;
   const bare = typed.normalize("NFKC").replace(/\s/g, "");
   const latin = bare.toUpperCase().replace(/[А-Я]/g, (letter) => LATIN_LOOKALIKES[letter] ?? letter);
-  const spellings = [typed, bare, latin, latin.replace(/^FLEET/, "fleet"), latin.replaceAll("-", ""), bare.toLowerCase()];
+  const spellings = [
+    typed,
+    bare,
+    latin,
+    latin.replace(/^FLEET/, "fleet"),
+    latin.replaceAll("-", ""),
+    bare.toLowerCase(),
+  ];
   return spellings.find((each) => new RegExp(pattern, "u").test(each)) ?? typed;
 }

@@ -10,7 +10,12 @@ function current() {
   const [path, search = ""] = location.hash.split("?");
   const [, name = "", ...params] = path.split("/");
   try {
-    return { name, params: params.map(decodeURIComponent), query: Object.fromEntries(new URLSearchParams(search)), path };
+    return {
+      name,
+      params: params.map(decodeURIComponent),
+      query: Object.fromEntries(new URLSearchParams(search)),
+      path,
+    };
   } catch {
     return { name: "", params: [], query: {}, path }; // a truncated or mistyped address
   }

@@ -35,7 +35,9 @@ async function derive(secret, parameters) {
   return crypto.subtle.deriveKey({ ...parameters, hash: "SHA-256" }, material, CIPHER, false, ["wrapKey", "unwrapKey"]);
 }
 
-const fromPin = (pin, { salt, iterations }) => derive(utf8(pin.normalize("NFKC")), { name: "PBKDF2", salt, iterations });
+/** @type {(pin: string, lock: Lock) => Promise<CryptoKey>} */
+const fromPin = (pin, { salt, iterations }) =>
+  derive(utf8(pin.normalize("NFKC")), { name: "PBKDF2", salt, iterations });
 const fromPrf = (output, { salt }) => derive(output, { name: "HKDF", salt, info: utf8("comity.console.key.v1") });
 
 /** Run a WebAuthn ceremony, and return the credential with the result of its PRF extension. */

@@ -4,7 +4,4 @@ import * as legacy from "../legacy/index.js";
 import * as account from "./account/index.js";
 
 /** @type {{ screens: Record<string, any>, navigation: any[], WORDS: Record<string, string[]> }[]} */
-export const FOLDERS = [
-  legacy,
-  account,
-];
+export const FOLDERS = [legacy, account];

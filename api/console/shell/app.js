@@ -37,7 +37,9 @@ const STALE_AFTER_MS = 10_000;
 
 const SCREENS = new Map(FOLDERS.flatMap(({ screens }) => Object.entries(screens)));
 /** @type {NavigationItem[]} */
-const NAVIGATION = FOLDERS.flatMap(({ navigation }, at) => navigation.filter(({ screen }) => at > 0 || SCREENS.get(screen) === FOLDERS[0].screens[screen])).sort((one, other) => one.order - other.order);
+const NAVIGATION = FOLDERS.flatMap(({ navigation }, at) =>
+  navigation.filter(({ screen }) => at > 0 || SCREENS.get(screen) === FOLDERS[0].screens[screen]),
+).sort((one, other) => one.order - other.order);
 
 function healthState({ status, away }) {
   if (away || !status) return { tone: "danger", text: t("health.away") };
@@ -60,7 +62,8 @@ function Navigation({ items, current }) {
   `;
   const group = (name) => {
     const members = items.filter((item) => item.group === name);
-    const title = name !== "work" && name !== "personal" && html`<span class="nav-title">${t(`nav.group.${name}`)}</span>`;
+    const title =
+      name !== "work" && name !== "personal" && html`<span class="nav-title">${t(`nav.group.${name}`)}</span>`;
     return members.length > 0 && html`<div class="nav-group ${name}">${title}${members.map(link)}</div>`;
   };
   return html`<nav aria-label=${t("menu")}>${GROUPS.map(group)}</nav>`;
@@ -134,7 +137,9 @@ function Workspace({ caller, person, expires_ms }) {
   const { name, params, query, path } = route.value;
   const [isMenuOpen, setMenuOpen] = useState(false);
   const main = useRef(/** @type {HTMLElement | null} */ (null));
-  const items = NAVIGATION.filter(({ screen, shown }) => (person ? (shown?.(caller) ?? true) : screen === PUBLIC_SCREEN));
+  const items = NAVIGATION.filter(({ screen, shown }) =>
+    person ? (shown?.(caller) ?? true) : screen === PUBLIC_SCREEN,
+  );
   const current = SCREENS.has(name) && (name !== "decide" || caller.seesAll) ? name : items[0].screen;
   useLayoutEffect(() => {
     setMenuOpen(false);

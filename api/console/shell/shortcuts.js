@@ -8,7 +8,7 @@ const CYRILLIC = { KeyJ: { о: "j" }, KeyK: { л: "k" }, Slash: { ".": "/", "№
 function step(by) {
   const rows = [...document.querySelectorAll("#page tbody tr, #page .queue-item")];
   const links = rows.map((row) => row.querySelector("a")).filter((link) => link !== null);
-  const at = links.findIndex((link) => link === document.activeElement);
+  const at = links.indexOf(/** @type {HTMLAnchorElement} */ (document.activeElement));
   links[Math.max(0, Math.min(links.length - 1, at + by))]?.focus();
 }
 
@@ -22,7 +22,9 @@ const SHORTCUTS = new Map([
 export function startShortcuts() {
   addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open], .welcome")) return;
-    const field = /** @type {HTMLElement | null} */ (/** @type {Element} */ (event.target).closest("input, textarea, select"));
+    const field = /** @type {HTMLElement | null} */ (
+      /** @type {Element} */ (event.target).closest("input, textarea, select")
+    );
     if (event.key === "Escape") {
       const menu = document.querySelector("details.menu[open]");
       if (menu) menu.removeAttribute("open");

@@ -49,7 +49,8 @@ function Panel({ title, children }) {
 /** One click makes a key without a PIN, which the demonstration's registrar enrols. */
 function Demo({ link: { try: role, as: id, name = "", to = "" }, everybody }) {
   const start = async () => {
-    const isMatch = (person) => person.isDemo && person.role === role && (id ? person.participant === id : person.name === name);
+    const isMatch = (person) =>
+      person.isDemo && person.role === role && (id ? person.participant === id : person.name === name);
     const known = everybody.find((person) => isMatch(person) && person.ledger === health.value.status?.genesis_sha256);
     const participant = id ?? participantId(role, `visitor-${crypto.randomUUID().slice(0, 8)}`);
     if (known) await signIn(known, null);
@@ -211,7 +212,8 @@ function Step() {
   }, [phase, chosen, route.value]);
   useLayoutEffect(() => choose(null), [phase]);
   const link = demoLink();
-  if (!globalThis.crypto?.subtle) return html`<${Panel} title=${t("session.sign_in")}><${Notice} tone="danger">${t("enter.insecure")}<//><//>`;
+  if (!globalThis.crypto?.subtle)
+    return html`<${Panel} title=${t("session.sign_in")}><${Notice} tone="danger">${t("enter.insecure")}<//><//>`;
   if (!everybody) return null;
   if (link) return html`<${Demo} link=${link} everybody=${everybody} />`;
   if (phase === "pending") return html`<${Pending} person=${person} lock=${lock} refusal=${refusal} />`;

@@ -12,7 +12,13 @@ import { h } from "../vendor/preact.js";
 
 /** @typedef {"neutral" | "info" | "success" | "warning" | "danger"} Tone */
 
-const TONE_ICONS = { neutral: "info", info: "info", success: "circle-check", warning: "triangle-alert", danger: "circle-alert" };
+const TONE_ICONS = {
+  neutral: "info",
+  info: "info",
+  success: "circle-check",
+  warning: "triangle-alert",
+  danger: "circle-alert",
+};
 
 /** @param {{ name: string }} props a name from vendor/icons.js */
 export function Icon({ name }) {
@@ -134,8 +140,11 @@ export function Facts({ items, columns }) {
   `;
 }
 
-/** @param {{ label: string, tabs: { label: string, href: string, current?: boolean, count?: any, tone?: Tone }[] }} props */
+/** @typedef {{ label: string, href: string, current?: boolean, count?: any, tone?: Tone }} Tab */
+
+/** @param {{ label: string, tabs: Tab[] }} props */
 export function Tabs({ label, tabs }) {
+  /** @param {Tab} tab */
   const tab = ({ label: text, href: address, current, count, tone }) => html`
     <a href=${address} aria-current=${current ? "true" : undefined}>
       ${text}${count !== undefined && html`<span class=${classes("count", count && tone && `tone-${tone}`)}>${count}</span>`}

@@ -33,7 +33,8 @@ function Frame({ props: { label, hint, optional, hideLabel }, field: { error, co
     ${children}
   `;
   const style = classes("field", error && "invalid");
-  if (!isGroup) return html`<div class=${style}><label class=${titleClass} for=${control.id}>${title}</label>${body}</div>`;
+  if (!isGroup)
+    return html`<div class=${style}><label class=${titleClass} for=${control.id}>${title}</label>${body}</div>`;
   return html`
     <fieldset class=${style} id=${control.id} aria-describedby=${control["aria-describedby"]}>
       <legend class=${titleClass}>${title}</legend>${body}
@@ -76,7 +77,18 @@ export function TextField(props) {
  * language cannot reinterpret it; until then the value is the text. `echo(value)` confirms how it was understood.
  */
 export function NumberField(props) {
-  const { form, name, label, what = label, scale = 1, unit, round, echo, min = 0, max = Number.MAX_SAFE_INTEGER } = props;
+  const {
+    form,
+    name,
+    label,
+    what = label,
+    scale = 1,
+    unit,
+    round,
+    echo,
+    min = 0,
+    max = Number.MAX_SAFE_INTEGER,
+  } = props;
   const [typed, setTyped] = useState({ text: "", value: /** @type {any} */ (undefined), language: "" });
   const parse = (text) => parseNumber(text, { scale, unit, round });
   const field = useField(props, (value) => {
@@ -177,7 +189,9 @@ export const RadioField = (props) =>
 export function CheckboxesField(props) {
   const chosen = props.form.get(props.name) ?? [];
   const choose = (changed, isOn) => {
-    const values = props.options.map(({ value }) => value).filter((each) => (each === changed ? isOn : chosen.includes(each)));
+    const values = props.options
+      .map(({ value }) => value)
+      .filter((each) => (each === changed ? isOn : chosen.includes(each)));
     return values.length ? values : undefined;
   };
   return html`<${Choices} props=${props} type="checkbox" isChosen=${(value) => chosen.includes(value)} choose=${choose} />`;

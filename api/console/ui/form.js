@@ -13,7 +13,8 @@ export class FormError extends Error {
   }
 }
 
-function withValue(container, [step, ...rest], value) {
+function withValue(container, path, value) {
+  const [step, ...rest] = path;
   const copy = Array.isArray(container) ? [...container] : { ...container };
   const inner = container?.[step] ?? (/^\d+$/.test(rest[0]) ? [] : {});
   copy[step] = rest.length ? withValue(inner, rest, value) : value;
@@ -82,17 +83,16 @@ export class FormState {
   }
 
   errorOf(name) {
-    if (this.error?.field === name) return this.error.message;
+    if (this.error && this.error.field === name) return this.error.message;
     return (this.failed.has(name) && this.checks.get(name)?.()) || undefined;
   }
 
   /** Check every field, and return whether all are valid. */
   validate() {
-    const failing = [...this.checks].filter(([, check]) => check()).map(([name]) => document.getElementById(this.idOf(name)) ?? name);
-    const position = (one, other) => (one.compareDocumentPosition?.(other) & Node.DOCUMENT_POSITION_PRECEDING ? 1 : -1);
-    const isShown = failing.every((each) => typeof each !== "string");
-    const nameOf = (each) => (typeof each === "string" ? each : each.id.slice(this.id.length + 1));
-    this.failed = new Set((isShown ? failing.sort(position) : failing).map(nameOf));
+    const ids = [...document.querySelectorAll("form [id]")].map(({ id }) => id);
+    const position = (name) => ids.indexOf(this.idOf(name));
+    const failing = [...this.checks].filter(([, check]) => check()).map(([name]) => name);
+    this.failed = new Set(failing.sort((one, other) => position(one) - position(other)));
     this.fail(null);
     return this.failed.size === 0;
   }
@@ -143,8 +143,10 @@ export function useCheck(form, name, check) {
 
 function ErrorSummary({ form }) {
   const box = useRef(/** @type {HTMLElement | null} */ (null));
-  const errors = [...form.failed].map((name) => [name, form.errorOf(name)]).filter(([, message]) => message);
-  if (form.error) errors.push([form.error.field, form.error.message]);
+  const errors = [...form.failed]
+    .map((name) => ({ name, message: form.errorOf(name) }))
+    .filter(({ message }) => message);
+  if (form.error) errors.push({ name: form.error.field, message: form.error.message });
   useEffect(() => box.current?.focus(), [form.attempts]);
   if (!errors.length) return null;
   const focus = (name) => {
@@ -152,7 +154,7 @@ function ErrorSummary({ form }) {
     control?.closest("details")?.setAttribute("open", "");
     (control?.querySelector("input") ?? control)?.focus();
   };
-  const item = ([name, message]) =>
+  const item = ({ name, message }) =>
     html`<li>${name ? html`<button type="button" onClick=${() => focus(name)}>${message}</button>` : message}</li>`;
   return html`
     <div class="error-summary" role="alert" tabindex="-1" ref=${box}>

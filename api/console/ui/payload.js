@@ -17,7 +17,8 @@ const FREE_TEXT = /^(note|description|text|name|number|id|reference|article|agre
 const LINKED = { ucr: "declaration", declarations: "declaration", mrn: "escort" };
 
 /** A label without its unit, for a value that is shown with one. */
-export const plainLabel = (name, parent) => fieldName(name, parent).replace(/(, |，|（)(kg|кг|千克|minutes|минут\S*|мин|分钟)）?$/, "");
+export const plainLabel = (name, parent) =>
+  fieldName(name, parent).replace(/(, |，|（)(kg|кг|千克|minutes|минут\S*|мин|分钟)）?$/, "");
 
 /** The name of one of a field's values. */
 export function valueName(name, value, parent = "") {

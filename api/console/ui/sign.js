@@ -57,7 +57,9 @@ function refusedField(outcome, detail) {
   const path = outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)?.[1];
   if (!path) return "";
   const steps = path.split(".").map((step) => step.split(/[[\]]/));
-  const names = steps.map(([name, at], depth) => fieldName(name, steps[depth - 1]?.[0]) + (at ? ` ${Number(at) + 1}` : ""));
+  const names = steps.map(
+    ([name, at], depth) => fieldName(name, steps[depth - 1]?.[0]) + (at ? ` ${Number(at) + 1}` : ""),
+  );
   return ` (${names.join(", ")})`;
 }
 

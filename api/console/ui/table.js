@@ -92,7 +92,7 @@ export function Table({ label, rows, rowKey, rowTone, empty, csv, more, plain, p
   const page = Math.min(chosenPage, pages - 1);
 
   const heading = (column, at) => {
-    const isCurrent = order?.column === at;
+    const isCurrent = order !== undefined && order.column === at;
     const direction = isCurrent ? (order.descending ? "descending" : "ascending") : undefined;
     const sort = () => {
       setOrder({ column: at, descending: isCurrent ? !order.descending : Boolean(column.type) });

@@ -4,6 +4,7 @@ import { t } from "../../core/i18n.js";
 import { Card, Facts, html, Page } from "../../ui/index.js";
 
 const TOPICS = ["signing", "desk", "offline", "finding"];
+/** @type {[string[], string][]} */
 const SHORTCUTS = [
   [["j", "k"], "help.move"],
   [["Enter"], "help.open"],

@@ -1,7 +1,7 @@
 // The user's own screens: key and settings, what was signed here, and help.
 
-import { isUnsettled, outbox } from "../../core/outbox.js";
 import { Observable } from "../../core/observable.js";
+import { isUnsettled, outbox } from "../../core/outbox.js";
 import { session } from "../../core/session.js";
 import { Account, Renewal } from "./account.js";
 import { Help } from "./help.js";
