@@ -12,10 +12,12 @@ from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo
 
 from comity.api.bridge import jt808, seals, vda5050
+from comity.api.bridge._datum import GCJ_02, WGS_84, gcj02_to_wgs84
+from comity.api.bridge._mqtt_connection import MQTT_3, MQTT_5
 from comity.api.bridge.config import FleetConfig, LedgerConfig
 from comity.api.bridge.fleet import SEALS, MessageSource, TruckConfig
 from comity.api.bridge.local_map import LocalMap, ReferencePoint, ReferencePointError
-from comity.api.bridge.mqtt import Broker
+from comity.api.bridge.mqtt import Broker, without_share
 from comity.api.bridge.report import Unreadable
 from comity.api.bridge.truck import FleetRules
 from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
@@ -23,13 +25,16 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_participa
 from comity.contracts.queries.route_deviation import positions_of
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.keys.loader import KeyLocation, parse_key_location
-from comity.nodes.config import _read, _Table
+from comity.nodes._device_settings import read_login, read_tls_files
+from comity.nodes.config import _read, _Table, parse_address
 
 MAX_TRUCKS = 5000
 MAX_BATCH_S = 3600
 MAX_METRES = 1e7
 VDA5050, JT808 = "VDA 5050", "JT/T 808"
 DEFAULT_INTERFACE = "uagv"
+# The topics of versions 2.x and 3.0 begin with these names.
+_DEFAULT_INTERFACES = (DEFAULT_INTERFACE, "vda5050")
 REFERENCE_POINTS = 2
 
 
@@ -45,11 +50,14 @@ def load_fleet_config(path: str | Path) -> FleetConfig:
     interface = ""
     maps: dict[str, LocalMap] = {}
     if "vda5050" in table:
-        interface, maps, border_nodes = _vda5050(table.table("vda5050"))
-        sources.append(MessageSource(VDA5050, vda5050.topics(interface), partial(vda5050.read, maps=maps)))
+        interfaces, maps, border_nodes = _vda5050(table.table("vda5050"))
+        interface = without_share(interfaces[0])
+        topics = tuple(topic for each in interfaces for topic in vda5050.topics(each))
+        sources.append(MessageSource(VDA5050, topics, partial(vda5050.read, maps=maps)))
     if "jt808" in table:
         given = table.table("jt808")
-        sources.append(MessageSource(JT808, read_topics(given), jt808.read))
+        datum = given.choice("datum", (WGS_84, GCJ_02, jt808.BY_STATUS)) if "datum" in given else ""
+        sources.append(MessageSource(JT808, read_topics(given), partial(jt808.read, datum=datum)))
         given.end()
     if "seals" in table:
         sources.append(_seals(table.table("seals")))
@@ -57,7 +65,7 @@ def load_fleet_config(path: str | Path) -> FleetConfig:
         raise table.fault("vda5050", "is missing: expected one of vda5050, jt808 and seals")
     rules = _rules(table, border_nodes)
     trucks, keys = _trucks(table, file.parent)
-    limits = {"batch_s": (1, MAX_BATCH_S), "fix_every_ms": (100, 60_000)}
+    limits = {"batch_s": (1, MAX_BATCH_S), "fix_every_ms": (100, 60_000), "silent_s": (1, 86_400)}
     pace = {name: table.number(name, *limit) for name, limit in limits.items() if name in table}
     table.end()
     return FleetConfig(file, ledger, data, broker, tuple(sources), rules, trucks, keys, interface, maps, **pace)
@@ -84,6 +92,8 @@ def read_topics(table: _Table) -> tuple[str, ...]:
     ):
         what = "expected MQTT topics, in which + replaces one whole level and # may only be the last level"
         raise table.fault("topics", f"{what}, got {', '.join(topics) or 'none'}")
+    if any(topic.startswith("$share/") and topic.count("/") < 2 for topic in topics):
+        raise table.fault("topics", "expected a shared subscription as $share/GROUP/TOPIC")
     return topics
 
 
@@ -98,39 +108,27 @@ def read_ledger(table: _Table) -> LedgerConfig:
 
 
 def read_broker(table: _Table) -> Broker:
-    address = table.address("broker")
-    password = ""
-    if "password_file" in table:
-        file = table.file("password_file")
-        try:
-            password = file.read_text(encoding="utf-8").strip()
-        except (OSError, UnicodeError) as error:
-            raise table.fault("password_file", f"{file} cannot be read: {error}") from error
-    certificate = table.file("certificate") if "certificate" in table else None
-    if certificate is not None and "ca_certificate" not in table:
-        raise table.fault("certificate", "requires ca_certificate")
-    broker = Broker(
-        address.host,
-        address.port,
-        table.text("client_id"),
-        table.text("username") if "username" in table else "",
-        password,
-        table.file("ca_certificate") if "ca_certificate" in table else None,
-        certificate,
-        table.file("certificate_key") if "certificate_key" in table else None,
-    )
+    text = table.text("broker")
+    if "@" in text or "://" in text:  # not quoted, because it may contain a password
+        raise table.fault("broker", "expected host:port; a login goes in username and password_file")
+    address = parse_address(text, lambda what: table.fault("broker", what))
+    version = table.choice("version", (MQTT_5, MQTT_3)) if "version" in table else ""
+    client_id = table.text("client_id")
+    broker = Broker(address.host, address.port, client_id, *read_login(table), *read_tls_files(table), version)
     table.end()
     return broker
 
 
-def _vda5050(table: _Table) -> tuple[str, dict[str, LocalMap], tuple[str, ...]]:
-    interface = table.text("interface") if "interface" in table else DEFAULT_INTERFACE
-    if set("+#") & set(interface):
-        raise table.fault("interface", f"expected a name without + and #, got {interface!r}")
+def _vda5050(table: _Table) -> tuple[tuple[str, ...], dict[str, LocalMap], tuple[str, ...]]:
+    interfaces = table.one_or_more_texts("interface") if "interface" in table else _DEFAULT_INTERFACES
+    for interface in interfaces:
+        if set("+#") & set(interface):
+            raise table.fault("interface", f"expected a name without + and #, got {interface!r}")
     maps = {}
     for item in table.tables("maps") if "maps" in table else ():
         name = item.text("id")
-        points = [_reference_point(each) for each in item.tables("points")]
+        datum = item.choice("datum", (WGS_84, GCJ_02)) if "datum" in item else WGS_84
+        points = [_reference_point(each, datum) for each in item.tables("points")]
         if len(points) != REFERENCE_POINTS:
             raise item.fault("points", f"expected {REFERENCE_POINTS} points, got {len(points)}")
         try:
@@ -140,7 +138,7 @@ def _vda5050(table: _Table) -> tuple[str, dict[str, LocalMap], tuple[str, ...]]:
         item.end()
     border_nodes = table.texts("border_nodes") if "border_nodes" in table else ()
     table.end()
-    return interface, maps, border_nodes
+    return interfaces, maps, border_nodes
 
 
 def _seals(table: _Table) -> MessageSource:
@@ -158,11 +156,11 @@ def _seals(table: _Table) -> MessageSource:
     return MessageSource(SEALS, topics, partial(seals.read, fields=fields))
 
 
-def _reference_point(table: _Table) -> ReferencePoint:
+def _reference_point(table: _Table, datum: str) -> ReferencePoint:
     x, y = (table.decimal(name, -MAX_METRES, MAX_METRES) for name in ("x", "y"))
-    point = ReferencePoint(x, y, table.decimal("latitude", -89, 89), table.decimal("longitude", -180, 180))
+    degrees = table.decimal("latitude", -89, 89), table.decimal("longitude", -180, 180)
     table.end()
-    return point
+    return ReferencePoint(x, y, *(gcj02_to_wgs84(*degrees) if datum == GCJ_02 else degrees))
 
 
 def _rules(table: _Table, border_nodes: tuple[str, ...]) -> FleetRules:

@@ -247,6 +247,13 @@ class _Table:
             raise self.fault(key, f"expected a list of strings, got {values!r}")
         return tuple(values)
 
+    def one_or_more_texts(self, key: str) -> tuple[str, ...]:
+        """Read a text or a non-empty list of them, without repetitions."""
+        values = self.texts(key) if isinstance(self._left.get(key), list) else (self.text(key),)
+        if not values:
+            raise self.fault(key, "is empty")
+        return tuple(dict.fromkeys(values))
+
     def address(self, key: str) -> Address:
         return parse_address(self.text(key), lambda what: self.fault(key, what))
 

@@ -6,9 +6,11 @@ the terminal's private key.
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 
+from comity.api.bridge._indicators import DRIVERS
 from comity.api.bridge.barrier import Barrier, HttpBarrier, MqttBarrier, OpcUaBarrier
 from comity.api.bridge.config import FleetConfig, LaneConfig
 from comity.api.bridge.lane import LaneRules
@@ -19,6 +21,7 @@ from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.ledger.errors import Malformed
 from comity.ledger.keys.loader import parse_key_location
+from comity.nodes._device_settings import read_node_id, read_opcua_access
 from comity.nodes.bridge_config import load_fleet_config, read_broker, read_ledger, read_url
 from comity.nodes.config import _read, _Table
 
@@ -101,8 +104,9 @@ def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[R
         if name in readings or "/" in name:
             raise item.fault("name", f"expected a unique name without /, got {name!r}")
         field = item.text("field") if "field" in item else ""
-        country = item.text("country") if "country" in item else ""
-        readings[name] = ReaderConfig(name, item.choice("kind", KINDS), field, country)
+        country, *more = _countries(item) if "country" in item else ("",)
+        silent_s = item.number("silent_s", 1, 86_400) if "silent_s" in item else 0
+        readings[name] = ReaderConfig(name, item.choice("kind", KINDS), field, country, tuple(more), silent_s)
         if "topic" in item:
             topic = item.text("topic")
             if broker is None or topic in topics or set("+#") & set(topic):
@@ -114,14 +118,26 @@ def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[R
     return tuple(readings.values()), topics
 
 
+def _countries(table: _Table) -> list[str]:
+    countries = [each.upper() for each in table.one_or_more_texts("country")]
+    for country in countries:
+        if not re.fullmatch("[A-Z]{2}|FLEET", country):
+            raise table.fault("country", f"expected two letters, such as KZ, or a list of them, got {country!r}")
+    return countries
+
+
 def _barrier(table: _Table, broker: Broker | None) -> Barrier:
     barrier: Barrier
     if "url" in table:
         barrier = HttpBarrier(read_url(table, "url", "http://", "https://"))
     elif "opcua" in table:
-        barrier = OpcUaBarrier(read_url(table, "opcua", OPC_UA), table.text("node"))
+        url, node = read_url(table, "opcua", OPC_UA), read_node_id(table, "node")
+        opened_node = read_node_id(table, "opened_node") if "opened_node" in table else ""
+        barrier = OpcUaBarrier(url, node, read_opcua_access(table), opened_node)
     elif broker is not None:
         barrier = MqttBarrier(broker, table.text("topic"))
+        if set("+#") & set(barrier.topic):
+            raise table.fault("topic", f"expected a topic without + and #, got {barrier.topic!r}")
     else:
         raise table.fault("url", "is missing: expected url, or opcua and node, or topic with an [mqtt] table")
     table.end()
@@ -131,10 +147,13 @@ def _barrier(table: _Table, broker: Broker | None) -> Barrier:
 def _weighbridge(table: _Table) -> OpcUaSource | TcpLineSource:
     source: OpcUaSource | TcpLineSource
     value = table.choice("value", ("Gross", "Net")) if "value" in table else "Gross"
+    steady_s = table.decimal("steady_s", 0.5, 60) if "steady_s" in table else 3.0
     if "lines" in table:
         address = table.address("lines")
-        source = TcpLineSource(address.host, address.port, value)
+        protocol = table.choice("protocol", tuple(DRIVERS)) if "protocol" in table else ""
+        source = TcpLineSource(address.host, address.port, value, protocol, steady_s)
     else:
-        source = OpcUaSource(read_url(table, "opcua", OPC_UA), table.text("node"), value)
+        url, node = read_url(table, "opcua", OPC_UA), read_node_id(table, "node")
+        source = OpcUaSource(url, node, value, read_opcua_access(table), steady_s)
     table.end()
     return source

@@ -69,6 +69,7 @@ SUBJECTS: dict[str, str] = {
     "WCO XML": "api.wco.xml_reader api.wco.units api.wco.schemas",
     "reference table (CSV)": "api.gateway.reference_tables",
     "MQTT message": "api.bridge.report",
+    "camera's post": "api.bridge._cameras.capture",
     "weighbridge": "api.bridge.weighbridge",
     "bridge": "nodes.bridge_config nodes.lane_config api.bridge.recording",
     "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",

@@ -9,16 +9,21 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from comity.api.bridge.presence import Passage
 from comity.api.client.exchange import ClientError, Unreachable
+from comity.api.runtime._redaction import redact
 from comity.ledger.keys.token import KeyUnavailable
+
+if TYPE_CHECKING:
+    from comity.api.bridge.presence import Passage
 
 T = TypeVar("T")
 # A gateway that does not respond in this time counts as unreachable. This also detects a silently dropped connection.
 RESPONSE_TIMEOUT_S: Final = 10.0
 ALERT_INTERVAL_S: Final = 30.0
+# The limits of `api.gateway.routes.gates.Need`.
+_DETAIL_CHARS, _WORD_CHARS, _WORDS = 500, 200, 50
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,6 +36,21 @@ class LaneAlert:
     movement: str
     there: tuple[str, ...]
     missing: tuple[str, ...] = ()
+    # The faulty device, if the alert is not about a vehicle.
+    device: str = ""
+
+    def document(self) -> dict[str, Any]:
+        """Return the body for `PUT /v1/gates/{lane}`, without secrets, and cut to what a gateway accepts."""
+        document = {
+            "since_ms": self.since_ms,
+            "why": self.why,
+            "detail": redact(self.detail)[:_DETAIL_CHARS],
+            "movement": self.movement,
+            "there": [each[:_WORD_CHARS] for each in self.there[:_WORDS]],
+            "missing": [each[:_WORD_CHARS] for each in self.missing[:_WORDS]],
+        }
+        # Gateways of earlier releases refuse the key.
+        return document | {"device": self.device[:_WORD_CHARS]} if self.device else document
 
 
 # The reasons why a lane is blocked. The console has translations for the same keys.
@@ -47,6 +67,14 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     "bad_pass": "the ledger cannot be asked, and the crossing pass does not hold",
     "used_pass": "the ledger cannot be asked, and a vehicle has passed with this crossing pass",
     "no_key": "the token with the key of this lane cannot be reached",
+    "barrier": "the barrier does not open",
+    "finding": "a finding blocks the vehicle until an officer decides",
+}
+# The reasons of an alert about a device.
+DEVICE_REASONS: Final[Mapping[str, str]] = {
+    "device_silent": "the device has stopped reporting",
+    "device_fault": "the device cannot be reached or understood",
+    "session_lost": "the broker has lost the bridge's session, so messages may be missing",
 }
 
 
@@ -76,17 +104,19 @@ class LaneAlerter:
         # The vehicle that the current alert is about, and when the alert was last sent.
         self._alerted_passage: Passage | None = None
         self._alerted_ms = 0
+        self._alerted_why = ""
 
     async def halted(self, passage: Passage, halt: Halt, now_ms: int) -> None:
         # If the clock was set back, the waiting time is unknown: alert too early rather than never.
         if 0 <= now_ms - passage.began_ms < self._patience_ms:
             return
-        if 0 <= now_ms - self._alerted_ms < ALERT_INTERVAL_S * 1000:
+        is_new = not self._alerted_ms or halt.why != self._alerted_why
+        if not is_new and 0 <= now_ms - self._alerted_ms < ALERT_INTERVAL_S * 1000:
             return
-        if not self._alerted_ms:
+        if is_new:
             parts = [HALT_REASONS[halt.why], *filter(None, (halt.detail, "; ".join(halt.missing)))]
             self._log(f"a person is needed: {': '.join(parts)}")
-        self._alerted_passage, self._alerted_ms = passage, now_ms
+        self._alerted_passage, self._alerted_ms, self._alerted_why = passage, now_ms, halt.why
         since_ms = min(passage.began_ms, now_ms)
         there = tuple(passage.seen.there())
         await self.tell("", LaneAlert(since_ms, halt.why, halt.detail, passage.movement, there, halt.missing))

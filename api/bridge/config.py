@@ -45,6 +45,8 @@ class FleetConfig:
     maps: Mapping[str, LocalMap] = field(default_factory=dict)
     batch_s: int = 60
     fix_every_ms: int = 500
+    # A driving truck that sends nothing for this long is reported to the officers.
+    silent_s: int = 600
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,6 +12,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from typing import Final
 
 from paho.mqtt.client import topic_matches_sub
@@ -26,9 +27,18 @@ from comity.api.bridge.inbox import (
     UnsignedEntry,
     digest_of,
 )
-from comity.api.bridge.mqtt import Message
-from comity.api.bridge.report import Report, Unreadable
-from comity.api.bridge.truck import FleetRules, Journey, TruckState, assign, process_report, waits_for_gateway
+from comity.api.bridge.mqtt import Message, without_share
+from comity.api.bridge.report import UNDATED, Report, Unreadable
+from comity.api.bridge.truck import (
+    FleetRules,
+    Journey,
+    TruckState,
+    assign,
+    named_by_gateway,
+    named_by_truck,
+    process_report,
+    waits_for_gateway,
+)
 from comity.api.client.onboard import OnboardDevice
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.telemetry import batch_payload, encode_telemetry
@@ -43,10 +53,14 @@ HELD_BATCH_SIZE: Final = 2_000
 ENDED_RECHECK_MS: Final = 300_000
 # No truck buffers reports this long, so an older timestamp means that its clock was never set.
 UNSET_CLOCK_LAG_MS: Final = 30 * 86_400_000
+# An identical event without a time counts as a repetition for this long, unless the device sent something else since.
+EVENT_REPEAT_MS: Final = 600_000
 # The counter for reports that wait for the gateway.
 HELD: Final = "kept for a movement"
 # The name of the source whose devices are electronic seals.
 SEALS: Final = "navigation seal"
+_CACHED_TOPICS: Final = 32_768
+_LONGEST_BATCH_MS: Final = 86_400_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +101,10 @@ class Fleet:
         told: Callable[[str, ProcessedMessage], None] = lambda truck, taken: None,
     ) -> None:
         self.counts = counts
-        self._sources = tuple(sources)
+        # When each truck's last message arrived.
+        self.heard_ms: dict[str, int] = {}
+        self._filters = [(without_share(topic), source) for source in sources for topic in source.topics]
+        self._source_of = lru_cache(_CACHED_TOPICS)(self._find_source)
         self._rules = rules
         self._inbox = inbox
         self._on_result = told
@@ -173,11 +190,11 @@ class Fleet:
         unusable: list[tuple[str, str]] = []
         for message in messages:
             digest = digest_of(message.topic, message.payload)
-            if digest in digests or self._inbox.known(digest):
+            taken = self._process_message(digest, message, digests, changed, unusable)
+            if not taken:
                 unusable.append(("repeated", ""))
-                continue
-            digests.add(digest)
-            group += self._process_message(digest, message, changed, unusable)
+            digests.update(each.digest for each in taken)
+            group += taken
         self._inbox.keep(group, changed)
         self._states.update(changed)
         self.counts.add("messages", len(messages))
@@ -194,29 +211,70 @@ class Fleet:
             if taken.track or taken.new:
                 self._on_result(taken.truck, taken)
 
+    def _find_source(self, topic: str) -> MessageSource | None:
+        return next((source for each, source in self._filters if topic_matches_sub(each, topic)), None)
+
     def _process_message(
-        self, digest: bytes, message: Message, changed: dict[str, TruckState], unusable: list[tuple[str, str]]
+        self,
+        digest: bytes,
+        message: Message,
+        pending: set[bytes],
+        changed: dict[str, TruckState],
+        unusable: list[tuple[str, str]],
     ) -> list[ProcessedMessage]:
-        """Parse and process one message. The result always has its digest, so that a redelivery is recognised."""
-        source = next((each for each in self._sources if _matches_topic(each, message.topic)), None)
-        try:
-            found = () if source is None else source.read(message.topic, message.payload)
-        except Unreadable as error:
-            unusable.append(("not understood", f"{message.topic[:200]}: {error}"))
-            return [ProcessedMessage(digest)]
-        except Exception as error:  # a parser bug must not affect other messages or end the thread
-            unusable.append(("faults", f"{message.topic[:200]}: {type(error).__name__}: {error}"))
-            return [ProcessedMessage(digest)]
+        """Process one message. Return nothing for a repeated one, and otherwise at least its digest.
+
+        `pending` has the digests of the current batch, which are not in the inbox yet.
+        """
+        is_known = digest in pending or self._inbox.known(digest)
+        source = self._source_of(message.topic)
+        reports = _parse(source, message, [] if is_known else unusable)
         taken = [ProcessedMessage(digest)]
-        reports = found if isinstance(found, tuple) else (found,)
-        for report in reports if message.retained else _correct_times(reports, message.come_ms):
-            truck = self._trucks.get((source.name if source else "", report.device))
-            if truck is None:
-                what = f"no truck is configured for {source.name if source else ''} device {report.device!r}"
-                unusable.append(("of no truck", f"{message.topic[:200]}: {what}"))
-            else:
-                taken.append(self._process_report(digest, truck, report, message.come_ms, changed, unusable))
-        return taken
+        # Equal bytes prove a repetition only if they contain the time. Otherwise the delivery identifies the message.
+        if any(_is_timeless(report, message) for report in reports):
+            delivery, may_be_copy = _delivery_of(message)
+            is_copy = may_be_copy and (delivery in pending or self._inbox.known(delivery))
+            if is_copy or (message.retained and is_known):
+                return []
+            taken.append(ProcessedMessage(delivery))
+        elif is_known:
+            return []
+        if source is None or not reports:
+            return taken
+        truck, reports = self._sender(source, message.topic, reports)
+        if truck is None:
+            what = f"no truck is configured for {source.name} device {reports[0].device!r}"
+            unusable.append(("of no truck", f"{message.topic[:200]}: {what}"))
+            return taken
+        who = truck.participant
+        state = changed.get(who) or self._states.get(who) or TruckState()
+        self.heard_ms[who] = message.come_ms
+        if state.events or len(taken) > 1:
+            state, is_repetition = _track_event(state, f"{source.name} {reports[0].device}", digest, reports, message)
+            if is_repetition:
+                unusable.append(("repeated", ""))
+                return taken
+            changed[who], reports = _date_by_arrival(state, reports, message)
+        return taken + [
+            self._process_report(digest, truck, each, message.come_ms, changed, unusable) for each in reports
+        ]
+
+    def _sender(
+        self, source: MessageSource, topic: str, reports: tuple[Report, ...]
+    ) -> tuple[TruckConfig | None, tuple[Report, ...]]:
+        """Return the truck that sent the reports. If they name no device, a level of the topic may."""
+        if reports[0].device:
+            return self._trucks.get((source.name, reports[0].device)), reports
+        levels = {form for level in topic.split("/") for form in (level, level.lstrip("0"))}
+        devices = [level for level in levels if (source.name, level) in self._trucks]
+        if len(devices) != 1:
+            return None, reports
+        device, seal = devices[0], devices[0] if source.name == SEALS else ""
+        named = tuple(
+            replace(report, device=device, incidents=tuple(replace(each, seal=seal) for each in report.incidents))
+            for report in reports
+        )
+        return self._trucks[source.name, device], named
 
     def _process_report(
         self,
@@ -252,20 +310,83 @@ class Fleet:
             self._unassigned.add(who)
         if report.place is not None and not outcome.track and not over:
             unusable.append(("without a movement", f"{who}: position ignored: the truck is on no movement"))
+        alarms = report.incidents or report.lasting
+        if alarms and not (named_by_truck(before, report) or named_by_gateway(before, min(report.at_ms, come_ms))):
+            unusable.append(("without a movement", f"{who}: {alarms[0].why}: not signed: the truck is on no movement"))
         return ProcessedMessage(digest, who, report, come_ms, outcome.track, outcome.facts)
 
 
-def _correct_times(reports: tuple[Report, ...], come_ms: int) -> tuple[Report, ...]:
-    """Correct timestamps. If the device's clock was never set, date the newest report at the message's arrival."""
-    reports = tuple(replace(each, at_ms=come_ms) if each.by_broker else each for each in reports)
-    behind_ms = come_ms - max((report.at_ms for report in reports), default=come_ms)
-    if behind_ms < UNSET_CLOCK_LAG_MS:
-        return reports
-    return tuple(replace(report, at_ms=report.at_ms + behind_ms) for report in reports)
+def _parse(source: MessageSource | None, message: Message, unusable: list[tuple[str, str]]) -> tuple[Report, ...]:
+    """Return the reports in a message, or none and the reason in `unusable`."""
+    where = message.topic[:200]
+    if source is None:
+        unusable.append(("not understood", f"{where}: no protocol is configured for this topic"))
+        return ()
+    try:
+        found = source.read(message.topic, message.payload)
+    except Unreadable as error:
+        unusable.append(("not understood", f"{where}: {error}"))
+        return ()
+    except Exception as error:  # a parser bug must not affect other messages or end the thread
+        unusable.append(("faults", f"{where}: {type(error).__name__}: {error}"))
+        return ()
+    return found if isinstance(found, tuple) else (found,)
 
 
-def _matches_topic(source: MessageSource, topic: str) -> bool:
-    return any(topic_matches_sub(each, topic) for each in source.topics)
+def _has_unusable_time(report: Report, message: Message) -> bool:
+    # A retained message may really be old.
+    is_too_old = not message.retained and message.come_ms - report.at_ms >= UNSET_CLOCK_LAG_MS
+    return report.at_ms == UNDATED or is_too_old
+
+
+def _is_timeless(report: Report, message: Message) -> bool:
+    """Return whether the same bytes can come again for a new event: a will, an `ONLINE`, or an undated report."""
+    return report.by_broker or _has_unusable_time(report, message) or message.topic.endswith("/connection")
+
+
+def _delivery_of(message: Message) -> tuple[bytes, bool]:
+    """Return a digest that a redelivery shares, and whether the message may be one."""
+    if message.packet_id is None:  # not from a broker
+        return digest_of(f"at {message.come_ms} {message.topic}", message.payload), True
+    return digest_of(f"{message.packet_id} {message.topic}", message.payload), message.redelivered
+
+
+def _track_event(
+    state: TruckState, device: str, digest: bytes, reports: tuple[Report, ...], message: Message
+) -> tuple[TruckState, bool]:
+    """Remember a device's timeless event until its next sign of life. Return whether this message repeats it."""
+    for known, event, come_ms in state.events:
+        is_copy = message.retained or 0 <= message.come_ms - come_ms < EVENT_REPEAT_MS
+        if (known, event) == (device, digest.hex()) and is_copy:
+            return state, True
+    events = tuple(each for each in state.events if each[0] != device)
+    if any(report.incidents and _is_timeless(report, message) for report in reports):
+        events += ((device, digest.hex(), message.come_ms),)
+    return replace(state, events=events), False
+
+
+def _date_by_arrival(
+    state: TruckState, reports: tuple[Report, ...], message: Message
+) -> tuple[TruckState, tuple[Report, ...]]:
+    """Date wills and reports with an unusable time by the message's arrival.
+
+    Each gets a time of its own, because incidents are told apart by their time and a broker delivers in bursts.
+    """
+    now_ms = max(message.come_ms, state.dated_ms + 1)
+    newest_ms = max(report.at_ms for report in reports)
+    dated = []
+    for report in reports:
+        if not _has_unusable_time(report, message):
+            is_fresh_will = report.by_broker and not message.retained
+            dated.append(replace(report, at_ms=now_ms) if is_fresh_will else report)
+        elif report.at_ms != UNDATED and message.come_ms - newest_ms >= UNSET_CLOCK_LAG_MS:
+            # A clock that was never set still gives the intervals between buffered reports.
+            behind_ms = min(newest_ms - report.at_ms, _LONGEST_BATCH_MS)
+            dated.append(replace(report, at_ms=now_ms - behind_ms, by_arrival=True))
+        else:
+            place = report.place if len(reports) == 1 else None
+            dated.append(replace(report, at_ms=now_ms, place=place, by_arrival=True))
+    return replace(state, dated_ms=now_ms), tuple(dated)
 
 
 class InboxSigner:

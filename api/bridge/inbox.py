@@ -150,6 +150,11 @@ class Inbox:
         with self._lock:
             return self._db.execute("SELECT 1 FROM message WHERE digest = ?", (digest,)).fetchone() is not None
 
+    def has_messages(self) -> bool:
+        """Return whether any message was ever stored, which means that the broker had a session for the bridge."""
+        with self._lock:
+            return self._db.execute("SELECT 1 FROM message LIMIT 1").fetchone() is not None
+
     def remembered(self) -> dict[str, TruckState]:
         """Return the stored state of every truck."""
         with self._lock:

@@ -5,7 +5,7 @@ Guarantees:
 - The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
 - If the ledger is unreachable, the vehicle's crossing pass decides. The lane logs the vehicles that it let through,
   signs its readings and sends them later. If the ledger then refuses them, an officer is alerted.
-- If a reading is still missing after `patience_s`, an officer sees the vehicle and all its readings on the console.
+- A vehicle that still waits after `patience_s`, for whatever reason, is on the console with all its readings.
 - After a crash the lane resumes with the same vehicle. After a long outage, the vehicle must be seen again first.
 - While the hardware token with its key is unavailable, the lane opens nothing. It signs as soon as the token is back.
 
@@ -66,6 +66,8 @@ REFUSAL_RETRY_S: Final = 60.0
 SAME_VEHICLE_S: Final = 120.0
 # A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
 SEALS_SETTLE_S: Final = 3.0
+# Signing, finality and the proof may take this long together, however short `patience_s` is.
+_STALLED_S: Final = 30.0
 _UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
 
 
@@ -130,6 +132,9 @@ class Lane:
         # When the ledger's outage began, and when it was last observed (0 after a response).
         self._offline_since_ms = self._last_offline_ms = 0
         self._departed_alerted_ms = 0
+        # The last time that the lane was empty, open, signing, or blocked for a known reason.
+        self._accounted_ms = clock_ms()
+        self._barrier_fault = ""
         self._background: asyncio.Task[None] | None = None
 
     def _load_passage(self) -> Passage | None:
@@ -216,14 +221,26 @@ class Lane:
                 raise
             except Exception as error:  # one unusual vehicle or response must not stop the lane
                 halt = Halt("no_answer", f"{type(error).__name__}: {error}")
-            if halt is not None:
-                await self._alerter.halted(passage, halt, self._clock_ms())
-        elif self._device.waiting:  # statements about vehicles that were let through offline
-            await self._send_backlog()
+            await self._alert_if_waiting(passage, halt)
+        else:
+            self._accounted_ms = self._clock_ms()
+            if self._device.waiting:  # statements about vehicles that were let through offline
+                await self._send_backlog()
         if self._background is None or self._background.done():
             self._background = asyncio.create_task(self._run_background_work())
             await asyncio.sleep(0)
         return POLL_INTERVAL_S if halt is None else QUERY_INTERVAL_S
+
+    async def _alert_if_waiting(self, passage: Passage, halt: Halt | None) -> None:
+        now_ms = self._clock_ms()
+        if halt is not None:
+            self._accounted_ms = now_ms
+            await self._alerter.halted(passage, halt, now_ms)
+            return
+        # Each step may expect progress that does not come: for example, a statement that never becomes final.
+        is_stalled = now_ms - max(self._accounted_ms, passage.began_ms) >= _STALLED_S * 1000
+        if is_stalled and not passage.opened_ms and self._presence.passage is passage:
+            await self._alerter.halted(passage, Halt("no_answer", "the movement's record is not final"), now_ms)
 
     async def _run_background_work(self) -> None:
         """Upload photos and repeat alerts in the background, so that a slow connection delays no vehicle."""
@@ -329,7 +346,7 @@ class Lane:
         if proven.facts["record"] and has_passed_lane(
             self._rules.signs, MovementStatus.of_view(proven.facts["record"])
         ):
-            await self._open(passage)
+            return await self._open(passage)
         return None
 
     def _sign_next(self, passage: Passage, standing: MovementStatus, unsent: ClientError | None) -> Halt | None:
@@ -351,6 +368,7 @@ class Lane:
             self._sign(event, standing.mrn, passage.seen)
         except PayloadError as error:
             return Halt("refused", f"{event}: {error}")
+        self._accounted_ms = self._clock_ms()
         self._changed.set()  # send it at once
         return None
 
@@ -388,22 +406,26 @@ class Lane:
                     return str(record["mrn"])
         return ""
 
-    async def _open(self, passage: Passage) -> None:
+    async def _open(self, passage: Passage) -> Halt | None:
         if self._presence.passage is not passage:
-            return  # the vehicle left during the request
+            return None  # the vehicle left during the request
         self._presence.opening = True
         try:
             await self._barrier.open()
             self._presence.opened(passage, self._clock_ms())
         except BarrierFailed as error:
-            self._log(f"the barrier does not open: {error}")
-            return
+            if str(error) != self._barrier_fault:
+                self._barrier_fault = str(error)
+                self._log(f"the barrier does not open: {error}")
+            return Halt("barrier", str(error))
         finally:
             self._presence.opening = False
         self._save_passage()
         took_s = (passage.opened_ms - passage.began_ms) / 1000
         self._log(f"{passage.seen.vehicle}: opened after {took_s:.1f} s; movement {passage.movement}")
+        self._barrier_fault = ""
         await self._alerter.only_for(None)
+        return None
 
     # ---- offline operation
 
@@ -438,8 +460,7 @@ class Lane:
             if not has_passed:
                 self._sign_offline(passage, standing)
             self._let_through.add(passage, self._clock_ms())
-        await self._open(passage)
-        return None
+        return await self._open(passage)
 
     def _sign_offline(self, passage: Passage, standing: MovementStatus) -> None:
         """Sign the events whose readings are complete. The ledger validates them when it is reachable again."""

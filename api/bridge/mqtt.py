@@ -1,52 +1,61 @@
 """Receives messages from an MQTT broker, and acknowledges each after it is on disk.
 
 If the broker keeps the session, QoS 1 messages published while the bridge was offline arrive later, and unacknowledged
-messages are redelivered. The listener reconnects indefinitely. If messages arrive faster than the disk can write them,
-they wait at the broker.
+messages are redelivered. The listener reconnects indefinitely, and says why it is not connected. If messages arrive
+faster than the disk can write them, they wait at the broker.
 
-Source: MQTT 3.1.1, which every broker supports: 3.1.2.4 (sessions), 4.3.2 (QoS 1), 4.4 (redelivery after reconnecting).
+Sources: MQTT 5.0, sections 3.1.2.4 and 3.1.2.11.2 (sessions), 3.4.2.1 (reasons in PUBACK), 4.4 (redelivery) and 4.8.2
+(shared subscriptions). A broker without version 5 gets MQTT 3.1.1, whose PUBACK does not report a refusal (3.3.5).
 """
 
 from __future__ import annotations
 
 import queue
-import ssl
 import threading
 import time
+from collections import deque
 from collections.abc import Callable, Sequence
-from contextlib import suppress
-from dataclasses import dataclass
-from pathlib import Path
+from contextlib import closing, suppress
 from typing import Any, Final, NamedTuple
 
-from paho.mqtt.client import Client, ConnectFlags, MQTTMessage
-from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
-from paho.mqtt.properties import Properties
-from paho.mqtt.reasoncodes import ReasonCode
+from paho.mqtt.client import Client, MQTTMessage
 
-KEEPALIVE_S: Final = 30
-CONNECT_TIMEOUT_S: Final = 5.0
+from comity.api.bridge._health import DEVICE_FAULT, SESSION_LOST, DeviceHealth
+from comity.api.bridge._mqtt_connection import (
+    CONNECT_TIMEOUT_S,
+    KEEPALIVE_S,
+    Broker,
+    BrokerConnection,
+    BrokerRefused,
+    client_for,
+    connect,
+)
+
+__all__ = [
+    "CONNECT_TIMEOUT_S",
+    "KEEPALIVE_S",
+    "Broker",
+    "BrokerRefused",
+    "Message",
+    "MqttListener",
+    "client_for",
+    "publish_once",
+    "try_broker",
+]
+
 RECONNECT_MAX_S: Final = 30
 WAITING_MESSAGES: Final = 2000
 GROUP_MESSAGES: Final = 500
 # How long to wait for more messages before writing a batch, since each batch costs one sync.
 BATCH_DELAY_S: Final = 0.01
-# The retry delay after a failed write.
+# The delay after a failed write, and before the first attempt to reconnect.
 RETRY_DELAY_S: Final = 1.0
-
-
-@dataclass(frozen=True, slots=True)
-class Broker:
-    """The address and credentials for an MQTT broker. The connection uses TLS if `ca_certificate` is set."""
-
-    host: str
-    port: int
-    client_id: str
-    username: str = ""
-    password: str = ""
-    ca_certificate: Path | None = None
-    certificate: Path | None = None
-    certificate_key: Path | None = None
+# This many lost connections within the window suggest that two clients have one id.
+_TAKEOVER_LOSSES: Final = 3
+_TAKEOVER_WINDOW_S: Final = 60.0
+# How long officers are told of a lost session. It is an event, so nothing else clears it.
+_SESSION_ALERT_S: Final = 3600.0
+_SUBSCRIBE_TIMEOUT_S: Final = 10.0
 
 
 class Message(NamedTuple):
@@ -55,45 +64,24 @@ class Message(NamedTuple):
     come_ms: int
     # Published before the subscription, and stored by the broker for every new subscriber.
     retained: bool = False
+    # The packet identifier (0 with QoS 0) and the DUP flag. A redelivery has the flag, and keeps its identifier.
+    packet_id: int | None = None
+    redelivered: bool = False
 
 
 class _QueuedMessage(NamedTuple):
     message: Message
-    mid: int
     qos: int
-    connection: int
-
-
-class BrokerRefused(Exception):
-    """The broker is unreachable or refused the request. The message gives the cause, but not the broker's address."""
-
-
-def client_for(broker: Broker, *, keep_session: bool, manual_ack: bool = False) -> Client:
-    """Create an unconnected MQTT client. Raises OSError or ssl.SSLError for unusable certificates."""
-    client = Client(
-        CallbackAPIVersion.VERSION2,
-        client_id=broker.client_id if keep_session else "",
-        clean_session=not keep_session,
-        manual_ack=manual_ack,
-    )
-    client.connect_timeout = CONNECT_TIMEOUT_S
-    client.reconnect_delay_set(1, RECONNECT_MAX_S)
-    if broker.username:
-        client.username_pw_set(broker.username, broker.password or None)
-    if broker.ca_certificate is not None:
-        context = ssl.create_default_context(cafile=str(broker.ca_certificate))
-        if broker.certificate is not None:
-            context.load_cert_chain(broker.certificate, broker.certificate_key)
-        client.tls_set_context(context)
-    return client
+    # Packet identifiers belong to a connection, so the client that received a message must acknowledge it.
+    client: Client
 
 
 class MqttListener:
     """Subscribes to MQTT topics, passes batches of messages to `take` in a worker thread, and then acknowledges them.
 
     If `take` raises one of `not_now`, it has stored nothing, and the same batch is retried. `say` logs connection
-    changes. With `keep_session` False the listener uses a clean session, and leaves the bridge's persistent session
-    untouched.
+    changes, and `health` records them for the officers. With `keep_session` False the listener uses a clean session,
+    and leaves the bridge's persistent session untouched. `had_session` says that an earlier run has left a session.
     """
 
     def __init__(
@@ -105,104 +93,149 @@ class MqttListener:
         *,
         keep_session: bool = True,
         not_now: tuple[type[Exception], ...] = (OSError,),
+        health: DeviceHealth | None = None,
+        had_session: bool = False,
     ) -> None:
         self.connected = False
-        self._session_resumed = False
-        self._unreachable = False
+        # The MQTT version of the latest connection.
+        self.version = ""
         self._broker = broker
         self._topics = tuple(topics)
         self._take = take
         self._log = say
+        self._keep_session = keep_session
         self._retry_on = not_now
-        # Numbers the connections. An acknowledgement is valid only on the connection that delivered the message,
-        # because packet identifiers are reused after reconnecting.
-        self._connection = 0
-        self._connection_lock = threading.Lock()
+        self._health = health or DeviceHealth()
+        self._had_session = had_session
+        self._where = f"broker {broker.host}:{broker.port}"
+        self._last_fault = ""
+        self._losses_s: deque[float] = deque(maxlen=_TAKEOVER_LOSSES)
+        self._connection: BrokerConnection | None = None
         self._stopping = threading.Event()
         self._waiting: queue.Queue[_QueuedMessage | None] = queue.Queue(WAITING_MESSAGES)
-        self._client = client_for(broker, keep_session=keep_session, manual_ack=True)
-        self._client.on_connect = self._on_connect
-        self._client.on_connect_fail = self._on_connect_fail
-        self._client.on_disconnect = self._on_disconnect
-        self._client.on_subscribe = self._on_subscribe
-        self._client.on_message = self._on_message
         self._worker = threading.Thread(target=self._work, name="inbox", daemon=True)
+        self._connector = threading.Thread(target=self._stay_connected, name="broker", daemon=True)
 
     def start(self) -> None:
         self._worker.start()
-        self._client.connect_async(self._broker.host, self._broker.port, KEEPALIVE_S)
-        self._client.loop_start()
+        self._connector.start()
 
     def stop(self) -> None:
         """Disconnect and stop the worker. Unacknowledged messages are redelivered on the next connection."""
         self._stopping.set()
-        self._client.disconnect()
-        self._client.loop_stop()
+        if (connection := self._connection) is not None:
+            connection.ended.set()
+        self._connector.join()
         with suppress(queue.Full):
             self._waiting.put_nowait(None)
         self._worker.join()
 
+    def publish(self, topic: str, payload: bytes, *, timeout_s: float) -> None:
+        """Publish as `publish_once` does, but on the listener's connection. Raises BrokerRefused."""
+        connection = self._connection
+        if connection is None:
+            raise BrokerRefused(self._last_fault or "is not connected")
+        connection.publish(topic, payload, timeout_s)
+
+    # ---- in the connecting thread
+
+    def _stay_connected(self) -> None:
+        delay_s = RETRY_DELAY_S
+        while not self._stopping.is_set():
+            try:
+                connection = connect(self._broker, keep_session=self._keep_session, on_message=self._on_message)
+            except BrokerRefused as error:
+                self._report_fault(str(error))
+                self._stopping.wait(delay_s)
+                delay_s = min(RECONNECT_MAX_S, delay_s * 2)
+                continue
+            with closing(connection):
+                self._connection = connection
+                if not self._stopping.is_set():
+                    self._listen(connection)
+                self._connection, self.connected = None, False
+            delay_s = RETRY_DELAY_S
+            if not self._stopping.is_set():
+                self._report_loss(connection)
+                self._stopping.wait(delay_s)
+
+    def _listen(self, connection: BrokerConnection) -> None:
+        """Subscribe, and return when the connection has ended."""
+        if self._keep_session and self._had_session and not connection.session_present:
+            lost = "has lost the bridge's session: messages sent meanwhile are missing; check its session expiry"
+            self._log(f"{self._where} {lost}")
+            self._health.fault("broker session", SESSION_LOST, f"{self._where} {lost}", lasts_s=_SESSION_ALERT_S)
+        self._had_session = True
+        self.connected, self.version = True, connection.version
+
+        subscribed = threading.Event()
+
+        def on_subscribed(refused: list[str]) -> None:
+            if refused:
+                self._report_fault(f"refused the subscription to {', '.join(refused)}", retrying=False)
+            else:
+                subscribed.set()
+            if not self._is_flapping():
+                self._log(f"{self._where}: connected{', session resumed' if connection.session_present else ''}")
+
+        connection.subscribe(self._topics, on_subscribed)
+        while not connection.ended.wait(RETRY_DELAY_S):
+            if subscribed.is_set() and not self._is_flapping():
+                self._last_fault = ""
+                self._health.recovered("broker")
+
+    def _is_flapping(self) -> bool:
+        return len(self._losses_s) == _TAKEOVER_LOSSES and time.monotonic() - self._losses_s[0] < _TAKEOVER_WINDOW_S
+
+    def _report_loss(self, connection: BrokerConnection) -> None:
+        self._losses_s.append(time.monotonic())
+        if connection.taken_over or self._is_flapping():
+            client_id = self._broker.client_id if self._keep_session else self._broker.clean_client_id
+            self._report_fault(f"keeps closing the connection: does another client use the client_id {client_id!r}?")
+        else:
+            self._last_fault = "has closed the connection"
+            self._log(f"{self._where}: connection lost; trying again")
+            self._health.fault("broker", DEVICE_FAULT, f"{self._where}: connection lost")
+
+    def _report_fault(self, fault: str, *, retrying: bool = True) -> None:
+        self._health.fault("broker", DEVICE_FAULT, f"{self._where} {fault}")
+        if fault != self._last_fault:
+            self._last_fault = fault
+            self._log(f"{self._where} {fault}{'; trying again' if retrying else ''}")
+
     # ---- in the network thread
 
-    def _on_connect(
-        self, client: Client, _: Any, flags: ConnectFlags, reason: ReasonCode, properties: Properties | None
-    ) -> None:
-        where = f"broker {self._broker.host}:{self._broker.port}"
-        if reason.is_failure:
-            self._log(f"{where} refused the connection: {reason}")
-            return
-        self._advance_connection_number()
-        self.connected = True
-        self._unreachable = False
-        self._session_resumed = flags.session_present
-        client.subscribe([(topic, 1) for topic in self._topics])
-
-    def _on_subscribe(self, _: Client, __: Any, ___: int, reasons: list[ReasonCode], ____: Any) -> None:
-        where = f"broker {self._broker.host}:{self._broker.port}"
-        for topic, reason in zip(self._topics, reasons, strict=False):
-            if reason.is_failure:
-                self._log(f"{where} refused the subscription to {topic}")
-        self._log(f"{where}: connected{', session resumed' if self._session_resumed else ''}")
-
-    def _advance_connection_number(self) -> None:
-        with self._connection_lock:
-            self._connection += 1
-
-    def _on_connect_fail(self, *_: Any) -> None:
-        if not self._unreachable:
-            self._unreachable = True
-            self._log(f"broker {self._broker.host}:{self._broker.port} cannot be reached; trying again")
-
-    def _on_disconnect(self, *_: Any) -> None:
-        self._advance_connection_number()
-        if self.connected and not self._stopping.is_set():
-            self._log(f"broker {self._broker.host}:{self._broker.port}: connection lost; trying again")
-        self.connected = False
-
-    def _on_message(self, _: Client, __: Any, message: MQTTMessage) -> None:
-        received = Message(message.topic, bytes(message.payload), time.time_ns() // 1_000_000, message.retain)
-        waiting = _QueuedMessage(received, message.mid, message.qos, self._connection)
+    def _on_message(self, client: Client, _: Any, message: MQTTMessage) -> None:
+        come_ms = time.time_ns() // 1_000_000
+        received = Message(message.topic, bytes(message.payload), come_ms, message.retain, message.mid, message.dup)
+        waiting = _QueuedMessage(received, message.qos, client)
         while not self._stopping.is_set():
-            with suppress(queue.Full):
+            try:
                 self._waiting.put(waiting, timeout=RETRY_DELAY_S)
-                return
+            except queue.Full:
+                continue
+            return
 
     # ---- in the worker thread
 
     def _work(self) -> None:
         while not self._stopping.is_set():
             group = self._group()
+            is_retry = False
             while group and not self._stopping.is_set():
                 try:
                     self._take([each.message for each in group])
                 except self._retry_on as error:
                     self._log(f"cannot store messages: {error}; trying again")
+                    self._health.fault("disk", DEVICE_FAULT, f"the bridge cannot store messages: {error}")
+                    is_retry = True
                     self._stopping.wait(RETRY_DELAY_S)
                     continue
-                with self._connection_lock:
-                    for each in group:
-                        if each.qos and each.connection == self._connection:
-                            self._client.ack(each.mid, each.qos)
+                if is_retry:
+                    self._health.recovered("disk")
+                for each in group:
+                    if each.qos and each.client.is_connected():
+                        each.client.ack(each.message.packet_id or 0, each.qos)
                 break
 
     def _group(self) -> list[_QueuedMessage]:
@@ -215,64 +248,35 @@ class MqttListener:
         return group
 
 
+def without_share(topic_filter: str) -> str:
+    """Return the filter that a shared subscription applies to topics. `$queue/` is EMQX's older form."""
+    if topic_filter.startswith("$share/"):
+        return topic_filter.split("/", 2)[-1]
+    return topic_filter.removeprefix("$queue/")
+
+
 def publish_once(broker: Broker, topic: str, payload: bytes, *, timeout_s: float) -> None:
-    """Publish one message, and wait for the broker's acknowledgement. Raises BrokerRefused."""
-    answers: queue.Queue[str] = queue.Queue()
+    """Publish one message, and wait until the broker has accepted it. Raises BrokerRefused.
 
-    def on_connect(client: Client, _: Any, __: Any, reason: ReasonCode, ___: Any) -> None:
-        if reason.is_failure:
-            answers.put(f"refused the connection: {reason}")
-        else:
-            client.publish(topic, payload, qos=1)
-
-    try:
-        client = client_for(broker, keep_session=False)
-        client.on_connect = on_connect
-        client.on_publish = lambda *_: answers.put("")
-        client.connect(broker.host, broker.port, KEEPALIVE_S)
-    except OSError as error:
-        raise BrokerRefused(f"cannot be reached: {error.strerror or error}") from error
-    client.loop_start()
-    try:
-        answer = answers.get(timeout=timeout_s)
-    except queue.Empty:
-        raise BrokerRefused("does not answer as an MQTT broker") from None
-    finally:
-        client.disconnect()
-        client.loop_stop()
-    if answer:
-        raise BrokerRefused(answer)
+    With MQTT 5, a message that the broker denies or that nobody subscribes to counts as refused.
+    """
+    with closing(connect(broker, keep_session=False, timeout_s=timeout_s)) as connection:
+        connection.publish(topic, payload, timeout_s)
 
 
-def try_broker(broker: Broker, topics: Sequence[str], *, timeout_s: float = 10.0) -> None:
-    """Test connecting and subscribing, without touching the bridge's session. Raises BrokerRefused."""
-    answers: queue.Queue[str] = queue.Queue()
-    client = client_for(broker, keep_session=False)
+def try_broker(broker: Broker, topics: Sequence[str], *, timeout_s: float = _SUBSCRIBE_TIMEOUT_S) -> str:
+    """Test connecting and subscribing, without touching the bridge's session. Return the MQTT version in use.
 
-    def on_connect(_: Client, __: Any, ___: Any, reason: ReasonCode, ____: Any) -> None:
-        if reason.is_failure:
-            answers.put(f"refused the connection: {reason}")
-        elif topics:
-            client.subscribe([(topic, 1) for topic in topics])
-        else:
-            answers.put("")
-
-    def on_subscribe(_: Client, __: Any, ___: int, reasons: list[ReasonCode], ____: Any) -> None:
-        refused = [topic for topic, reason in zip(topics, reasons, strict=False) if reason.is_failure]
-        answers.put(f"refused the subscription to {', '.join(refused)}" if refused else "")
-
-    client.on_connect, client.on_subscribe = on_connect, on_subscribe
-    try:
-        if client.connect(broker.host, broker.port, KEEPALIVE_S) != MQTTErrorCode.MQTT_ERR_SUCCESS:
-            raise BrokerRefused("cannot be reached")
-        client.loop_start()
-        answer = answers.get(timeout=timeout_s)
-    except queue.Empty:
-        raise BrokerRefused("does not answer as an MQTT broker") from None
-    except OSError as error:
-        raise BrokerRefused(f"cannot be reached: {error.strerror or error}") from error
-    finally:
-        client.disconnect()
-        client.loop_stop()
-    if answer:
-        raise BrokerRefused(answer)
+    Raises BrokerRefused.
+    """
+    answers: queue.Queue[list[str]] = queue.Queue()
+    with closing(connect(broker, keep_session=False, timeout_s=timeout_s)) as connection:
+        # Joining a shared subscription would take messages away from the running bridge.
+        connection.subscribe([without_share(topic) for topic in topics], answers.put)
+        try:
+            refused = answers.get(timeout=timeout_s)
+        except queue.Empty:
+            raise BrokerRefused("does not answer the subscription") from None
+    if refused:
+        raise BrokerRefused(f"refused the subscription to {', '.join(refused)}")
+    return connection.version

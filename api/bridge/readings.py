@@ -7,13 +7,16 @@ a list are skipped, because a seal reader also picks up the tags on pallets.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from comity.api.attachments.kinds import MAX_PHOTO_BYTES, check_photo
+from comity.api.bridge._cameras import CAMERAS
+from comity.api.bridge._cameras.capture import Capture
+from comity.api.bridge._plates import with_country
 from comity.api.bridge.passage import INTACT, LaneReadings
-from comity.api.bridge.report import Unreadable, parse_json_object
+from comity.api.bridge.report import Salvage, Unreadable, parse_json_object
 from comity.contracts.documents.crossing_pass import parse_pass
 from comity.contracts.documents.pass_code import decode_pass_code
 from comity.contracts.identify import normalise_identifier
@@ -21,7 +24,7 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_container
 from comity.ledger.errors import Malformed
 from comity.ledger.parsing.codes import LOOK_ALIKES
 
-KINDS: Final = ("vehicle", "containers", "seals", "photo", "pass")
+KINDS: Final = ("vehicle", "containers", "seals", "photo", "pass", *CAMERAS)
 # What cameras send when they could not read a plate. Every plate has a digit, but fleet vehicle names need not.
 _NOTHING_READ: Final = ("", "UNKNOWN", "NOPLATE", "NONE", "NULL", "NA")
 SEAL_STATES: Final = (INTACT, "broken", "missing")
@@ -32,13 +35,16 @@ class ReaderConfig:
     """The configuration of one device in a lane, and the kind of value that it reads.
 
     `field` is the path of the value in its JSON, such as "result.0.plate", or "" for the whole message. `country` is
-    the default for plates without one.
+    the default for plates without one, and `more_countries` are chosen by a plate's shape. A device that sends nothing
+    for `silent_s` is reported to the officers, unless that is 0.
     """
 
     name: str
     kind: str
     field: str = ""
     country: str = ""
+    more_countries: tuple[str, ...] = ()
+    silent_s: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,35 +56,57 @@ class DeviceReading:
     crossing_pass: bytes = b""
     remark: str = ""
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether the message only shows that its device works."""
+        return self.seen == LaneReadings() and not self.crossing_pass
+
 
 def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
     """Parse a message from the given device. Raises Unreadable."""
     try:
         match reading.kind:
+            case camera if camera in CAMERAS:
+                return _of_capture(reading, CAMERAS[camera](payload))
             case "photo":
-                if len(payload) > MAX_PHOTO_BYTES:
-                    raise Unreadable(f"photo: expected at most {MAX_PHOTO_BYTES} bytes")
-                check_photo(payload)
-                return DeviceReading(LaneReadings(photo_sha256=hashlib.sha256(payload).digest()), photo=payload)
+                return DeviceReading(LaneReadings(photo_sha256=_photo_sha256(payload)), photo=payload)
             case "pass":
                 crossing_pass = decode_pass_code(payload)
                 parse_pass(crossing_pass)
                 return DeviceReading(LaneReadings(), crossing_pass=crossing_pass)
             case "vehicle":
                 return DeviceReading(
-                    LaneReadings(vehicle=_vehicle(value_at(parse_json_object(payload), reading.field), reading.country))
+                    LaneReadings(vehicle=_vehicle(value_at(parse_json_object(payload), reading.field), reading))
                 )
             case "containers":
                 texts = _texts(value_at(parse_json_object(payload), reading.field))
                 found, remark = _identified(parse_container, texts)
                 return DeviceReading(LaneReadings(containers=tuple(found.values())), remark=remark)
-        states = dict(_seals(value_at(parse_json_object(payload), reading.field)))
-        found, remark = _identified(parse_seal, tuple(states))
-        return DeviceReading(
-            LaneReadings(seals={number: states[text] for text, number in found.items()}), remark=remark
-        )
+        return _seals(value_at(parse_json_object(payload), reading.field))
     except (IdentifierError, Malformed) as error:
         raise Unreadable(f"{reading.name}: {error}") from error
+
+
+def _photo_sha256(photo: bytes) -> bytes:
+    if len(photo) > MAX_PHOTO_BYTES:
+        raise Unreadable(f"photo: expected at most {MAX_PHOTO_BYTES} bytes")
+    try:
+        check_photo(photo)
+    except Malformed as error:
+        raise Unreadable(f"photo: {error}") from error
+    return hashlib.sha256(photo).digest()
+
+
+def _of_capture(reading: ReaderConfig, capture: Capture | None) -> DeviceReading:
+    """Use the plate and the first valid photo of a camera's post, each even if the other is unusable."""
+    if capture is None:
+        return DeviceReading(LaneReadings())
+    parts = Salvage()
+    seen = LaneReadings(vehicle=parts.read(_vehicle, capture.plate, reading) or "")
+    for photo in capture.photos:
+        if (sha256 := parts.read(_photo_sha256, photo)) is not None:
+            return DeviceReading(replace(seen, photo_sha256=sha256), photo, remark=parts.remark)
+    return DeviceReading(seen, remark=parts.remark)
 
 
 def merge_readings(before: LaneReadings, more: LaneReadings) -> LaneReadings:
@@ -105,13 +133,19 @@ def value_at(value: Any, field: str) -> Any:
     return value
 
 
-def _vehicle(value: Any, country: str) -> str:
+def _vehicle(value: Any, reading: ReaderConfig) -> str:
     if not isinstance(value, str):
         raise Unreadable(f"expected a plate, got {type(value).__name__}")
-    text = (value if "/" in value or not country else f"{country}/{value}").strip().translate(LOOK_ALIKES)
+    text = value.strip().translate(LOOK_ALIKES)
+    if "/" not in text:
+        text = with_country(text, (reading.country, *reading.more_countries) if reading.country else ())
     if not text.lower().startswith("fleet/"):
         text = text.replace("-", "").replace(".", "")  # as some countries print them
-    vehicle = normalise_identifier(parse_vehicle, text)
+    try:
+        vehicle = normalise_identifier(parse_vehicle, text)
+    except IdentifierError as error:
+        hint = "" if "/" in text else "; set `country` for plates that have none"
+        raise Unreadable(f"{reading.name}: {error}{hint}") from error
     of, _, plate = vehicle.partition("/")
     if plate.replace("-", "") in _NOTHING_READ or (of != "fleet" and not any(map(str.isdigit, plate))):
         raise Unreadable(f"no plate was read: {value[:40]!r}")
@@ -120,18 +154,29 @@ def _vehicle(value: Any, country: str) -> str:
 
 def _texts(value: Any) -> list[str]:
     values = value if isinstance(value, list) else [value]
-    if not all(isinstance(each, str) for each in values):
+    texts = [each for each in values if isinstance(each, str)]
+    if values and not texts:
         raise Unreadable("expected a string or a list of strings")
-    return values
+    return texts
 
 
-def _seals(value: Any) -> Iterator[tuple[str, str]]:
-    """Yield number and state of each seal, given as {"id": …, "state": …} or as a bare number (intact)."""
-    for each in value if isinstance(value, list) else [value]:
-        number, state = (each.get("id"), each.get("state", INTACT)) if isinstance(each, dict) else (each, INTACT)
-        if not isinstance(number, str) or state not in SEAL_STATES:
-            raise Unreadable(f"expected a seal's number, and one of {', '.join(SEAL_STATES)}")
-        yield number, state
+def _seals(value: Any) -> DeviceReading:
+    """Read a list of seals. An unusable entry is skipped, so that it cannot hide a broken seal beside it."""
+    entries = Salvage()
+    states = dict(filter(None, (entries.read(_seal, each) for each in (value if isinstance(value, list) else [value]))))
+    if entries.faults and not states:
+        raise Unreadable(entries.faults[0])
+    found, remark = _identified(parse_seal, tuple(states))
+    seals = {number: states[text] for text, number in found.items()}
+    return DeviceReading(LaneReadings(seals=seals), remark="; ".join(filter(None, (*entries.faults[:1], remark))))
+
+
+def _seal(entry: Any) -> tuple[str, str]:
+    """Return number and state of a seal, given as {"id": …, "state": …} or as a bare number (intact)."""
+    number, state = (entry.get("id"), entry.get("state", INTACT)) if isinstance(entry, dict) else (entry, INTACT)
+    if not isinstance(number, str) or not isinstance(state, str) or state.lower() not in SEAL_STATES:
+        raise Unreadable(f"expected a seal's number, and one of {', '.join(SEAL_STATES)}")
+    return number, state.lower()
 
 
 def _identified(parse: Callable[[str], object], texts: Sequence[str]) -> tuple[dict[str, str], str]:

@@ -1,6 +1,7 @@
 """The protocol-independent form of a device message, and helpers for parsing one.
 
-The helpers raise only `Unreadable`, with a reason that names the field.
+The helpers raise only `Unreadable`, with a reason that names the field. Parsers call them through `Salvage`, so that an
+unusable field costs only itself.
 """
 
 from __future__ import annotations
@@ -8,14 +9,22 @@ from __future__ import annotations
 import datetime
 import json
 import math
-from dataclasses import asdict, dataclass
-from typing import Any
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import asdict, dataclass, field
+from typing import Any, TypeVar
 
 from comity.contracts.escort.v1_2.payloads import MAX_SPEED_MM_S, MAX_TIME_MS
 from comity.contracts.kernel.identifiers import MAX_LATITUDE_UDEG, MAX_LONGITUDE_UDEG
 
 MAX_MESSAGE_BYTES = 1024 * 1024
 MAX_NAME_CHARS = 200
+# The `at_ms` of a report without a usable time. `api.bridge.fleet` dates it by its arrival.
+UNDATED = 0
+# A Unix time below this is in seconds: as milliseconds it would be in 1973.
+_SECONDS_BELOW = 1e11
+
+_T = TypeVar("_T")
 
 
 class Unreadable(Exception):
@@ -39,7 +48,10 @@ class Incident:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """A parsed device message. `device` is the sender's id in its protocol. Absent values are None or empty."""
+    """A parsed device message. `device` is the sender's id in its protocol.
+
+    Absent values are None or empty. Without `device`, the message's topic must identify the sender.
+    """
 
     device: str
     at_ms: int
@@ -56,6 +68,12 @@ class Report:
     by_broker: bool = False
     # Describes a part of the message that was unusable.
     remark: str = ""
+    # The sequence number of `reached` in its order, which tells visits to one node apart.
+    visit: int = field(default=0, compare=False)
+    # True if `at_ms` is the time of arrival, because the device's own time was unusable.
+    by_arrival: bool = False
+    # How far `place` may be off, because its datum is in doubt.
+    doubt_m: int = 0
 
     def encode(self) -> str:
         """Encode the report as JSON, for storage until its movement is known."""
@@ -68,6 +86,41 @@ class Report:
         for name in ("incidents", "lasting"):
             parts[name] = None if parts[name] is None else tuple(Incident(**each) for each in parts[name])
         return cls(**{**parts, "place": None if parts["place"] is None else Place(**parts["place"])})
+
+
+class Salvage:
+    """Reads the fields of one message independently, and collects the reasons why some were unusable."""
+
+    __slots__ = ("faults",)
+
+    def __init__(self) -> None:
+        self.faults: list[str] = []
+
+    def read(self, parse: Callable[..., _T | None], *arguments: Any) -> _T | None:
+        """Return the result of `parse`, or None if it raises Unreadable."""
+        try:
+            return parse(*arguments)
+        except Unreadable as error:
+            self.faults.append(str(error))
+            return None
+
+    @property
+    def remark(self) -> str:
+        return "; ".join(self.faults)
+
+
+def parse_lenient_json(payload: bytes) -> dict[str, Any]:
+    """Parse a message as a JSON object, even if a text in it is in a national encoding. That text is garbled."""
+    try:
+        return parse_json_object(payload)
+    except Unreadable as error:
+        if not isinstance(error.__cause__, UnicodeDecodeError):
+            raise
+    # In GBK the second byte of a character may be a backslash, so the text cannot be read byte by byte.
+    for encoding in ("gb18030", "latin-1"):
+        with suppress(UnicodeDecodeError, Unreadable):
+            return parse_json_object(payload.decode(encoding).encode())
+    raise Unreadable("is not valid JSON")
 
 
 def parse_json_object(payload: bytes) -> dict[str, Any]:
@@ -93,8 +146,10 @@ def _json_error_reason(payload: bytes) -> str:
 
 
 def text_in(message: dict[str, Any], name: str) -> str:
-    """Return a string field, or "" if it is absent."""
-    value = message.get(name, "")
+    """Return a string field, or "" if it is absent or null."""
+    value = message.get(name)
+    if value is None:
+        return ""
     if not isinstance(value, str) or len(value) > MAX_NAME_CHARS:
         raise Unreadable(f"{name}: expected a text of at most {MAX_NAME_CHARS} characters")
     return value
@@ -113,7 +168,12 @@ def number_in(message: dict[str, Any], name: str) -> float:
 
 
 def parse_time_ms(text: object, zone: datetime.tzinfo = datetime.UTC) -> int:
-    """Parse an ISO 8601 time to Unix milliseconds. `zone` is the protocol's default time zone."""
+    """Parse an ISO 8601 time, or a Unix time in seconds or milliseconds. `zone` is the protocol's default zone."""
+    if isinstance(text, str):
+        if len(text) in (10, 13) and text.isascii() and text.isdigit():
+            return _unix_time_ms(int(text))
+    elif isinstance(text, int | float) and not isinstance(text, bool):
+        return _unix_time_ms(text)
     if not isinstance(text, str) or len(text) > MAX_NAME_CHARS:
         raise Unreadable("timestamp: expected a time such as 2026-12-19T21:04:05.123Z")
     try:
@@ -126,6 +186,13 @@ def parse_time_ms(text: object, zone: datetime.tzinfo = datetime.UTC) -> int:
     if not 0 < at_ms <= MAX_TIME_MS:
         raise Unreadable(f"timestamp: expected a time after 1970, got {text[:40]!r}")
     return at_ms
+
+
+def _unix_time_ms(number: float) -> int:
+    at_ms = number * 1000 if number < _SECONDS_BELOW else number
+    if not 1 <= at_ms <= MAX_TIME_MS:
+        raise Unreadable("timestamp: expected a time after 1970, in seconds or milliseconds")
+    return round(at_ms)
 
 
 def place_of(latitude: float, longitude: float) -> Place:

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from comity.api.bridge.readings import value_at
-from comity.api.bridge.report import Incident, Report, Unreadable, parse_json_object, parse_time_ms
+from comity.api.bridge.report import UNDATED, Incident, Report, Salvage, Unreadable, parse_lenient_json, parse_time_ms
 
 CODES: Final = ("01", "02", "03", "04", "05", "06", "07")
 
@@ -28,16 +28,20 @@ class SealFieldPaths:
 
 
 def read(_: str, payload: bytes, fields: SealFieldPaths) -> Report:
-    """Parse a seal's message. Codes other than 01 to 07 produce no incident. Raises Unreadable."""
-    message = parse_json_object(payload)
-    device = _text(value_at(message, fields.device), fields.device)
-    code = _text(value_at(message, fields.code), fields.code).zfill(2)
-    at_ms = parse_time_ms(value_at(message, fields.time), fields.zone)
-    incidents = (Incident(code, f"seal {device} reports event {code}", device),) if code in CODES else ()
-    return Report(device, at_ms, incidents=incidents)
+    """Parse a seal's message. Codes other than 01 to 07 produce no incident. Raises Unreadable without a code."""
+    message = parse_lenient_json(payload)
+    code = _text(value_at(message, fields.code), fields.code).strip().zfill(2)
+    parts = Salvage()
+    device = parts.read(lambda: _text(value_at(message, fields.device), fields.device)) or ""
+    at_ms = parts.read(lambda: parse_time_ms(value_at(message, fields.time), fields.zone)) or UNDATED
+    why = f"seal {device} reports event {code}" if device else f"a seal reports event {code}"
+    incidents = (Incident(code, why, device),) if code in CODES else ()
+    return Report(device, at_ms, incidents=incidents, remark=parts.remark)
 
 
 def _text(value: Any, name: str) -> str:
+    if isinstance(value, float) and value.is_integer():
+        value = int(value)
     if isinstance(value, bool) or not isinstance(value, int | str) or not str(value):
         raise Unreadable(f"{name}: expected a text or a number")
     return str(value)

@@ -35,6 +35,7 @@ ASSIGNMENT_VALID_MS = 120_000
 CLOCK_LAG_MS = 3_600_000
 # The number of earlier journeys kept for assigning late reports.
 EARLIER_JOURNEYS = 8
+DATED_BY_ARRIVAL = "dated by arrival: the device's time was unusable"
 
 _find_mrns = re.compile(r"(?<![A-Z0-9])[0-9]{2}[A-Z]{2}[A-Z0-9]{13}[0-9](?![A-Z0-9])").findall
 
@@ -77,6 +78,12 @@ class TruckState:
     outside: ConditionIntervals = ()
     # The movement whose journey has ended. A vehicle keeps naming its last order until it gets another.
     over: str = ""
+    # The latest visits to a border node, as order id, sequence number and the movement that the truck was then on.
+    crossings: tuple[tuple[str, int, str], ...] = ()
+    # For each device whose last message was an event without a time of its own: device, digest and arrival time.
+    events: tuple[tuple[str, str, int], ...] = ()
+    # The last time given to a report that was dated by arrival.
+    dated_ms: int = 0
 
     def encode(self) -> str:
         return json.dumps({name: getattr(self, name) for name in self.__slots__})
@@ -86,7 +93,8 @@ class TruckState:
         """Parse the output of `encode`."""
         parts = json.loads(text)
         stretches = {name: tuple(ConditionInterval(*each) for each in parts[name]) for name in ("alarms", "outside")}
-        return cls(**{**parts, **stretches, "earlier": tuple(Journey(*each) for each in parts["earlier"])})
+        rows = {name: tuple(map(tuple, parts.get(name, ()))) for name in ("crossings", "events")}
+        return cls(**{**parts, **stretches, **rows, "earlier": tuple(Journey(*each) for each in parts["earlier"])})
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,7 +148,9 @@ def named_by_gateway(before: TruckState, seen_ms: int) -> str:
 
 def waits_for_gateway(before: TruckState, report: Report, come_ms: int) -> bool:
     """Return whether the gateway must be queried before the report can be assigned to a movement."""
-    if named_by_truck(before, report) or (report.place is None and not report.incidents and report.lasting is None):
+    if named_by_truck(before, report):
+        return False
+    if report.place is None and not report.incidents and report.lasting is None and not report.reached:
         return False
     found = named_by_gateway(before, min(report.at_ms, come_ms))
     return come_ms > before.asked_ms + (ASSIGNMENT_VALID_MS if found else 0)
@@ -184,6 +194,9 @@ def process_report(
         now = replace(now, movement=named, newest_ms=seen_ms, come_ms=come_ms)
     if not movement or (report.order and movement == before.over):
         return ReportResult(now)
+    is_at_border = False
+    if report.reached in rules.border_nodes:
+        now, is_at_border = _visit_border(now, report, movement)
     incidents = report.incidents
     if report.lasting is not None:
         incidents = (*incidents, *_new_alarms(before.alarms, seen_ms, report.lasting))
@@ -191,13 +204,13 @@ def process_report(
             now, alarms=insert_report(now.alarms, seen_ms, " ".join(sorted({each.code for each in report.lasting})))
         )
     facts = [_incident(movement, each, report, seen_ms, (seals or {}).get(each.seal, "")) for each in incidents]
-    if report.reached in rules.border_nodes:
+    if is_at_border:
         why = f"it has reached {report.reached}"
         payload = _with_fix({}, report, seen_ms)
         facts.append(PendingStatement("escort.reach_border", movement, payload, f"{movement}/reach_border", why))
     if report.place is not None and rules.route:
         place = (report.place.latitude_udeg, report.place.longitude_udeg)
-        is_outside = distance_m(place, rules.route) > rules.corridor_m
+        is_outside = distance_m(place, rules.route) > rules.corridor_m + report.doubt_m
         outside = insert_report(now.outside, seen_ms, movement if is_outside else "")
         outside, left = mark_lasting_condition(outside, rules.outside_s * 1000, SILENCE_MS)
         now = replace(now, outside=outside)
@@ -208,6 +221,21 @@ def process_report(
             fix = _with_fix(payload, report, seen_ms) if is_outside else payload
             facts.append(PendingStatement("escort.incident", left.said, fix, name, why))
     return ReportResult(now, movement if report.place is not None else "", tuple(facts))
+
+
+def _visit_border(state: TruckState, report: Report, movement: str) -> tuple[TruckState, bool]:
+    """Record a visit to a border node, and return whether it belongs to `movement`.
+
+    A vehicle repeats its last order and node until it gets another order. If the order names no movement, the gateway
+    may have put the truck on the next one meanwhile.
+    """
+    if not report.order:
+        return state, not state.movement  # a truck that names its movements has lost its order
+    for order, visit, first_movement in state.crossings:
+        if (order, visit) == (report.order, report.visit):
+            return state, first_movement == movement
+    crossings = (*state.crossings, (report.order, report.visit, movement))
+    return replace(state, crossings=crossings[-EARLIER_JOURNEYS:]), True
 
 
 def _new_alarms(alarms: ConditionIntervals, seen_ms: int, lasting: tuple[Incident, ...]) -> list[Incident]:
@@ -226,7 +254,11 @@ def _new_alarms(alarms: ConditionIntervals, seen_ms: int, lasting: tuple[Inciden
 def _incident(movement: str, incident: Incident, report: Report, seen_ms: int, seal: str) -> PendingStatement:
     payload = {"code": incident.code} | ({"seal": seal} if seal else {})
     name = f"{movement}/{incident.code}/{incident.seal}/{report.at_ms}"
-    return PendingStatement("escort.incident", movement, _with_fix(payload, report, seen_ms), name, incident.why)
+    why = incident.why
+    if report.by_arrival:
+        payload["note"] = DATED_BY_ARRIVAL
+        why = f"{why} ({DATED_BY_ARRIVAL})"
+    return PendingStatement("escort.incident", movement, _with_fix(payload, report, seen_ms), name, why)
 
 
 def _with_fix(payload: dict[str, Any], report: Report, seen_ms: int) -> dict[str, Any]:

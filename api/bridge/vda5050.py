@@ -4,7 +4,8 @@ Source: the JSON Schemas `state`, `visualization` and `connection`, and the chap
 github.com/VDA5050/VDA5050. What 3.0 calls `mobileRobotPosition` with `localized`, 2.x calls `agvPosition` with
 `positionInitialized`; and CONNECTION_BROKEN was CONNECTIONBROKEN.
 
-Times without a time zone are read as UTC. Fields that the bridge does not need are ignored.
+Times without a time zone are read as UTC. Fields that the bridge does not need are ignored, null counts as absent, and
+an unusable field is left out with a remark.
 """
 
 from __future__ import annotations
@@ -15,12 +16,15 @@ from typing import Any
 
 from comity.api.bridge.local_map import LocalMap
 from comity.api.bridge.report import (
+    MAX_NAME_CHARS,
+    UNDATED,
     Incident,
     Place,
     Report,
+    Salvage,
     Unreadable,
     number_in,
-    parse_json_object,
+    parse_lenient_json,
     parse_time_ms,
     speed_of,
     text_in,
@@ -46,30 +50,44 @@ def read(topic: str, payload: bytes, maps: Mapping[str, LocalMap]) -> Report:
     levels = topic.rsplit("/", _LEVELS - 1)
     if len(levels) != _LEVELS or levels[-1] not in TOPICS:
         raise Unreadable("expected a topic such as uagv/v2/MANUFACTURER/SERIAL/state")
-    message = parse_json_object(payload)
+    message = parse_lenient_json(payload)
     device = f"{levels[2]}/{levels[3]}"
-    at_ms = parse_time_ms(message.get("timestamp"))
+    fields = Salvage()
+    timestamp = message.get("timestamp")  # optional in `visualization`
+    at_ms = UNDATED if timestamp is None else fields.read(parse_time_ms, timestamp) or UNDATED
     if levels[-1] == "connection":
         lost = _lost(message)
-        return Report(device, at_ms, incidents=lost, by_broker=bool(lost))
-    place, remark = _place(message, maps)
-    speed = _speed(message) if place is not None else None
-    return Report(device, at_ms, place, speed, text_in(message, "orderId"), _reached(message), remark=remark)
+        return Report(device, at_ms, incidents=lost, by_broker=bool(lost), remark=fields.remark)
+    place = fields.read(_place, message, maps)
+    speed = None if place is None else fields.read(_speed, message)
+    order = fields.read(text_in, message, "orderId") or ""
+    node, visit = fields.read(_reached, message) or ("", 0)
+    return Report(device, at_ms, place, speed, order, node, remark=fields.remark, visit=visit)
 
 
-def _reached(message: dict[str, Any]) -> str:
-    """Return the last node reached on the current order, or "".
+def _reached(message: dict[str, Any]) -> tuple[str, int] | None:
+    """Return the last node reached on the current order, with its sequence number.
 
-    A vehicle keeps naming the last node of its previous order. An order begins at node 0, where the vehicle already is,
-    and the nodes still ahead are in `nodeStates`.
+    A vehicle keeps naming the last node of its previous order until it reaches one of the new order. The numbers tell
+    the two apart: a node of the current order has a lower one than all nodes still ahead, in `nodeStates`. Node 0 is
+    where the order begins, so it does not count as reached.
     """
     node = text_in(message, "lastNodeId")
-    if not node or not number_in(message, "lastNodeSequenceId"):
-        return ""
-    ahead = message.get("nodeStates", [])
+    if not node or not (visit := number_in(message, "lastNodeSequenceId")) > 0:
+        return None
+    if not isinstance(order := message.get("orderId"), str) or len(order) > MAX_NAME_CHARS:
+        raise Unreadable("lastNodeId: ignored, because without orderId it may belong to an earlier order")
+    ahead = message.get("nodeStates")
+    if ahead is None:
+        return node, int(visit)
     if not isinstance(ahead, list):
         raise Unreadable("nodeStates: expected a list")
-    return "" if any(isinstance(each, dict) and each.get("nodeId") == node for each in ahead) else node
+    numbers = [each.get("sequenceId") for each in ahead if isinstance(each, dict)]
+    usable = [number for number in numbers if isinstance(number, int | float) and not isinstance(number, bool)]
+    # The nodes ahead are numbered consecutively, so the others decide if one number is unusable.
+    if ahead and (not usable or len(usable) < len(ahead) - 1):
+        raise Unreadable("nodeStates: expected a sequenceId in each node")
+    return (node, int(visit)) if all(visit < number for number in usable) else None
 
 
 def _lost(message: dict[str, Any]) -> tuple[Incident, ...]:
@@ -79,25 +97,26 @@ def _lost(message: dict[str, Any]) -> tuple[Incident, ...]:
     return (Incident(MISSED, "the vehicle's connection broke"),) if state in _BROKEN else ()
 
 
-def _place(message: dict[str, Any], maps: Mapping[str, LocalMap]) -> tuple[Place | None, str]:
-    """Return the vehicle's position (None if absent or unknown), and a remark if its map is not configured."""
+def _place(message: dict[str, Any], maps: Mapping[str, LocalMap]) -> Place | None:
+    """Return the vehicle's position, or None if the message has none or the vehicle does not know it."""
     for name, known in _POSITIONS:
-        if name not in message:
+        position = message.get(name)
+        if position is None:
             continue
-        position = message[name]
         if not isinstance(position, dict):
             raise Unreadable(f"{name}: expected a JSON object")
-        if not position.get(known, True):
-            return None, ""
+        if position.get(known) not in (True, None):
+            return None
         map_id = text_in(position, "mapId")
         if map_id not in maps:
-            return None, f"mapId: {map_id!r} has no reference points in the bridge's configuration"
-        return maps[map_id].place(number_in(position, "x"), number_in(position, "y")), ""
-    return None, ""
+            raise Unreadable(f"mapId: {map_id!r} has no reference points in the bridge's configuration")
+        return maps[map_id].place(number_in(position, "x"), number_in(position, "y"))
+    return None
 
 
 def _speed(message: dict[str, Any]) -> int | None:
     velocity = message.get("velocity")
-    if not isinstance(velocity, dict) or "vx" not in velocity:
+    if not isinstance(velocity, dict) or velocity.get("vx") is None:
         return None
-    return speed_of(math.hypot(number_in(velocity, "vx"), number_in(velocity, "vy") if "vy" in velocity else 0.0))
+    sideways = 0.0 if velocity.get("vy") is None else number_in(velocity, "vy")
+    return speed_of(math.hypot(number_in(velocity, "vx"), sideways))

@@ -33,11 +33,16 @@ def commit_of(name: str) -> str:
     return found.stdout.strip()
 
 
-def measure(commit: str, stages: Sequence[str], options: Sequence[str], directory: Path) -> dict[str, Any]:
-    """The report of that commit, of those stages that it has. Raises NoBaseline."""
+def check_out(commit: str, directory: Path) -> None:
+    """Unpack the files of a commit."""
     archive = subprocess.run(["git", "archive", commit], cwd=REPOSITORY, capture_output=True, check=True)
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
         take_out(tar, directory)
+
+
+def measure(commit: str, stages: Sequence[str], options: Sequence[str], directory: Path) -> dict[str, Any]:
+    """The report of that commit, of those stages that it has. Raises NoBaseline."""
+    check_out(commit, directory)
     command = [sys.executable, "-m", "tests.benchmarks"]
     # Before the installed package, in every process that it starts.
     environment: Mapping[str, str] = {**os.environ, "PYTHONPATH": str(directory)}

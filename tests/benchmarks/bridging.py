@@ -2,19 +2,20 @@
 
 Real processes on loopback: mosquitto, `comity bridge fleet`, and trucks that publish VDA 5050 states with QoS 1. A stub
 gateway reports everything as final at once, so only the bridge is measured: its CPU time, and its memory, sampled every
-second.
+second. With `--against COMMIT`, that commit's bridge runs beside it on the same messages.
 """
 
 from __future__ import annotations
 
 import argparse
 import json
+import os
 import subprocess
 import sys
 import tempfile
 import threading
 import time
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from hashlib import sha256
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -29,7 +30,8 @@ from comity.contracts.telemetry import parse_telemetry
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement
 from tests.api.bridge.fleets import Mosquitto
-from tests.benchmarks.machine import describe_commit, describe_machine
+from tests.benchmarks.baseline import check_out, commit_of
+from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
 from tests.benchmarks.signatures import measure_signatures
 from tests.contracts.corridor import make_mrn
 
@@ -60,14 +62,14 @@ class Gateway(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         statement = parse_statement(self._body())
         with Gateway.lock:
-            Gateway.statements += 1
+            type(self).statements += 1
         receipt = {"state": "final", "index": 1, "height": 1, "block_time_ms": 1, "duplicate": False}
         self._answer({"id": statement.id_hex, **receipt})
 
     def do_PUT(self) -> None:
         data = self._body()
         with Gateway.lock:
-            Gateway.fixes += len(parse_telemetry(data))
+            type(self).fixes += len(parse_telemetry(data))
         self._answer({"sha256": sha256(data).hexdigest(), "new": True})
 
     def log_message(self, *_: object) -> None:
@@ -87,7 +89,7 @@ def write_file(folder: Path, trucks: int, gateway: str, broker: str, batch_s: in
     file = folder / "fleet.toml"
     file.write_text(
         f'gateway = "{gateway}"\nauthority = "kz-kgd"\nlog = "comity.example/x"\ndata = "bridge"\nbatch_s = {batch_s}\n'
-        f'[mqtt]\nbroker = "{broker}"\nclient_id = "bench"\n'
+        f'[mqtt]\nbroker = "{broker}"\nclient_id = "{folder.name}"\n'
         '[corridor]\nroute = ["KZ/BAKHTY@46660000,82750000", "CN/BAKETU@46660000,83800000"]\ncorridor_m = 200\n'
         '[vda5050]\n[[vda5050.maps]]\nid = "road"\npoints = [\n'
         "{ x = 0, y = 0, latitude = 46.66, longitude = 82.75 },\n"
@@ -145,41 +147,57 @@ class Watched:
         self._ended.set()
 
 
-def measure(trucks: int, seconds: int, batch_s: int, folder: Path) -> dict[str, Any]:
-    broker = Mosquitto(folder)
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Gateway)
+def start_bridge(
+    stack: ExitStack, source: Path, folder: Path, trucks: int, port: int, batch_s: int
+) -> tuple[Watched, type[Gateway]]:
+    """Start the bridge of a source tree, with a gateway of its own."""
+    folder.mkdir()
+    gateway = type("OwnGateway", (Gateway,), {})
+    server = ThreadingHTTPServer(("127.0.0.1", 0), gateway)
     server.daemon_threads = True
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    url = f"http://127.0.0.1:{server.server_address[1]}"
-    file = write_file(folder, trucks, url, f"127.0.0.1:{broker.port}", batch_s)
+    stack.callback(server.shutdown)
+    file = write_file(folder, trucks, f"http://127.0.0.1:{server.server_address[1]}", f"127.0.0.1:{port}", batch_s)
     said = folder / "said"
     with said.open("wb") as out:
         command = [sys.executable, "-m", "comity.nodes.cli", "bridge", "fleet", str(file)]
-        bridge = subprocess.Popen(command, stdout=out, stderr=out)
-    try:
-        wait_for(lambda: "connected" in said.read_text())
-        watched = Watched(bridge.pid)
-        before_s = watched.cpu_s()
+        environment = {**os.environ, "PYTHONPATH": str(source)}
+        bridge = subprocess.Popen(command, cwd=source, env=environment, stdout=out, stderr=out)
+    stack.callback(bridge.wait, 60)
+    stack.callback(bridge.terminate)
+    wait_for(lambda: "connected" in said.read_text())
+    watched = Watched(bridge.pid)
+    stack.callback(watched.end)
+    return watched, gateway
+
+
+def measure(trucks: int, seconds: int, batch_s: int, folder: Path, against: str | None = None) -> dict[str, Any]:
+    sources = {"current": REPOSITORY}
+    if against is not None:
+        sources["baseline"] = folder / "source"
+        check_out(commit_of(against), sources["baseline"])
+    expected = trucks * seconds
+    with ExitStack() as stack:
+        broker = Mosquitto(folder)
+        stack.callback(broker.close)
+        bridges = [
+            start_bridge(stack, source, folder / name, trucks, broker.port, batch_s) for name, source in sources.items()
+        ]
+        before_s = [watched.cpu_s() for watched, _ in bridges]
         late_s = drive(broker.port, trucks, seconds)
-        expected = trucks * seconds
         began_s = time.monotonic()
-        wait_for(lambda: Gateway.fixes >= expected)
+        wait_for(lambda: all(gateway.fixes >= expected for _, gateway in bridges))
         settled_s = time.monotonic() - began_s
-        spent_s = watched.cpu_s() - before_s
-        watched.end()
-    finally:
-        bridge.terminate()
-        bridge.wait(60)
-        server.shutdown()
-        broker.stop()
+        spent_s = [watched.cpu_s() - before for (watched, _), before in zip(bridges, before_s, strict=True)]
+    watched, gateway = bridges[0]
     third = len(watched.rss) // 3
-    return {
+    found = {
         "trucks": trucks,
         "seconds": seconds,
         "reported": expected,
-        "signed_fixes": Gateway.fixes,
-        "statements": Gateway.statements,
-        "cpu_us_a_report": round(spent_s / expected * 1e6),
+        "signed_fixes": gateway.fixes,
+        "statements": gateway.statements,
+        "cpu_us_a_report": round(spent_s[0] / expected * 1e6),
         "rss_mb": {
             "after_a_third": round(max(watched.rss[: third + 1]) / MEBIBYTE),
             "most": round(max(watched.rss) / MEBIBYTE),
@@ -188,13 +206,17 @@ def measure(trucks: int, seconds: int, batch_s: int, folder: Path) -> dict[str, 
         "all_signed_after_s": round(settled_s, 1),
         "trucks_late_s": round(late_s, 2),
     }
+    if against is not None:
+        found["baseline"] = {"commit": against, "cpu_us_a_report": round(spent_s[1] / expected * 1e6)}
+        found["cpu_ratio"] = round(spent_s[0] / spent_s[1], 3)
+    return found
 
 
 def wait_for(condition: Any) -> None:
     until_s = time.monotonic() + PATIENCE_S
     while not condition():
         if time.monotonic() > until_s:
-            raise TimeoutError(f"the bridge has not come so far; {Gateway.fixes} fixes are signed")
+            raise TimeoutError("the bridge has not come so far")
         time.sleep(0.2)
 
 
@@ -203,9 +225,10 @@ def main() -> None:
     parser.add_argument("--trucks", type=int, default=500)
     parser.add_argument("--seconds", type=int, default=90)
     parser.add_argument("--batch-s", type=int, default=30, help="seconds of a track in one statement")
+    parser.add_argument("--against", metavar="COMMIT", help="also run the bridge of this commit, as a baseline")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
-        found = measure(arguments.trucks, arguments.seconds, arguments.batch_s, Path(folder))
+        found = measure(arguments.trucks, arguments.seconds, arguments.batch_s, Path(folder), arguments.against)
     check = measure_signatures(1.0)
     found["checks_a_report"] = round(found["cpu_us_a_report"] / check["one_check_us"], 2)
     report = {"machine": describe_machine(), **describe_commit(), "bare_signature_checks": check, **found}

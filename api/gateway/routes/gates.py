@@ -79,7 +79,7 @@ class AttendedGate(Model):
     movement: str = Field(description="The MRN; empty if it is not known.")
     there: list[str] = Field(description="What was read, in words.")
     missing: list[str]
-    device: str = Field(description="The device that is silent or faulty; empty if the alert is about a vehicle.")
+    device: str = Field("", description="The device that is silent or faulty; empty if the alert is about a vehicle.")
 
 
 class AttendedGates(Model):

@@ -61,10 +61,10 @@ def _load_config(load: Callable[[Path], T], file: Path) -> T:
 @_file
 @click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 def check(file: Path, as_json: bool) -> None:
-    """Check whether a bridge can run: its FILE, its keys, the gateway and the broker.
+    """Check whether a bridge can run: its FILE, its keys, the gateway, the broker and a lane's devices.
 
-    Sends no statement and consumes no message. Exit status: 0 it can run, 1 a check failed, 2 FILE is invalid, 3 the
-    gateway or the broker cannot be reached.
+    Sends no statement, consumes no message and does not move the barrier. Exit status: 0 it can run, 1 a check failed,
+    2 FILE or a key, certificate or password file is invalid, 3 a service or device cannot be reached.
     """
     from comity.api.bridge.config import LaneConfig
     from comity.nodes.cli.bridges.check import check_fleet, check_lane
@@ -302,6 +302,8 @@ async def _run(
 ) -> None:
     import sqlite3
 
+    from comity.api.bridge._fleet_watch import BROKER_GRACE_S, FleetWatch
+    from comity.api.bridge._health import DeviceHealth
     from comity.api.bridge.counters import BridgeCounters
     from comity.api.bridge.fleet import Fleet, InboxSigner
     from comity.api.bridge.fleet_runner import Bridge, OutboxSender
@@ -335,16 +337,25 @@ async def _run(
             }
             trucks = Fleet(config.trucks, config.sources, config.rules, inbox, counts)
             topics = [topic for source in config.sources for topic in source.topics]
+            health = DeviceHealth(BROKER_GRACE_S)
             listener = MqttListener(
-                config.broker, topics, trucks.take, output.trouble, not_now=(OSError, sqlite3.Error)
+                config.broker,
+                topics,
+                trucks.take,
+                output.trouble,
+                not_now=(OSError, sqlite3.Error),
+                health=health,
+                had_session=inbox.has_messages(),
             )
             sending = OutboxSender(devices, links, counts, trucks.is_over)
             running = Bridge(trucks, InboxSigner(inbox, devices, counts), sending, links, batch_s=config.batch_s)
             report = _CounterReporter(output, counts.numbers, lambda: sending.waiting)
             listener.start()
+            watching = asyncio.create_task(FleetWatch(trucks.heard_ms, links, health, config.silent_s).run())
             try:
                 await running.run(stopping, report.print_if_due)
             finally:
+                watching.cancel()
                 await asyncio.to_thread(listener.stop)
                 report.print()
 
@@ -376,7 +387,8 @@ async def _dry_run(config: FleetConfig, output: _BridgeOutput, for_s: float | No
     from comity.api.bridge.counters import BridgeCounters
     from comity.api.bridge.fleet import Fleet
     from comity.api.bridge.inbox import Inbox
-    from comity.api.bridge.mqtt import MqttListener
+    from comity.api.bridge.mqtt import MqttListener, without_share
+    from comity.nodes.cli.bridges.check import beside_bridge
 
     def new_facts(truck: str, taken: ProcessedMessage) -> None:
         for fact in taken.new:
@@ -398,8 +410,10 @@ async def _dry_run(config: FleetConfig, output: _BridgeOutput, for_s: float | No
     names = {truck.participant for truck in config.trucks}
     with closing(Inbox(None, fix_every_ms=config.fix_every_ms)) as inbox:
         trucks = Fleet(config.trucks, config.sources, config.rules, inbox, BridgeCounters(output.trouble), new_facts)
-        topics = [topic for source in config.sources for topic in source.topics]
-        listener = MqttListener(config.broker, topics, trucks.take, output.trouble, keep_session=False)
+        # Joining a shared subscription would take messages away from the running bridge.
+        topics = [without_share(topic) for source in config.sources for topic in source.topics]
+        broker = beside_bridge(config.broker, "dry-run")
+        listener = MqttListener(broker, topics, trucks.take, output.trouble, keep_session=False)
         listener.start()
         while not stopping.is_set():
             with suppress(TimeoutError):

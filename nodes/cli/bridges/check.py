@@ -1,4 +1,4 @@
-"""The checks of `comity bridge check`: keys, gateway, broker and weighbridge.
+"""The checks of `comity bridge check`: keys, gateway, broker, data folder and devices.
 
 They send no statement and do not open the barrier.
 """
@@ -6,13 +6,18 @@ They send no statement and do not open the barrier.
 from __future__ import annotations
 
 import asyncio
+import fcntl
+import socket
+import tempfile
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import TYPE_CHECKING
 
+from comity.api.runtime._redaction import redact
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation, private_key
-from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.keys.token import KeyUnavailable, PinRefused
 from comity.ledger.ledger_file import genesis_sha256_in_file
 from comity.ledger.tlog.proof_check import Verdict
 from comity.nodes.cli.offline import progress_bar, read_policy, stop
@@ -28,6 +33,11 @@ if TYPE_CHECKING:
 # If many keys have the same problem, only this many are listed.
 LISTED_NAMES = 5
 LEARN_LEDGER_TIMEOUT_S = 3.0
+LANE_LOCK = "lane.lock"
+UNCONFIRMED_BARRIER = (
+    "with MQTT 3.1.1 a broker acknowledges even a message that it denies, so the lane cannot know whether the barrier "
+    "got its command: use a broker with MQTT 5"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,10 +61,31 @@ def load_bridge_key(place: KeyLocation) -> PrivateKey:
     """Load a private key named in a bridge's configuration, or exit with an error."""
     try:
         return private_key(place)
-    except (OSError, KeyUnavailable) as error:
-        stop(f"{place}: {getattr(error, 'strerror', None) or error}", EXIT_UNAVAILABLE)
-    except LedgerError as error:
-        stop(f"{place}: {error}", EXIT_USAGE)
+    except (OSError, LedgerError, PinRefused) as error:
+        stop(f"{place}: {getattr(error, 'strerror', None) or error}", EXIT_USAGE)
+    except KeyUnavailable as error:
+        stop(f"{place}: {error}", EXIT_UNAVAILABLE)
+
+
+def beside_bridge(broker: Broker, purpose: str) -> Broker:
+    """Return the broker with a client id that cannot displace the running bridge, such as `fleet-check`."""
+    return replace(broker, clean_client_id=f"{broker.client_id}-{purpose}")
+
+
+def lane_broker(config: LaneConfig, broker: Broker, purpose: str) -> Broker:
+    """Return the broker for a trial of a lane: with the lane's own client id and rights, unless the lane is running."""
+    return beside_bridge(broker, purpose) if _is_running(config) else replace(broker, clean_client_id=broker.client_id)
+
+
+def _is_running(config: LaneConfig) -> bool:
+    try:
+        with (config.data / LANE_LOCK).open("rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except (FileNotFoundError, NotADirectoryError):
+        return False
+    except OSError:  # locked, or another user's
+        return True
+    return False
 
 
 def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
@@ -68,13 +99,13 @@ def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
         )
     ]
     found += check_ledger(config.ledger, keys)
-    found.append(check_broker(config.broker, [topic for source in config.sources for topic in source.topics]))
-    return found
+    topics = [topic for source in config.sources for topic in source.topics]
+    return [*found, check_broker(beside_bridge(config.broker, "check"), topics), _check_folder(config.data)]
 
 
 def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
-    """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the weighbridge."""
-    from comity.api.bridge.weighbridge import TcpLineSource, try_weighbridge
+    """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the devices."""
+    from comity.api.bridge.weighbridge import try_weighbridge
 
     read_policy(config.policy)
     found = [
@@ -82,12 +113,51 @@ def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
     ]
     found += check_ledger(config.ledger, {config.participant: load_bridge_key(config.key)})
     if config.broker is not None:
-        found.append(check_broker(config.broker, list(config.topics)))
+        found.append(check_broker(lane_broker(config, config.broker, "check"), list(config.topics)))
     if (source := config.weighbridge) is not None:
         trouble = asyncio.run(try_weighbridge(source))
-        where = f"{source.host}:{source.port}" if isinstance(source, TcpLineSource) else source.url
-        found.append(BridgeCheckResult(f"weighbridge {where}", trouble, unavailable=bool(trouble)))
-    return found
+        found.append(BridgeCheckResult(f"weighbridge {source}", trouble, unavailable=bool(trouble)))
+    if config.listen is not None and not _is_running(config):
+        found.append(_check_listening(*config.listen))
+    return [*found, _check_folder(config.data), _check_barrier(config)]
+
+
+def _check_folder(folder: Path) -> BridgeCheckResult:
+    try:
+        with tempfile.TemporaryFile(dir=next(each for each in (folder, *folder.parents) if each.exists())):
+            return BridgeCheckResult(f"data folder {folder}")
+    except OSError as error:
+        return BridgeCheckResult(f"data folder {folder}", f"cannot be written: {error.strerror}", unavailable=True)
+
+
+def _check_listening(host: str, port: int) -> BridgeCheckResult:
+    what = f"address for readings {host}:{port}"
+    try:
+        socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET).close()
+    except OSError as error:
+        return BridgeCheckResult(what, error.strerror or str(error), unavailable=True)
+    return BridgeCheckResult(what)
+
+
+def _check_barrier(config: LaneConfig) -> BridgeCheckResult:
+    """Do everything that opening the barrier takes, except for sending the command."""
+    from comity.api.bridge._mqtt_connection import MQTT_5
+    from comity.api.bridge.barrier import BarrierFailed, HttpBarrier, MqttBarrier, OpcUaBarrier
+    from comity.api.bridge.mqtt import BrokerRefused, try_broker
+
+    barrier = config.barrier
+    try:
+        if isinstance(barrier, HttpBarrier | OpcUaBarrier):
+            asyncio.run(barrier.probe())
+            return BridgeCheckResult(f"barrier {redact(barrier.url)}")
+        if isinstance(barrier, MqttBarrier):
+            version = try_broker(lane_broker(config, barrier.broker, "check"), ())
+            # Whoever sets `version` has accepted this.
+            trouble = "" if version == MQTT_5 or barrier.broker.version else UNCONFIRMED_BARRIER
+            return BridgeCheckResult(f"barrier {barrier.topic}, over MQTT {version}", trouble)
+    except (BarrierFailed, BrokerRefused) as error:
+        return BridgeCheckResult("barrier", str(error), unavailable=True)
+    return BridgeCheckResult("barrier")
 
 
 def configured_ledger(ledger: LedgerConfig) -> bytes | None:
@@ -106,7 +176,7 @@ def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Brid
     """Check that the gateway serves the configured authority and log, and that the keys are enrolled."""
     from comity.api.client import http
 
-    what = f"gateway {ledger.gateway}"
+    what = f"gateway {redact(ledger.gateway)}"
     unchecked = BridgeCheckResult("enrolled", "not reached: needs the right gateway", reached=False)
     try:
         with http.Client(ledger.gateway, retry=http.Retry(attempts=1)) as client:

@@ -8,25 +8,38 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
-from dataclasses import asdict, replace
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Protocol
 
-from comity.nodes.cli.bridges.check import configured_ledger, learn_ledger, load_bridge_key
+from comity.nodes.cli.bridges.check import (
+    LANE_LOCK,
+    UNCONFIRMED_BARRIER,
+    configured_ledger,
+    lane_broker,
+    learn_ledger,
+    load_bridge_key,
+)
 from comity.nodes.cli.offline import read_policy, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
+    from comity.api.bridge._health import DeviceHealth
     from comity.api.bridge.alerts import LaneAlert
     from comity.api.bridge.barrier import Barrier
     from comity.api.bridge.config import LaneConfig
+    from comity.api.bridge.intake import ReadingReceiver
     from comity.api.bridge.lane import Signer
+    from comity.api.bridge.mqtt import Message, MqttListener
     from comity.api.bridge.readings import DeviceReading
     from comity.api.client.http import AsyncClient
     from comity.api.client.onboard import SendResult
+
+# The limit of `api.gateway.routes.gates` for the name under which an alert is stored.
+_ALERT_NAME_CHARS = 64
 
 
 class BridgeOutput(Protocol):
@@ -93,7 +106,7 @@ async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, 
 def _lock_folder(folder: Path) -> Iterator[None]:
     """Lock a lane's data folder. Two lanes that shared one would open for each other's vehicles after a restart."""
     folder.mkdir(parents=True, exist_ok=True)
-    with (folder / "lane.lock").open("ab") as lock:
+    with (folder / LANE_LOCK).open("ab") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
@@ -104,15 +117,57 @@ def _lock_folder(folder: Path) -> Iterator[None]:
 async def _run(
     config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, stopping: asyncio.Event, output: BridgeOutput
 ) -> None:
+    from comity.api.bridge._health import DeviceHealth
+    from comity.api.bridge.barrier import MqttBarrier
     from comity.api.bridge.counters import BridgeCounters
-    from comity.api.bridge.intake import ReadingReceiver, ReadingServer
+    from comity.api.bridge.intake import ReadingReceiver
     from comity.api.bridge.lane import Lane
-    from comity.api.bridge.mqtt import MqttListener
     from comity.api.bridge.weighbridge import Weighbridge
+    from comity.api.client.onboard import OnboardDevice
+
+    policy, is_dry_run = read_policy(config.policy), isinstance(device, _DryRunSigner)
+    health = DeviceHealth(config.rules.patience_s)
+    async with _client(config, device) as client:
+        if isinstance(device, OnboardDevice):
+            await learn_ledger(device, client)
+
+        async def alert(name: str, row: LaneAlert | None) -> None:
+            if not is_dry_run:
+                await client.ask_for_person(name[:_ALERT_NAME_CHARS], None if row is None else row.document())
+
+        def keep(read: DeviceReading) -> None:  # drop the photo in a dry run, so that the lane cannot upload it
+            lane.take(replace(read, photo=b"") if is_dry_run else read)
+
+        intake = ReadingReceiver(config.readings, keep, BridgeCounters(output.trouble), health)
+        take = intake.listener(config.topics, asyncio.get_running_loop())
+        listener = _listener(config, take, output, health, is_dry_run=is_dry_run)
+        if isinstance(barrier, MqttBarrier):
+            barrier = replace(barrier, listener=listener)
+        lane = Lane(config.rules, device, client, barrier, folder, policy, output.trouble, alert)
+        tasks = [asyncio.create_task(lane.run(stopping)), *_serve_readings(config, intake, stopping, output)]
+        background = [
+            asyncio.create_task(health.run(lambda name, row: alert(f"{config.rules.name}: {name}", row))),
+            asyncio.create_task(_watch_devices(config, intake, listener, output)),
+        ]
+        if listener is not None:
+            listener.start()
+        if config.weighbridge is not None:
+            weighbridge = Weighbridge(config.weighbridge, lane.weighed, output.trouble, lane.unwatched, health)
+            background.append(asyncio.create_task(weighbridge.run()))
+        try:
+            await asyncio.gather(*tasks)
+        finally:
+            for task in background:
+                task.cancel()
+            if listener is not None:
+                await asyncio.to_thread(listener.stop)
+
+
+def _client(config: LaneConfig, device: Signer) -> AsyncClient:
     from comity.api.client.http import AsyncClient, Retry, TokenSigner
     from comity.api.client.onboard import OnboardDevice
 
-    ledger, policy = config.ledger, read_policy(config.policy)
+    ledger = config.ledger
     signer = TokenSigner(
         load_bridge_key(config.key),
         participant=config.participant,
@@ -120,40 +175,57 @@ async def _run(
         authority=ledger.authority,
         genesis_sha256=device.genesis_sha256 if isinstance(device, OnboardDevice) else configured_ledger(ledger),
     )
-    async with AsyncClient(ledger.gateway, signer=signer, retry=Retry(attempts=1)) as client:
-        if isinstance(device, OnboardDevice):
-            await learn_ledger(device, client)
+    return AsyncClient(ledger.gateway, signer=signer, retry=Retry(attempts=1))
 
-        async def alert(name: str, row: LaneAlert | None) -> None:
-            if not isinstance(device, _DryRunSigner):
-                await client.ask_for_person(name, None if row is None else asdict(row))
 
-        lane = Lane(config.rules, device, client, barrier, folder, policy, output.trouble, alert)
+def _listener(
+    config: LaneConfig,
+    take: Callable[[list[Message]], None],
+    output: BridgeOutput,
+    health: DeviceHealth,
+    *,
+    is_dry_run: bool,
+) -> MqttListener | None:
+    """Create the lane's one connection to its broker, for readings and for the barrier, if either uses it."""
+    from comity.api.bridge.barrier import MqttBarrier
+    from comity.api.bridge.mqtt import MqttListener, without_share
 
-        def keep(read: DeviceReading) -> None:  # drop the photo in a dry run, so that the lane cannot upload it
-            lane.take(replace(read, photo=b"") if isinstance(device, _DryRunSigner) else read)
+    if config.broker is None or not (config.topics or isinstance(config.barrier, MqttBarrier)):
+        return None
+    broker, topics = replace(config.broker, clean_client_id=config.broker.client_id), list(config.topics)
+    if is_dry_run:
+        broker, topics = lane_broker(config, broker, "dry-run"), [without_share(topic) for topic in topics]
+    return MqttListener(broker, topics, take, output.trouble, keep_session=False, health=health)
 
-        intake = ReadingReceiver(config.readings, keep, BridgeCounters(output.trouble))
-        tasks = [asyncio.create_task(lane.run(stopping))]
-        listener = None
-        if config.listen is not None:
-            try:
-                server = ReadingServer(intake.app(), *config.listen)
-            except OSError as error:
-                stop(f"{config.listen[0]}:{config.listen[1]}: {error.strerror or error}", EXIT_UNAVAILABLE)
-            output.trouble(f"listening for readings at http://{config.listen[0]}:{server.port}/NAME")
-            tasks.append(asyncio.create_task(server.run_until(stopping)))
-        if config.broker is not None and config.topics:
-            take = intake.listener(config.topics, asyncio.get_running_loop())
-            listener = MqttListener(config.broker, list(config.topics), take, output.trouble, keep_session=False)
-            listener.start()
-        if config.weighbridge is not None:
-            weighbridge = Weighbridge(config.weighbridge, lane.weighed, output.trouble, lane.unwatched)
-            weighing = asyncio.create_task(weighbridge.run())
-        try:
-            await asyncio.gather(*tasks)
-        finally:
-            if config.weighbridge is not None:
-                weighing.cancel()
-            if listener is not None:
-                await asyncio.to_thread(listener.stop)
+
+def _serve_readings(
+    config: LaneConfig, intake: ReadingReceiver, stopping: asyncio.Event, output: BridgeOutput
+) -> list[asyncio.Task[None]]:
+    from comity.api.bridge.intake import ReadingServer
+
+    if config.listen is None:
+        return []
+    host, port = config.listen
+    try:
+        server = ReadingServer(intake.app(), host, port)
+    except OSError as error:
+        stop(f"{host}:{port}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    output.trouble(f"listening for readings at http://{host}:{server.port}/NAME")
+    return [asyncio.create_task(server.run_until(stopping))]
+
+
+async def _watch_devices(
+    config: LaneConfig, intake: ReadingReceiver, listener: MqttListener | None, output: BridgeOutput
+) -> None:
+    """Report silent readers, and warn once if the barrier's commands cannot be confirmed. Runs until cancelled."""
+    from comity.api.bridge._health import CHECK_INTERVAL_S
+    from comity.api.bridge._mqtt_connection import MQTT_3
+    from comity.api.bridge.barrier import MqttBarrier
+
+    must_warn = isinstance(config.barrier, MqttBarrier)
+    while True:
+        intake.check_silence()
+        if must_warn and listener is not None and listener.version == MQTT_3:
+            must_warn = False
+            output.trouble(f"warning: {UNCONFIRMED_BARRIER}")
+        await asyncio.sleep(CHECK_INTERVAL_S)

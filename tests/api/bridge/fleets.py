@@ -139,7 +139,7 @@ def free_port() -> int:
 class Mosquitto:
     """A mosquitto broker with its own session store."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, settings: str = "") -> None:
         program = mosquitto_program()
         if program is None:
             pytest.skip("mosquitto is not installed: apt-get install mosquitto")
@@ -151,6 +151,7 @@ class Mosquitto:
             f"listener {self.port} 127.0.0.1\nallow_anonymous true\npersistence true\npersistence_location {folder}/\n"
             "max_queued_messages 0\nmax_inflight_messages 1000\nqueue_qos0_messages true\n"
             + ("user root\n" if os.geteuid() == 0 else "")
+            + settings
         )
         self._command = [program, "-c", str(self._config)]
         self.start()
@@ -175,8 +176,8 @@ class Mosquitto:
 
 
 @contextlib.contextmanager
-def mosquitto(folder: Path) -> Iterator[Mosquitto]:
-    broker = Mosquitto(folder)
+def mosquitto(folder: Path, settings: str = "") -> Iterator[Mosquitto]:
+    broker = Mosquitto(folder, settings)
     try:
         yield broker
     finally:

@@ -169,3 +169,19 @@ class Gate:
     def see_all(self, mass_g: int = c.MASS) -> None:
         self.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
         self.lane.weighed(mass_g)
+
+
+# A lane's file without its barrier.
+LANE_FILE = f"""
+gateway = "http://gateway.invalid"
+authority = "kz-kgd"
+log = "comity.example/bakhty-baketu"
+policy = "kz.policy"
+data = "lane"
+participant = "{GATE}"
+key = "gate.key"
+lane = "2"
+signs = ["offer"]
+listen = "127.0.0.1:8090"
+readings = [{{ name = "front", kind = "hikvision", country = ["KZ", "CN"] }}]
+"""

@@ -164,7 +164,7 @@ async def test_check_reports_what_is_missing_before_anything_is_sent(running: Ru
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
         code, out = await checked(file)
-        assert (code, [line[:3] for line in out.splitlines()]) == (0, ["ok "] * 4)
+        assert (code, [line[:3] for line in out.splitlines()]) == (0, ["ok "] * 5)
         code, out = await checked(written(tmp_path, running, broker, authority="cn-gacc"))
         assert (code, "the gateway has 'kz-kgd'" in out) == (1, True)
         assert "--  enrolled: not reached" in out

@@ -115,7 +115,7 @@ def test_reports_between_two_journeys_are_ignored(tmp_path: Path) -> None:
     bridged.fleet.take([position(NOW_MS), broken(NOW_MS)])
     bridged.fleet.assign(TRUCK, "", asked_ms=NOW_MS + 1000)
     assert (bridged.facts(), bridged.track(), bridged.inbox.held()) == ([], [], {})
-    assert bridged.counts.numbers["without a movement"] == 1
+    assert bridged.counts.numbers["without a movement"] == 2  # the position and the alarm
 
 
 def test_positions_wait_while_the_gateway_is_unreachable(tmp_path: Path) -> None:

@@ -68,12 +68,45 @@ def test_one_invalid_position_does_not_discard_the_rest_of_a_batch() -> None:
     """A terminal that has just been switched on knows neither its place nor the time."""
     kept = [located(0), {**located(1), "time": "000000000000"}, {**located(2), "latitude": 1e12}, located(3)]
     reports = jt808.read(TOPIC, message(0x0704, {"type": 1, "length": 4, "location": kept}))
-    assert [report.at_ms for report in reports] == [AT_MS, AT_MS + 3000]
-    assert reports[0].remark.startswith(
-        "2 of 4 positions cannot be read: timestamp: expected a time such as 2026-12-19T21"
-    )
-    with pytest.raises(Unreadable, match="timestamp"):
-        jt808.read(TOPIC, message(0x0704, {"location": kept[1:2]}))
+    assert [report.at_ms for report in reports if report.place] == [AT_MS, AT_MS + 3000]
+    assert [report.remark.split(":")[0][:16] for report in reports] == ["", "timestamp", "expected a valid", ""]
+
+
+@pytest.mark.parametrize("field", ["time", "status", "latitude", "speed"])
+@pytest.mark.parametrize("value", [None, "yesterday", "269920051500", [], 10**400])
+def test_an_unusable_field_does_not_cost_an_alarm(field: str, value: Any) -> None:
+    (report,) = jt808.read(TOPIC, message(0x0200, {**located(alarm=1 << 26), field: value}))
+    assert [each.code for each in report.lasting or ()] == ["07"]
+
+
+@pytest.mark.parametrize("alarm", [1 << 31, -(1 << 31), str(1 << 31)])
+def test_an_illegally_opened_door_is_an_incident(alarm: Any) -> None:
+    (report,) = jt808.read(TOPIC, message(0x0200, located(alarm=alarm)))
+    assert report.lasting == (Incident("07", "its terminal reports that a door was opened illegally"),)
+
+
+def test_a_binary_terminal_id_and_a_text_in_gbk_are_read() -> None:
+    payload = published({**located(), "extra": {"name": "NAME"}}, 0x0200, "04>;6?000001")
+    (report,) = jt808.read(TOPIC, payload.replace(b"NAME", "新G乗".encode("gbk")))
+    assert (report.device, report.at_ms) == ("4>;6?000001", AT_MS)
+
+
+@pytest.mark.parametrize(
+    ("datum", "status", "converts", "doubts"),
+    [
+        ("GCJ-02", 0b11, True, False),
+        ("status", 0b100011, True, False),
+        ("status", 0b11, False, False),
+        ("WGS-84", 0b100011, False, False),
+        ("", 0b100011, False, True),
+        ("", 0b11, False, False),
+    ],
+)
+def test_offset_coordinates_are_converted_as_configured(datum: str, status: int, converts: bool, doubts: bool) -> None:
+    at_baketu = {**located(status=status), "latitude": 46_660_692, "longitude": 82_803_100}
+    (report,) = jt808.read(TOPIC, message(0x0200, at_baketu), datum)
+    assert report.place == (Place(46_660_000, 82_800_000) if converts else Place(46_660_692, 82_803_100))
+    assert (240 < report.doubt_m < 260, "set `datum`" in report.remark) == (doubts, doubts)
 
 
 def test_a_position_of_zeros_is_no_position() -> None:
@@ -111,11 +144,7 @@ def test_the_json_of_the_emqx_gateway_is_parsed() -> None:
     "payload",
     [
         b"[]",
-        b'{"header": {"msg_id": 512}, "body": {}}',
-        message(0x0200, {**located(), "time": "yesterday"}),
-        message(0x0200, {**located(), "time": "269920051500"}),
-        message(0x0200, {**located(), "latitude": 1e12}),
-        message(0x0200, {**located(), "latitude": 10**400}),
+        b'{"header": {"msg_id": 512}}',
         message(0x0704, {"location": 7}),
     ],
 )
@@ -130,8 +159,10 @@ def test_a_seal_code_is_read_from_the_configured_path() -> None:
         "42", AT_MS, incidents=(Incident("01", "seal 42 reports event 01", "42"),)
     )
     assert seals.read("", json.dumps({**told, "event": "30"}).encode(), FIELDS).incidents == ()
-    with pytest.raises(Unreadable, match=r"seal\.id: field is missing"):
-        seals.read("", b'{"seal": {}, "event": 1, "time": "2026-12-20T02:15:00"}', FIELDS)
+    for time_given in (AT_MS, AT_MS // 1000, str(AT_MS // 1000)):
+        assert seals.read("", json.dumps({**told, "time": time_given}).encode(), FIELDS).at_ms == AT_MS
+    with pytest.raises(Unreadable, match="event: field is missing"):
+        seals.read("", b'{"seal": {"id": 42}, "time": "2026-12-20T02:15:00"}', FIELDS)
 
 
 def test_a_truck_signs_its_track_each_alarm_once_and_its_seal_events(tmp_path: Path) -> None:

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from comity.api.bridge import alerts
+from comity.api.bridge._indicators.driver import Weighing
 from comity.api.bridge.readings import ReaderConfig, read
 from comity.api.bridge.report import Unreadable
 from comity.api.bridge.weighbridge import TcpLineSource, Weighbridge
@@ -298,23 +299,28 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
     assert not (tmp_path / "let-through.jsonl").exists()
 
 
+def on_scale(mass_g: int | None) -> Weighing:
+    """A stable mass, or with None a moving vehicle."""
+    return Weighing(mass_g is not None, mass_g or c.MASS)
+
+
 @pytest.mark.parametrize("lingers_ms", [0, 11_000])
 async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path: Path, lingers_ms: int) -> None:
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
     bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
-    bridge._take(c.MASS + 10_000)
+    bridge._take(on_scale(c.MASS + 10_000))
     passage = gate.lane._presence.passage
     assert passage is not None
     await gate.lane._open(passage)
     gate.now_ms += lingers_ms
-    bridge._take(c.MASS + 20_000)  # it still stands there
-    bridge._take(None)  # it goes, and the next one drives on close behind it
+    bridge._take(on_scale(c.MASS + 20_000))  # it still stands there
+    bridge._take(on_scale(None))  # it goes, and the next one drives on close behind it
     gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
     await gate.go()
     assert link.said == []
-    bridge._take(c.MASS + 20_000)  # of the same mass, as it happens
+    bridge._take(on_scale(c.MASS + 20_000))  # of the same mass, as it happens
     await gate.go()
     offer = link.ledger.movement(c.MRN).offer
     assert offer is not None
@@ -325,12 +331,12 @@ def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) ->
     gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
     bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": VEHICLE}))
-    bridge._take(c.MASS)
+    bridge._take(on_scale(c.MASS))
     passage = gate.lane._presence.passage
     assert passage is not None
     passage.refused = "seal_unknown"
     for mass_g in (None, c.MASS):
-        bridge._take(mass_g)
+        bridge._take(on_scale(mass_g))
     assert (passage.seen.mass_g, passage.refused) == (c.MASS, "seal_unknown")
 
 
@@ -397,4 +403,4 @@ def test_invalid_readings_are_refused(reading: ReaderConfig, payload: bytes) -> 
 
 def test_the_console_has_a_sentence_for_each_reason() -> None:
     words = (Path(__file__).resolve().parents[3] / "api/verify/words.js").read_text()
-    assert [why for why in alerts.HALT_REASONS if f'"gate.why.{why}": [' not in words] == []
+    assert [why for why in (*alerts.HALT_REASONS, *alerts.DEVICE_REASONS) if f'"gate.why.{why}": [' not in words] == []

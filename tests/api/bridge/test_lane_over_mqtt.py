@@ -7,6 +7,7 @@ import contextlib
 import json
 import queue
 import re
+import socket
 import time
 from collections.abc import AsyncIterator, Callable, Iterator
 from pathlib import Path
@@ -18,6 +19,8 @@ from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
 from comity.api.bridge.barrier import BarrierFailed, MqttBarrier
+from comity.api.bridge.passage import LaneReadings
+from comity.api.bridge.presence import Passage
 from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli import comity
@@ -190,3 +193,51 @@ async def test_check_tests_a_broker_that_only_the_barrier_uses(tmp_path: Path) -
         file.write_text(f'listen = "127.0.0.1:{nobody.getsockname()[1]}"\n{over_http}')
         done = await asyncio.to_thread(CliRunner().invoke, comity, ["bridge", "check", str(file)])
     assert f"ok  broker 127.0.0.1:{broker.port}" in done.output
+
+
+async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    link: Any = Link(c.at("offered", 3))
+    alerts: dict[str, Any] = {}
+
+    async def ask_for_person(name: str, need: dict[str, Any] | None) -> None:
+        alerts[name] = need
+
+    link.ask_for_person = ask_for_person
+    (tmp_path / "acl").write_text("topic readwrite gate/2/plate\ntopic read gate/2/#\n")
+    with (
+        mosquitto(tmp_path, f"acl_file {tmp_path}/acl\n") as broker,
+        device(broker) as (client, _),
+        held_port() as dead,
+    ):
+        file = written(tmp_path, broker)
+        file.write_text(
+            f'patience_s = 1\n{file.read_text()}[weighbridge]\nlines = "127.0.0.1:{dead.getsockname()[1]}"\n'
+        )
+        (tmp_path / "lane").mkdir()
+        now_ms = time.time_ns() // 1_000_000
+        waiting = Passage(now_ms, LaneReadings(VEHICLE), movement=c.MRN, seen_ms=now_ms)
+        (tmp_path / "lane" / "passage.json").write_bytes(waiting.encode())
+        async with lane(file, link, monkeypatch) as said:
+            await asyncio.to_thread(publish, client, PLATE)
+            await until(lambda: (alerts.get("2") or {}).get("why") == "barrier" and "2: weighbridge" in alerts, said)
+    assert alerts["2"]["detail"].endswith(f"refused the message to {BARRIER}: Not authorized")
+    assert (alerts["2: weighbridge"]["why"], alerts["2: weighbridge"]["device"]) == ("device_fault", "weighbridge")
+    assert not any("opened after" in text for text in said.troubles)
+
+
+def test_check_tries_the_barrier_without_moving_it_or_showing_its_password(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as broker, held_port() as dead, socket.create_server(("127.0.0.1", 0)) as relay:
+        file = written(tmp_path, broker, f"http://gate:hunter2@127.0.0.1:{dead.getsockname()[1]}")
+        over_mqtt = file.read_text()
+        assert (
+            f"ok  barrier {BARRIER}, over MQTT 5" in CliRunner().invoke(comity, ["bridge", "check", str(file)]).output
+        )
+        for server, line in ((relay, "ok  barrier http://gate:***@"), (dead, "NO  barrier: http://gate:***@")):
+            url = f"http://gate:hunter2@127.0.0.1:{server.getsockname()[1]}/open"
+            file.write_text(over_mqtt.replace(f'topic = "{BARRIER}"', f'url = "{url}"'))
+            output = CliRunner().invoke(comity, ["bridge", "check", str(file)]).output
+            assert (line in output, "hunter2" in output) == (True, False)
+        with relay.accept()[0] as connection:
+            assert connection.recv(100) == b""

@@ -13,7 +13,7 @@ from vda5050.validation import SchemaValidator
 
 from comity.api.bridge import vda5050
 from comity.api.bridge.local_map import LocalMap, ReferencePoint, ReferencePointError
-from comity.api.bridge.report import Incident, Place, Report, Unreadable
+from comity.api.bridge.report import UNDATED, Incident, Place, Report, Unreadable
 from comity.api.bridge.synthetic import VERSION_2, VERSION_3, SyntheticVehicle
 
 NOW_MS = 1_797_000_000_123
@@ -46,15 +46,36 @@ def test_a_broken_connection_is_two_missed_reports(version: str) -> None:
     assert lost.incidents == (Incident("06", "the vehicle's connection broke"),)
 
 
-def test_a_node_of_the_previous_order_is_not_reached_again() -> None:
+@pytest.mark.parametrize(
+    ("last", "ahead", "reached"),
+    [
+        (2, [], "GATE"),
+        (2, None, "GATE"),
+        (2, [("B", 4), ("GATE", 6)], "GATE"),  # the order passes the node twice
+        (2, [("B", None), ("C", 6)], "GATE"),
+        (0, [("B", 2)], ""),  # where the order begins
+        (8, [("temporary", 0), ("B", 2)], ""),  # the last node of the previous order
+        (2, [("B", 2), ("C", 4)], ""),
+        (2, [("B", None)], ""),
+    ],
+)
+def test_a_node_is_reached_if_its_number_is_below_all_ahead(last: int, ahead: Any, reached: str) -> None:
     topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0, order="new", reached="GATE")
-    assert vda5050.read(topic, payload, MAPS).reached == "GATE"
-    ahead = {"nodeId": "GATE", "sequenceId": 6, "released": True}
-    for change in (
-        lambda message: message.update(lastNodeSequenceId=0),  # where the order begins
-        lambda message: message.update(nodeStates=[ahead]),  # still to come
-    ):
-        assert vda5050.read(topic, changed(payload, change), MAPS).reached == ""
+    nodes = ahead and [{"nodeId": name, "sequenceId": number, "released": True} for name, number in ahead]
+    state = changed(payload, lambda message: message.update(lastNodeSequenceId=last, nodeStates=nodes))
+    assert vda5050.read(topic, state, MAPS).reached == reached
+
+
+def test_null_counts_as_absent() -> None:
+    vehicle = SyntheticVehicle("ACME", "T-17", "yard")
+    topic, payload = vehicle.state(NOW_MS, 0, 0, order="new", reached="GATE")
+    whole = vda5050.read(topic, payload, MAPS)
+    assert vda5050.read(topic, changed(payload, lambda message: message["velocity"].update(vy=None)), MAPS) == whole
+    nowhere = vda5050.read(topic, changed(payload, lambda message: message.update(agvPosition=None)), MAPS)
+    assert (nowhere.place, nowhere.reached, nowhere.remark) == (None, "GATE", "")
+    topic, payload = vehicle.visualization(NOW_MS, 0, 0)
+    undated = vda5050.read(topic, changed(payload, lambda message: message.pop("timestamp")), MAPS)
+    assert (undated.place, undated.at_ms, undated.remark) == (whole.place, UNDATED, "")
 
 
 def test_synthetic_messages_are_valid_under_the_published_schemas() -> None:
@@ -101,7 +122,6 @@ def test_unknown_fields_are_ignored() -> None:
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
-        (lambda message: message.pop("timestamp"), "timestamp"),
         (lambda message: message.update(timestamp="yesterday"), "timestamp"),
         (lambda message: message.update(orderId=7), "orderId"),
         (lambda message: message.update(agvPosition=[1, 2]), "agvPosition"),
@@ -112,10 +132,11 @@ def test_unknown_fields_are_ignored() -> None:
         (lambda message: message["agvPosition"].update(x=10**400), "x: expected a number"),
     ],
 )
-def test_the_error_names_the_invalid_field(change: Callable[[dict[str, Any]], Any], reason: str) -> None:
+def test_an_invalid_field_is_named_and_the_rest_is_used(change: Callable[[dict[str, Any]], Any], reason: str) -> None:
     topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
-    with pytest.raises(Unreadable, match=reason):
-        vda5050.read(topic, changed(payload, change), MAPS)
+    report = vda5050.read(topic, changed(payload, change), MAPS)
+    assert reason in report.remark
+    assert report.place is not None or report.at_ms == NOW_MS
 
 
 @pytest.mark.parametrize("speed", [1e6, 1e306, 1.7e308])

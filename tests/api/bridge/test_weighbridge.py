@@ -6,16 +6,20 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
+from functools import partial
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from asyncua import Server, ua
 
 from comity.api.bridge import weighbridge
+from comity.api.bridge._health import DeviceHealth
+from comity.api.bridge._indicators.driver import Weighing
 from comity.api.bridge.barrier import BarrierFailed, HttpBarrier, OpcUaBarrier
 from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource, Weighbridge, try_weighbridge
 from comity.compat._removed import mass_in
-from tests.api.bridge.fleets import free_port
+from tests.api.bridge.fleets import free_port, held_port
 
 KILOGRAM = int.from_bytes(b"KGM", "big")
 
@@ -120,7 +124,8 @@ async def test_a_mass_read_while_unstable_is_ignored(
             return ua.DataValue(ua.Variant(value))
 
     parts = {name: name for name in ("Gross", "WeightStable", "Overload")}
-    assert await weighbridge._stable(Answers(), None, parts, "Gross", "kg") == mass_g
+    weighing = await weighbridge._read_weighing(Answers(), None, parts, "Gross", "kg")
+    assert (weighing.gross_g if weighing.stable else None) == mass_g
 
 
 async def test_a_barrier_that_does_not_answer_is_not_open() -> None:
@@ -217,8 +222,9 @@ async def test_any_line_ending_is_accepted(end: bytes) -> None:
 @pytest.mark.parametrize(
     ("data", "trouble"),
     [
-        (b"W=33400\r\n", "sends 'W=33400', which is not understood: expected ST,GS,+0012340kg or S S 12340 kg"),
-        (b"ST,NT,+0018400kg\r\n", "sends no gross mass (GS), but 'ST,NT,+0018400kg': see `value` in the lane's file"),
+        (b"W=33400\r\n", "sends 'W=33400', which is not understood: check its format, unit and baud rate"),
+        (b"ST,NT,+0018400kg\r\n", "sends no gross mass, only net or tare"),
+        (b"S S 18400 kg\r\n", "sends no gross mass, only net or tare"),
         (b"\x1b+0334000\x1b" * 50, "which is not understood"),
     ],
 )
@@ -234,7 +240,9 @@ async def test_check_detects_a_silent_weighbridge(monkeypatch: pytest.MonkeyPatc
 
     server = await asyncio.start_server(silent, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
-    assert await try_weighbridge(TcpLineSource("127.0.0.1", port)) == "is connected, but sends no mass"
+    assert await try_weighbridge(TcpLineSource("127.0.0.1", port)) == (
+        'is connected, but sends no mass: if it must be asked, set protocol = "mt-sics"'
+    )
     server.close()
 
 
@@ -313,3 +321,50 @@ async def test_a_dropped_connection_is_reopened() -> None:
         f"weighbridge 127.0.0.1:{port}: connected",
         f"weighbridge 127.0.0.1:{port}: connection closed; trying again",
     ]
+
+
+@pytest.mark.parametrize("protocol", ["mt-sics", ""])
+async def test_an_mt_sics_indicator_is_asked_and_its_tare_added(protocol: str) -> None:
+    answers = {b"SI\r\n": b"S S      18400 kg\r\n", b"TA\r\n": b"TA A      15000 kg\r\n"}
+
+    async def indicator(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        if not protocol:  # set to send unasked
+            writer.write(answers[b"SI\r\n"])
+        while command := await reader.readline():
+            writer.write(answers[command])
+
+    server = await asyncio.start_server(indicator, "127.0.0.1", 0)
+    masses: list[int] = []
+    source = TcpLineSource("127.0.0.1", server.sockets[0].getsockname()[1], protocol=protocol)
+    bridge = Weighbridge(source, masses.append, lambda _: None)
+    reading = asyncio.create_task(bridge.run())
+    await until(lambda: masses)
+    reading.cancel()
+    server.close()
+    assert (masses, bridge.tare_g) == ([33_400_000], 15_000_000)
+
+
+def test_a_scale_without_a_flag_is_stable_after_equal_readings(monkeypatch: pytest.MonkeyPatch) -> None:
+    masses: list[int] = []
+    bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), masses.append, lambda _: None)
+    driving_on = [12_000, 12_000, 12_000, 19_500, 27_800, 33_900]
+    for second, kilograms in enumerate([*driving_on, 33_400, 33_420, 33_400, 33_380, 33_400, 9_000, 0]):
+        monkeypatch.setattr(weighbridge, "time", SimpleNamespace(monotonic=partial(float, second)))
+        bridge._take(Weighing(stable=None, shown_g=kilograms * 1000))
+    assert masses == [33_400_000, 0]
+
+
+async def test_a_weighbridge_that_cannot_be_reached_is_a_fault_until_it_is_back() -> None:
+    health = DeviceHealth()
+    with held_port() as held:
+        port = held.getsockname()[1]
+        bridge = Weighbridge(TcpLineSource("127.0.0.1", port), lambda _: None, lambda _: None, health=health)
+        reading = asyncio.create_task(bridge.run())
+        await until(lambda: health.is_faulty("weighbridge"))
+        writers: list[asyncio.StreamWriter] = []
+        server = await asyncio.start_server(lambda _, writer: writers.append(writer), "127.0.0.1", port)
+        await until(lambda: writers)
+        writers[0].write(b"ST,GS,+0000000kg\r\n")
+        await until(lambda: not health.is_faulty("weighbridge"))
+        reading.cancel()
+        server.close()

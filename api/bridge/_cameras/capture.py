@@ -1,0 +1,16 @@
+"""What a plate camera reports about one vehicle."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+# A post has up to three pictures, possibly in base64.
+MAX_POST_BYTES = 16 * 1024 * 1024
+
+
+@dataclass(frozen=True, slots=True)
+class Capture:
+    """The plate as the camera wrote it, and its pictures with the widest view first. Nothing is validated yet."""
+
+    plate: str
+    photos: tuple[bytes, ...]
