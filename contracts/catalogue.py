@@ -19,6 +19,7 @@ from comity.contracts.declaration.v3.contract import DECLARATION_3
 from comity.contracts.document_contract.v1.contract import DOCUMENT
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
+from comity.contracts.escort.v4.contract import ESCORT_4
 from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
 from comity.contracts.governance.v4.contract import GOVERNANCE_4
 from comity.contracts.kernel.contract_validation import InvalidContract, check_contract
@@ -34,6 +35,8 @@ from comity.contracts.registry.v4.contract import REGISTRY_4
 MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
 # Example contracts. A new network has them only on request.
 EXAMPLES = ("phytosanitary",)
+# Versions that a new network has only if its genesis record names them.
+_ON_REQUEST = (("escort", 4),)
 
 
 def _catalogue(*contracts: Contract) -> dict[tuple[str, int], Contract]:
@@ -57,6 +60,7 @@ CONTRACTS = _catalogue(
     ESCORT,
     ESCORT_2,
     ESCORT_3,
+    ESCORT_4,
     GOVERNANCE,
     GOVERNANCE_2,
     GOVERNANCE_3,
@@ -85,6 +89,7 @@ def newest_versions() -> dict[str, int]:
 def default_versions() -> dict[str, int]:
     """Return the default versions for a new network: the newest version of every contract except the examples."""
     known = [(name, version) for name, version in CONTRACTS if name not in EXAMPLES]
+    known = [each for each in known if each not in _ON_REQUEST]
     return {name: max(version for other, version in known if other == name) for name, _ in known}
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any, cast
 
+from comity.contracts.kernel.notes import Note, notes_of
 from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 DECLARED = "declared"
@@ -56,12 +57,16 @@ class Additions:
     attachments: tuple[bytes, ...] = ()  # those added with `attach`; a content lists its own
     revision_statement: bytes | None = None  # has the present content, from the second version on
     amendment_statement: bytes | None = None  # has the content of the pending amendment
+    unrecognised: tuple[tuple[int, int], ...] = ()  # past periods in which the partner did not recognise it
+    notes: tuple[Note, ...] = ()
     encoded: bytes = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         imports = head(4, len(self.imports)) + b"".join(each.encoded for each in self.imports)
-        rest = encode_sequence((self.attachments, self.revision_statement, self.amendment_statement))
-        object.__setattr__(self, "encoded", head(4, 4) + imports + rest)
+        rest: tuple[Any, ...] = (self.attachments, self.revision_statement, self.amendment_statement)
+        if self.unrecognised or self.notes:
+            rest += (self.unrecognised, tuple(map(tuple, self.notes)))
+        object.__setattr__(self, "encoded", head(4, 1 + len(rest)) + imports + encode_sequence(rest))
 
 
 NO_ADDITIONS = Additions()
@@ -69,7 +74,9 @@ NO_ADDITIONS = Additions()
 
 def additions_of(fields: Any) -> Additions:
     """The inverse of `Additions.encoded`, from the decoded array."""
-    imports, attachments, *statements = fields
+    imports, attachments, revision, amendment, *later = fields
+    unrecognised, notes = later or ((), ())
     for each in imports:
         each[6] = None if each[6] is None else tuple(each[6])
-    return Additions(tuple(ImportDeclaration(*each) for each in imports), tuple(attachments), *statements)
+    declared, periods = tuple(ImportDeclaration(*each) for each in imports), tuple(map(tuple, unrecognised))
+    return Additions(declared, tuple(attachments), revision, amendment, periods, notes_of(notes))

@@ -8,6 +8,7 @@ The contract `escort` calls these functions:
 - `cancel_loading`: the plan is abandoned, or the goods returned before they counted as an exit.
 - `record_exit`: the movement has ended on the partner's side.
 - `revert_exit`: an exit is reverted, and the goods may leave again.
+- `count_breach`: a joint ruling found that the goods crossed against the rules.
 
 They are pure: each returns a new record, with any other changes passed in `also`. They do not change `movements_open`.
 A declaration that had movements before tracking existed has no mass limit: `record_loading` leaves it unchanged, and
@@ -21,6 +22,7 @@ from typing import Any
 
 from comity.contracts.declaration.consignment_record import Consignment
 from comity.contracts.declaration.record import Declaration
+from comity.contracts.kernel.goods_tolerances import goods_permille
 from comity.contracts.kernel.parameters import Parameters
 
 # Concurrent movements per declaration, limited so that its record fits in the state.
@@ -49,7 +51,7 @@ def record_loading(record: Declaration, mrn: str, mass_g: int, **also: Any) -> D
         count = record.consignment or _EMPTY
         others = _without(count.under_way, mrn) if count.under_way else ()
         under_way = (*others, (mrn, mass_g))
-        also["consignment"] = Consignment(under_way, count.gone, count.gone_earlier)
+        also["consignment"] = Consignment(under_way, count.gone, count.gone_earlier, count.breached)
     return record.amended(**also) if also else record
 
 
@@ -57,7 +59,9 @@ def cancel_loading(record: Declaration, mrn: str, **also: Any) -> Declaration:
     """Release the mass that a movement had loaded, if any, so that it can be loaded again."""
     count = record.consignment
     if count is not None and _mass_of(count.under_way, mrn):
-        also["consignment"] = Consignment(_without(count.under_way, mrn), count.gone, count.gone_earlier)
+        also["consignment"] = Consignment(
+            _without(count.under_way, mrn), count.gone, count.gone_earlier, count.breached
+        )
     return record.amended(**also) if also else record
 
 
@@ -72,7 +76,7 @@ def record_exit(record: Declaration, mrn: str, mass_g: int | None = None, **also
     if len(gone) > MAX_GONE_KEPT:
         movements, mass_g = movements + 1, mass_g + gone[0][1]
         gone = gone[1:]
-    counted = Consignment(under_way, gone, (movements, mass_g))
+    counted = Consignment(under_way, gone, (movements, mass_g), count.breached)
     return record.amended(exits=exits, consignment=counted, **also)
 
 
@@ -90,6 +94,27 @@ def revert_exit(record: Declaration, mrn: str, mass_g: int = 0) -> Declaration:
     return record.amended(exits=record.exits - 1, consignment=replace(count, gone_earlier=earlier))
 
 
+def count_breach(record: Declaration, movements: int, mass_g: int) -> Declaration:
+    """Add a movement that crossed in breach of the rules, or remove one with negative arguments."""
+    if not is_counted(record):
+        return record
+    count = record.consignment or _EMPTY
+    breached = (count.breached[0] + movements, count.breached[1] + mass_g)
+    return record.amended(consignment=replace(count, breached=breached))
+
+
+def goods_tolerance_g(record: Declaration, mass_g: int, parameters: Parameters) -> int:
+    """Return the tolerance for a mass of this declaration's goods: that of weighing, or of their kind if greater."""
+    return max(tolerance_g(mass_g, parameters), mass_g * goods_permille_of(record, parameters) // 1000)
+
+
+def goods_permille_of(record: Declaration, parameters: Parameters) -> int:
+    """Return the governed tolerance for the kind of this declaration's goods, in thousandths."""
+    content = record.content
+    codes = [goods.hs for goods in content.goods] if content.listed is None else content.listed.hs
+    return goods_permille(parameters.goods_tolerances, codes)
+
+
 def counted_g(record: Declaration, mrn: str) -> int:
     """Return the mass recorded for a movement, in transit or exited; 0 if it is not tracked."""
     count = record.consignment
@@ -104,7 +129,8 @@ def remaining_g(record: Declaration, mrn: str = "") -> int | None:
     count = record.consignment
     if count is None:
         return None if record.exits or record.movements_open else record.may_carry_g()
-    return record.may_carry_g() - count.gone_g() - sum(g for known, g in count.under_way if known != mrn)
+    crossed_g = count.gone_g() + count.breached[1]
+    return record.may_carry_g() - crossed_g - sum(g for known, g in count.under_way if known != mrn)
 
 
 def loadable_g(record: Declaration, tolerance: Parameters, mrn: str = "") -> int | None:

@@ -10,7 +10,7 @@ from comity.ledger.cbor import encode, head
 
 # Encoded entries are cached, because all are written again whenever one movement loads or exits.
 ENTRY_CACHE_SIZE = 4_096
-_START = head(4, 3)
+_START, _START_WITH_BREACHES = head(4, 3), head(4, 4)
 _encode_entry = lru_cache(ENTRY_CACHE_SIZE)(encode)
 
 
@@ -21,6 +21,8 @@ class Consignment:
     under_way: tuple[tuple[str, int], ...] = ()
     gone: tuple[tuple[str, int], ...] = ()
     gone_earlier: tuple[int, int] = (0, 0)  # number of earlier movements, and their total mass
+    # Movements that crossed in breach of the rules, and their total mass. It is used up, but never counts as exported.
+    breached: tuple[int, int] = (0, 0)
 
     def encode(self) -> bytes:
         """Encode as CBOR. This runs once per block, however many movements changed it."""
@@ -31,6 +33,9 @@ class Consignment:
             head(4, len(gone)),
             *map(_encode_entry, gone),
         )
+        if self.breached[0]:
+            totals = _encode_entry(self.gone_earlier), _encode_entry(self.breached)
+            return b"".join((_START_WITH_BREACHES, *entries, *totals))
         return b"".join((_START, *entries, _encode_entry(self.gone_earlier)))
 
     def under_way_g(self) -> int:
@@ -42,9 +47,10 @@ class Consignment:
 
 def consignment_of(fields: Any) -> Consignment:
     """Build a Consignment from its decoded CBOR fields."""
-    under_way, gone, earlier = fields
+    under_way, gone, earlier, *breached = fields
     return Consignment(
         tuple((mrn, mass_g) for mrn, mass_g in under_way),
         tuple((mrn, mass_g) for mrn, mass_g in gone),
         (earlier[0], earlier[1]),
+        (breached[0][0], breached[0][1]) if breached else (0, 0),
     )

@@ -237,6 +237,13 @@ class Declaration:
         """Return whether movements already planned are covered, by this recognition or the one before a correction."""
         return self.recognised() or (self.recognition.state == NONE and self.recognition_before is not None)
 
+    def was_recognised_at(self, time_ms: int) -> bool:
+        """Return whether goods that crossed at an earlier time were covered by a recognition."""
+        if any(since_ms <= time_ms < until_ms for since_ms, until_ms in self.additions.unrecognised):
+            return False
+        ended_later = self.recognition.state in (SUSPENDED, WITHDRAWN) and self.recognition.since_ms > time_ms
+        return self.recognised_under_way() or ended_later
+
     def may_carry_g(self) -> int:
         """Return the total mass that may exit: the declared mass, capped at the recognised mass while a correction is
         undecided.

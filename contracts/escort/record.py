@@ -6,7 +6,7 @@ encodes only a few numbers, not the route and the seals.
 
 The encoding is canonical. The fields of contract version 2 are appended to the tracking part. Those of version 3 are in
 one extra part, `[particulars, before]`. Both are omitted when empty, so a record that does not use them is byte for
-byte the same as under version 1.
+byte the same as under version 1. Version 4 appends one more part, the course (`contracts.escort.course`).
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import Any, cast
 
+from comity.contracts.escort.course import Course, decode_course
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION, REPORT_FIELDS, MovementExtension, decode_extension
 from comity.contracts.kernel.fast_replace import make_replacer
 from comity.contracts.kernel.working_set import WorkingSet, record_fields
@@ -27,6 +28,7 @@ ENCODING_CACHE_SIZE = 4096
 _PART_COUNT = 8
 _START = head(4, _PART_COUNT + 1) + encode(TAG)
 _START_WITH_EXTENSION = head(4, _PART_COUNT + 2) + encode(TAG)
+_START_WITH_COURSE = head(4, _PART_COUNT + 3) + encode(TAG)
 _EXTENSION_START = head(4, 2)
 _NULL = encode(None)
 
@@ -227,6 +229,8 @@ class Movement:
     # Since version 3.
     particulars: MovementExtension | None = None
     before: bytes | None = None  # undo data of the last decision, while it can be undone
+    # Since version 4, which derives `state`, `came_from`, `custody`, `differences` and `findings` from it.
+    course: Course | None = None
 
     def seals_in_force(self) -> tuple[str, ...]:
         return tuple(seal.id for seal in self.seals if seal.state == INTACT)
@@ -250,6 +254,9 @@ class Movement:
 
         Custody passes at the handover, and passes again if the goods are sent back.
         """
+        if self.course is not None:
+            periods = self.course.custody
+            return tuple(Custody(each.authority, each.liable, each.happened_ms, each.statement) for each in periods)
         plan, over = self.plan, self.more.handed_over
         first = Custody(plan.departure, plan.carrier, plan.planned_ms, plan.planned_statement)
         if over is not None:
@@ -260,9 +267,10 @@ class Movement:
         return _amend(self, changes)
 
     def encode(self) -> bytes:
-        has_extension = self.particulars is not None or self.before is not None
+        course = self.course
+        has_extension = course is not None or self.particulars is not None or self.before is not None
         parts = [
-            _START_WITH_EXTENSION if has_extension else _START,
+            _START if not has_extension else _START_WITH_EXTENSION if course is None else _START_WITH_COURSE,
             self.plan.encoded,
             self.custody.encoded,
             head(4, len(self.seals)),
@@ -281,6 +289,8 @@ class Movement:
             known = _NULL if self.particulars is None else self.particulars.encoded
             parts += [_EXTENSION_START, known]
             parts += [_NULL] if self.before is None else [head(2, len(self.before)), self.before]
+            if course is not None:
+                parts.append(course.encoded)
         return b"".join(parts)
 
 
@@ -289,8 +299,8 @@ _NAMES = tuple(each.name for each in fields(Movement))
 _TRACKING_NAMES = ("position", "position_count", "batch_count", "flagged")
 _V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
 _V2_DEFAULTS = (0, None, None, ())
-_V3_NAMES = ("particulars", "before")
-_PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _V3_NAMES)
+_LATER_NAMES = ("particulars", "before", "course")
+_PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _LATER_NAMES)
 _amend = make_replacer(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
 _tracking = attrgetter(*_TRACKING_NAMES)
@@ -328,8 +338,9 @@ def _plan(raw_fields: Any) -> Plan:
 
 
 def decode_movement(raw: bytes) -> Movement:
-    has_extension = raw.startswith(_START_WITH_EXTENSION)
-    found = cast(Any, record_fields(TAG, raw, _PART_COUNT + has_extension))
+    has_course = raw.startswith(_START_WITH_COURSE)
+    has_extension = has_course or raw.startswith(_START_WITH_EXTENSION)
+    found = cast(Any, record_fields(TAG, raw, _PART_COUNT + has_extension + has_course))
     plan, custody, seals, offer, acceptance, incidents, progress, tracking = found[:_PART_COUNT]
     particulars, before = found[_PART_COUNT] if has_extension else (None, None)
     v2_fields = tracking[len(_TRACKING_NAMES) :] or list(_V2_DEFAULTS)
@@ -353,6 +364,7 @@ def decode_movement(raw: bytes) -> Movement:
         incidents=tuple(IncidentReport(*incident) for incident in incidents),
         particulars=None if particulars is None else decode_extension(particulars),
         before=before,
+        course=decode_course(found[-1]) if has_course else None,
         **values,
     )
 
@@ -430,6 +442,16 @@ def seal_key(seal: str) -> str:
     return f"seal/{seal}"
 
 
+def vehicle_key(vehicle: str) -> str:
+    """Return the index key that maps a vehicle or trailer to its current movement. Since version 4."""
+    return f"vehicle/{vehicle}"
+
+
+def truck_key(truck: str) -> str:
+    """Return the index key that maps a vehicle's computer to its current movement. Since version 4."""
+    return f"truck/{truck}"
+
+
 def load_movement(working: WorkingSet, mrn: str) -> Movement | None:
     return working.record(movement_key(mrn), Movement, decode_movement)
 
@@ -460,6 +482,8 @@ def movement_authors(movement: Movement) -> frozenset[str]:
     incidents = [incident.by for incident in movement.incidents]
     controls = [by for _, _, by, _, _ in movement.more.controls]
     sightings = [by for by, _, _ in movement.more.sightings]
+    if (course := movement.course) is not None:
+        readings += [each.by for entries in (course.readings, course.notes) for each in entries]
     return frozenset(
         filter(None, (*readings, *seals, *incidents, *controls, *sightings, *movement.more.gates, movement.by))
     )
@@ -469,7 +493,10 @@ def movement_members(movement: Movement) -> frozenset[str]:
     """Return the participants that carry out a movement: carrier, receiver, trucks and electronic seals."""
     devices = [seal.device for seal in movement.seals]
     trucks = [movement.truck, *(truck for truck, _ in movement.former_trucks)]
-    return frozenset(name for name in (movement.plan.carrier, movement.plan.receiver, *trucks, *devices) if name)
+    liable = [movement.plan.carrier, movement.plan.receiver]
+    if (course := movement.course) is not None:
+        liable += [each.liable for each in course.custody] + [party for _, party in course.nominees]
+    return frozenset(name for name in (*liable, *trucks, *devices) if name)
 
 
 def movement_parties(movement: Movement) -> frozenset[str]:

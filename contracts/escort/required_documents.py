@@ -49,20 +49,27 @@ def movement_coverage(working: WorkingSet, parameters: Parameters, time_ms: int,
     return found + matcher.cover_trip(plan.carrier, list(dict.fromkeys(codes)), (kinds.CARRIER, kinds.MOVEMENT))
 
 
-def _refusal(ctx: Context, *, with_inspections: bool) -> Outcome | None:
-    record: Movement = ctx.record
-    if not requirements(ctx.working, record.plan.departure, record.plan.destination):
+def document_shortfall(
+    working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement, *, with_inspections: bool = True
+) -> tuple[Outcome, str] | None:
+    """Return the outcome and the explanation for the first required document that falls short, or None."""
+    if not requirements(working, record.plan.departure, record.plan.destination):
         return None
-    coverage = movement_coverage(ctx.working, ctx.parameters, ctx.time_ms, record)
+    coverage = movement_coverage(working, parameters, time_ms, record)
     if not with_inspections:
         coverage = [
             replace(each, shortfalls=()) if each.kind.applies_to == kinds.MOVEMENT else each for each in coverage
         ]
     found = first_shortfall(coverage)
+    return None if found is None else (_REFUSALS[found[0]], found[1])
+
+
+def _refusal(ctx: Context, *, with_inspections: bool) -> Outcome | None:
+    found = document_shortfall(ctx.working, ctx.parameters, ctx.time_ms, ctx.record, with_inspections=with_inspections)
     if found is None:
         return None
-    position, ctx.detail = found
-    return _REFUSALS[position]
+    outcome, ctx.detail = found
+    return outcome
 
 
 @refuses(*_REFUSALS)

@@ -18,6 +18,8 @@ from operator import attrgetter
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import Declaration, declaration_key, load_declaration
+from comity.contracts.escort.course import ABOARD, BREACHED, EXPORTED
+from comity.contracts.escort.course import UNDER_WAY as BOOKED_UNDER_WAY
 from comity.contracts.escort.record import (
     ARRIVED,
     AT_BORDER,
@@ -57,6 +59,10 @@ _reservation_fields = attrgetter("shares", "tare_g", "containers_left", "found",
 def reservation_status(record: Movement) -> int:
     """Return the reservation status of a movement's goods: `FREE`, `UNDER_WAY` or `GONE`."""
     state = record.state
+    if record.course is not None and state not in _JOURNEY:
+        booked = {lot.booked for lot in record.course.lots}
+        crossed = record.custody.authority == record.plan.destination or not booked.isdisjoint((EXPORTED, BREACHED))
+        return UNDER_WAY if BOOKED_UNDER_WAY in booked else GONE if crossed else FREE
     if state in _JOURNEY:
         return UNDER_WAY
     if state in _RESERVES_NO_GOODS:
@@ -78,6 +84,8 @@ def reserved_containers(record: Movement) -> tuple[str, ...]:
 
 def shares_of(record: Movement) -> tuple[tuple[str, int], ...]:
     """Return the mass allocated to each declaration: the recorded shares, or else the loaded mass less the tare."""
+    if record.course is not None:
+        return tuple((lot.ucr, lot.mass_g) for lot in record.course.lots if lot.place == ABOARD)
     if record.more.shares or record.loaded_mass_g is None:
         return record.more.shares
     goods_g = record.loaded_mass_g - (record.more.tare_g or 0)
@@ -172,6 +180,13 @@ def reservation_changes(before: Movement, after: Movement) -> Iterator[tuple[str
         old_status, stands = _status_for(before, ucr, was), _status_for(after, ucr, now)
         if old_status != stands:
             yield ucr, old_status, stands, masses.get(ucr, 0)
+
+
+def counted_goods(record: Movement) -> Iterator[tuple[str, int, int]]:
+    """Yield UCR, reservation status and allocated mass for each declaration of a movement of versions 1 to 3."""
+    status, masses = reservation_status(record), _masses(record)
+    for ucr in dict.fromkeys(record.came_with()):
+        yield ucr, _status_for(record, ucr, status), masses.get(ucr, 0)
 
 
 def _masses(record: Movement) -> dict[str, int]:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from comity.contracts.escort import course as c
 from comity.contracts.escort import record as e
+from comity.contracts.escort._course_views import course_view
+from comity.contracts.escort.changeover import course_of
 from comity.contracts.escort.record import Movement, Reading
 from comity.contracts.kernel.plain_view import View, hex_view, pending_view
 
@@ -40,6 +43,23 @@ _NEXT: dict[str, tuple[str, str, str]] = {
 
 
 def movement_pending(record: Movement) -> list[View]:
+    """Return the events that the movement waits for: answers, signatures and consents, then its next step."""
+    course = record.course
+    if course is None or not (course.flags or course.proposals or course.nominees):
+        return _next_steps(record)
+    plan, found = record.plan, course.open_findings()
+    sides = dict.fromkeys(each.authority for each in found if each.kind != "out_of_place")
+    pending = [pending_view("answer", side, "officer") for side in sides] if course.phase != c.CLOSED else []
+    proposed = [each.authority for each in course.proposals if each.event == "rule"]
+    if proposed or any(each.kind == "out_of_place" for each in found):
+        unsigned = [side for side in (plan.departure, plan.destination) if side not in proposed]
+        pending += [pending_view("rule", side, "officer") for side in unsigned or proposed]
+    pending += [pending_view("consent", party, "carrier") for _, party in course.nominees if course.phase != c.CLOSED]
+    only_findings = record.state == e.HELD and c.HELD not in course.flags
+    return pending if only_findings else pending + _next_steps(record)
+
+
+def _next_steps(record: Movement) -> list[View]:
     plan = record.plan
     sides = {"departure": plan.departure, "destination": plan.destination, "custody": record.custody.authority}
     if record.state == e.STARTED:
@@ -159,6 +179,7 @@ def movement_view(record: Movement) -> View:
         "flagged": record.flagged,
         "pending": movement_pending(record),
         **_particulars_view(record),
+        **course_view(course_of(record)),
     }
 
 
@@ -202,5 +223,11 @@ def _particulars_view(record: Movement) -> View:
             for statement, by, reason, time_ms in more.corrections
         ],
         # The decision that an officer of the deciding side can still undo.
-        "can_be_undone": hex_view(record.since_statement) if record.before is not None else None,
+        "can_be_undone": hex_view(_undoable(record)),
     }
+
+
+def _undoable(record: Movement) -> bytes | None:
+    if record.course is not None:
+        return None if record.course.undo is None else record.course.undo.statement
+    return None if record.before is None else record.since_statement

@@ -32,6 +32,8 @@ RESERVED_NAMES = frozenset(
         "parameter",
         "seal",
         "successor",
+        "truck",
+        "vehicle",
     )
 )
 

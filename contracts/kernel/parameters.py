@@ -17,6 +17,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 
+from comity.contracts.kernel.goods_tolerances import NO_TOLERANCES, check_goods_tolerances
 from comity.contracts.kernel.identifiers import IdentifierError, parse_place
 from comity.contracts.kernel.official_time import Zones, check_zones, parse_zones
 from comity.contracts.kernel.working_set import UnreadableRecord
@@ -164,6 +165,16 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
         "roles whose statements and read tokens must be bound to this ledger: `none`, `all`, or a list",
         ("governance", 4),
     ),
+    "goods_tolerances": TextParameter(
+        "10:15 12:15 2701:30 2710:15",
+        check_goods_tolerances,
+        "thousandths by which the quantity of a kind of goods may change without a finding, by the first digits of "
+        "its code; or `none`",
+        ("escort", 4),
+    ),
+    "empty_tolerance_g": IntegerParameter(
+        500_000, 0, 10_000_000, "how much an empty vehicle may differ from its tare, as fuel does", ("escort", 4)
+    ),
 }
 # The original parameters. Every genesis state has a record for each, so that existing ledgers replay unchanged.
 GENESIS_PARAMETERS = (
@@ -259,6 +270,8 @@ class Parameters:
     posts: frozenset[str]
     zones: Zones
     bound_roles: str = NO_ROLES
+    goods_tolerances: str = NO_TOLERANCES
+    empty_tolerance_g: int = 0
 
     def mass_within_tolerance(self, one_g: int, other_g: int) -> bool:
         """Return whether two masses differ by at most the relative or the fixed tolerance, using only integers."""
@@ -284,6 +297,6 @@ def _parameters_of(records: tuple[bytes | None, ...]) -> Parameters:
     posts = frozenset(post_codes(str(values.pop("posts"))))
     zones = parse_zones(str(values.pop("zones")))
     bound_roles = str(values.pop("bound_roles"))
-    return Parameters(
-        posts=posts, zones=zones, bound_roles=bound_roles, **{name: int(value) for name, value in values.items()}
-    )
+    tolerances = str(values.pop("goods_tolerances"))
+    numbers = {name: int(value) for name, value in values.items()}
+    return Parameters(posts=posts, zones=zones, bound_roles=bound_roles, goods_tolerances=tolerances, **numbers)

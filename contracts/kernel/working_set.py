@@ -145,6 +145,11 @@ class WorkingSet:
             raise UnreadableRecord(f"record {key}: expected an index row, got {type(found).__name__}")
         return found
 
+    def has(self, key: str) -> bool:
+        """Return whether there is a record or row at `key`, without decoding it."""
+        found = self._read.get(key, _UNREAD)
+        return (self._raw(key) if found is _UNREAD else found) is not None
+
     def put(self, key: str, value: Record | Row | None) -> None:
         """Write a record or row at `key`. None deletes it."""
         self._read[key] = value

@@ -552,6 +552,40 @@ ADVICE: dict[Outcome, Advice] = {
         "The decision was signed before the movement was stopped, so it was about an earlier stop.",
         "Look at what is on record now, and decide again.",
     ),
+    O.VEHICLE_IN_OTHER_MOVEMENT: Advice(
+        "The vehicle, its computer or the trailer is under way on another movement.",
+        "`detail` names it. Record that movement's arrival, or report on it that the vehicle has changed.",
+    ),
+    O.LIABLE_PARTY_REVOKED: Advice(
+        "Every key of the carrier or the receiver is revoked, so it cannot be made liable.",
+        "Name another party, or have the registrar enrol a new key for this one.",
+    ),
+    O.FINDING_NOT_OPEN: Advice(
+        "The movement has no open finding of this number.", "Look at the findings on record: it may be answered."
+    ),
+    O.FINDING_OF_OTHER_SIDE: Advice(
+        "The other side must answer this finding, or it says that the goods are in the other country.",
+        "Ask the other side's officer to answer it, or settle the movement by a joint ruling.",
+    ),
+    O.AMENDMENT_CHANGES_NOTHING: Advice(
+        "The record already says everything that the amendment says.", "Do nothing, or name what has changed."
+    ),
+    O.RULING_TIMES_IMPOSSIBLE: Advice(
+        "A time in the ruling is in the future, long before the plan, or out of order.",
+        "`detail` names the movement. Times are Unix milliseconds. " + _CORRECT_AND_SIGN,
+    ),
+    O.RULING_MOVEMENT_INVALID: Advice(
+        "The ruling lists a movement twice, or one that is not a movement between these two authorities.",
+        "`detail` names it. Plan a movement that crossed on paper first, with `on_paper`.",
+    ),
+    O.MOVEMENT_NOTE_REFERENCE_UNKNOWN: Advice(
+        "The note refers to a record or a pending note that does not exist.",
+        "`detail` names the field. For a record of another ledger, give `ledger` too.",
+    ),
+    O.MANIFEST_LINE_UNKNOWN: Advice(
+        "A finding names a line that the movement's manifest does not have.",
+        "Check the line, or amend the movement with the right manifest.",
+    ),
     O.LEGAL_BASIS_UNKNOWN: Advice(
         "The register of legal bases does not have this agreement and article with this effective date.",
         "Cite a legal basis that `comity governance list` shows, or propose to register this one.",

@@ -163,6 +163,14 @@ def is_implausible_fix(ctx: Context, *, at_post: bool = False) -> bool:
 
 
 def plan(ctx: Context) -> Movement:
+    record = new_record(ctx)
+    for container in record.plan.containers:
+        ctx.working.put(container_key(container), (record.plan.mrn,))
+    return record
+
+
+def new_record(ctx: Context) -> Movement:
+    """Return the record of a planned movement, without writing anything."""
     payload, mrn = ctx.payload, ctx.statement.sub
     declarations = [cast(Any, load_declaration(ctx.working, ucr)) for ucr in payload["declarations"]]
     planned = Plan(
@@ -183,7 +191,7 @@ def plan(ctx: Context) -> Movement:
         planned_statement=ctx.statement.id,
     )
     known = None if _PLAN_EXTENSION_FIELDS.isdisjoint(payload) else _particulars_of_plan(payload)
-    record = Movement(
+    return Movement(
         plan=planned,
         state=PLANNED,
         since_ms=ctx.time_ms,
@@ -194,9 +202,6 @@ def plan(ctx: Context) -> Movement:
         vehicle=payload["vehicle"],
         particulars=known,
     )
-    for container in planned.containers:
-        ctx.working.put(container_key(container), (mrn,))
-    return record
 
 
 _PLAN_EXTENSION_FIELDS = frozenset(("empty", "tare_g", "manned", "priority", "guarantee"))

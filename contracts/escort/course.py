@@ -1,0 +1,353 @@
+"""The course of a movement: the part of its record that version 4 of `escort` adds.
+
+Phase, custody and flags are stored independently. The released `state` is derived from them (`released_state`). The
+lists hold what was seen and decided. Each entry has two times: when it happened, and when the ledger recorded it.
+
+The encoding is an array of the fields in class order, with each entry as an array of its own fields. Later versions may
+append fields, but never reorder them. No field holds a boolean, because the encodings are cached and `True == 1`.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, fields
+from functools import lru_cache
+from operator import attrgetter
+from typing import Any, NamedTuple, TypeVar
+
+from comity.contracts.kernel.notes import Note
+from comity.ledger.cbor import encode, encode_sequence, head
+
+# Entries kept per list: the first half and the latest half. The log has all of them.
+MAX_ENTRIES_KEPT = 128
+ENCODING_CACHE_SIZE = 16_384
+
+# Phases.
+PLANNED = "planned"
+DEPARTING = "departing"
+OFFERED = "offered"
+RECEIVED = "received"
+RETURNING = "returning"
+ENDED = "ended"
+CLOSED = "closed"
+JOURNEY = (DEPARTING, OFFERED, RECEIVED, RETURNING)
+
+# A milestone is the last point that a movement reached within its phase. Milestones have the names of released states.
+PHASE_OF = {
+    **dict.fromkeys(("planned", "loaded", "sealed"), PLANNED),
+    **dict.fromkeys(("started", "at_border"), DEPARTING),
+    "offered": OFFERED,
+    **dict.fromkeys(("handed_over", "arrived"), RECEIVED),
+    "sent_back": RETURNING,
+    **dict.fromkeys(("unloaded", "discrepancy", "returned", "aborted"), ENDED),
+    **dict.fromkeys(("refused", "discharged"), CLOSED),
+}
+
+# Flags.
+HELD = "held"  # stopped by an incident
+LATE = "late"  # past its time limit
+FINDING = "finding"  # a finding is not answered yet
+DISPUTED = "disputed"  # the receiving side did not take over what was offered
+VEHICLE_CHANGED = "vehicle_changed"  # the goods have left the vehicle on record
+RECOVERY = "recovery"  # duties are being recovered
+BREACH = "breach"  # a joint ruling found that the goods crossed against the rules
+
+# Verdicts on a finding.
+CONFIRMED = "confirmed"
+MISREAD = "misread"
+
+# The unit of the measure for the mass of the goods, in grams. Other measures are in millionths of their unit.
+GRAMS = "g"
+# Where a declaration's goods are.
+ABOARD, DELIVERED, TAKEN_OFF, MISSING = "aboard", "delivered", "taken_off", "missing"
+# How a declaration counts them.
+FREE, UNDER_WAY, EXPORTED, BREACHED = "free", "under_way", "exported", "breached"
+
+FINDING_KINDS = {
+    "mass": "the mass of the goods differs from an earlier weighing",
+    "quantity": "a count or volume differs from an earlier reading or from the declarations",
+    "excess": "more goods than the declarations have left",
+    "tare": "the empty mass of the vehicle is unknown or impossible",
+    "unweighed": "never weighed, and counted as more than a vehicle carries",
+    "seal_broken": "a seal in force is broken",
+    "seal_missing": "a seal in force was not found",
+    "seal_unknown": "a seal was found that is not in force",
+    "container_missing": "a container was not found",
+    "container_unknown": "a container was found that is not on the movement",
+    "vehicle": "another vehicle was seen",
+    "trailer": "another trailer was seen",
+    "out_of_place": "seen by the other side before it reached the border",
+    "unrecognised": "a declaration is not recognised",
+    "not_released": "a declaration is not released",
+    "in_use": "a truck, trailer, container or seal is on another movement",
+    "liable": "the liable party has no key that is not revoked",
+    "document": "a required document is missing or not valid",
+    "goods_missing": "all goods of a declaration are missing",
+    "reported": "a difference that was reported in words",
+}
+
+
+class Step(NamedTuple):
+    """What one transition did. The story of a crossing and its dwell times are the steps that are not void."""
+
+    event: str  # the statement's event, or `deadline`
+    what: str
+    state: str  # the released state after the statement
+    by: str
+    statement: bytes | None
+    happened_ms: int
+    recorded_ms: int
+    void: int = 0  # when it was undone, or replaced by a joint ruling
+
+
+class CustodyPeriod(NamedTuple):
+    """The authority with custody and the liable party, from `happened_ms` until the next period."""
+
+    authority: str
+    liable: str
+    statement: bytes
+    happened_ms: int
+    recorded_ms: int
+
+
+class Reading(NamedTuple):
+    """What somebody saw. A part that was not read is None or empty."""
+
+    event: str
+    mass_g: int | None
+    tare_g: int | None
+    goods_g: int | None  # the mass less the stated or assumed tare
+    quantities: tuple[tuple[str, str], ...]  # unit, amount
+    seals: tuple[tuple[str, str], ...] | None  # id, state
+    containers: tuple[str, ...] | None
+    vehicle: str
+    trailer: str
+    remark: str  # why it was not weighed, or why the mass differs
+    authority: str
+    by: str
+    statement: bytes
+    happened_ms: int
+    recorded_ms: int
+
+
+class Measure(NamedTuple):
+    """The amounts with which the next reading in a unit is compared."""
+
+    unit: str
+    reference: int  # the first reading, or the last one that an officer confirmed
+    latest: int  # the last reading without a finding
+    findings_before: int  # findings up to this number are about older readings
+
+
+class Finding(NamedTuple):
+    """A difference, and the officer's answer. It is open while `verdict` is empty."""
+
+    number: int
+    kind: str
+    subject: str  # a seal, container, unit or UCR
+    expected: int | str | None  # grams for masses, otherwise text
+    seen: int | str | None
+    line: int | None  # of the manifest
+    authority: str  # the side that found it, and that answers it
+    by: str
+    statement: bytes | None
+    happened_ms: int
+    recorded_ms: int
+    verdict: str = ""
+    reason_code: str = ""
+    reason: str = ""
+    answered_by: str = ""
+    answer_statement: bytes | None = None
+    answered_ms: int | None = None
+
+    def text(self) -> str:
+        """Return it in words, as the fields `differences` and `findings` of version 3 have it."""
+        if self.kind == "reported":
+            return f"line {self.line}: {self.seen}" if self.line else str(self.seen or FINDING_KINDS[self.kind])
+        if self.kind == "mass":
+            return f"mass differs by {int(self.seen or 0) - int(self.expected or 0)} g"
+        values = "" if self.expected is None else f"expected {self.expected}, seen {self.seen}"
+        return " ".join(filter(None, (self.kind.replace("_", " "), self.subject, values)))
+
+
+class Amendment(NamedTuple):
+    changes: tuple[tuple[str, Any, Any], ...]  # field, old value, new value
+    reason_code: str
+    reason: str
+    by: str
+    statement: bytes
+    happened_ms: int
+    recorded_ms: int
+
+
+class Proposal(NamedTuple):
+    """One side's signature under a joint ruling. `terms` is the encoded payload without its reason."""
+
+    authority: str
+    event: str
+    terms: bytes
+    reason_code: str
+    reason: str
+    by: str
+    statement: bytes
+    recorded_ms: int
+
+
+class Ruling(NamedTuple):
+    result: str
+    goods_g: int | None
+    paper_sha256: bytes | None
+    signed_on: str  # the MRN that is the subject of the two statements
+    signatures: tuple[tuple[str, str, bytes, str, str], ...]  # authority, officer, statement, reason code, reason
+    happened_ms: int
+    recorded_ms: int
+
+
+class Breach(NamedTuple):
+    kind: str  # a kind of finding, or `uncontrolled`
+    subject: str
+    statement: bytes
+    happened_ms: int
+    recorded_ms: int
+
+
+class Lot(NamedTuple):
+    """The goods of one declaration on this movement, and how that declaration counts them at present."""
+
+    ucr: str
+    mass_g: int = 0
+    place: str = ABOARD
+    breached: int = 0
+    booked: str = FREE
+    booked_g: int = 0
+
+
+class Undo(NamedTuple):
+    """What the last decision changed, while it can be undone."""
+
+    statement: bytes
+    authority: str
+    milestone: str
+    flags: tuple[str, ...]
+    seal_states: tuple[str, ...]
+    deadline_s: int | None
+
+
+@dataclass(slots=True)
+class Course:
+    """The course of one movement. A statement changes a `copy`, and nothing changes after `freeze`."""
+
+    phase: str
+    milestone: str
+    moved_ms: int  # when the milestone was reached
+    flags: tuple[str, ...] = ()
+    reason_code: str = ""  # of the last decision that gave a reason
+    late_since_ms: int | None = None
+    trailer: str = ""
+    vehicle_left: int = 0  # 1 if the vehicle was seen leaving after the handover
+    manifest: tuple[bytes, int, int] | None = None  # hash, lines, mass
+    nominees: tuple[tuple[str, str], ...] = ()  # `carrier` or `receiver`, and the party whose consent is awaited
+    assumed_tare_g: int | None = None  # subtracted from weighings while no tare is stated
+    weighed_by: str = ""  # the authority of the last weighing without a finding
+    count_is_final: int = 0  # 1 once the receiving side has weighed and accepted the goods
+    finding_count: int = 0
+    undo: Undo | None = None
+    custody: tuple[CustodyPeriod, ...] = ()
+    lots: tuple[Lot, ...] = ()
+    measures: tuple[Measure, ...] = ()
+    steps: tuple[Step, ...] = ()
+    readings: tuple[Reading, ...] = ()
+    findings: tuple[Finding, ...] = ()
+    amendments: tuple[Amendment, ...] = ()
+    proposals: tuple[Proposal, ...] = ()
+    rulings: tuple[Ruling, ...] = ()
+    breaches: tuple[Breach, ...] = ()
+    notes: tuple[Note, ...] = ()
+    encoded: bytes = field(default=b"", compare=False, repr=False)
+
+    def __hash__(self) -> int:
+        return hash(self.encoded)
+
+    def copy(self) -> Course:
+        return Course(*_values(self))
+
+    def freeze(self) -> Course:
+        """Cache the encoding, which every later position report writes again."""
+        parts = [_START, encode_sequence(_scalars(self)), _NULL if self.undo is None else _encode_entry(self.undo)]
+        for entries in _lists(self):
+            parts.append(_LIST_HEADS[len(entries)])
+            if entries:
+                parts += map(_encode_entry, entries)
+        self.encoded = b"".join(parts)
+        return self
+
+    def open_findings(self) -> tuple[Finding, ...]:
+        return tuple(each for each in self.findings if not each.verdict)
+
+    def measure(self, unit: str) -> Measure | None:
+        for each in self.measures:
+            if each.unit == unit:
+                return each
+        return None
+
+    def released_state(self) -> str:
+        """Return the `state` of version 3 that describes this phase and these flags."""
+        flags = self.flags
+        if not flags or self.phase not in JOURNEY:
+            return RECOVERY if RECOVERY in flags else self.milestone
+        if HELD in flags or (FINDING in flags and DISPUTED not in flags):
+            return HELD
+        if DISPUTED in flags:
+            return DISPUTED
+        return "overdue" if LATE in flags else self.milestone
+
+
+_LIST_TYPES: dict[str, Any] = {
+    "custody": CustodyPeriod,
+    "lots": Lot,
+    "measures": Measure,
+    "steps": Step,
+    "readings": Reading,
+    "findings": Finding,
+    "amendments": Amendment,
+    "proposals": Proposal,
+    "rulings": Ruling,
+    "breaches": Breach,
+    "notes": Note,
+}
+_NAMES = tuple(each.name for each in fields(Course) if each.name != "encoded")
+_SCALAR_COUNT = _NAMES.index("undo")
+_values = attrgetter(*_NAMES)
+_scalars = attrgetter(*_NAMES[:_SCALAR_COUNT])
+_lists = attrgetter(*_LIST_TYPES)
+_START = head(4, len(_NAMES))
+_NULL = encode(None)
+_LIST_HEADS = tuple(head(4, length) for length in range(4 * MAX_ENTRIES_KEPT))
+
+
+@lru_cache(ENCODING_CACHE_SIZE)
+def _encode_entry(entry: tuple[Any, ...]) -> bytes:
+    return encode(tuple(entry))
+
+
+def _as_tuples(value: Any) -> Any:
+    return tuple(map(_as_tuples, value)) if isinstance(value, list) else value
+
+
+def decode_course(values: list[Any]) -> Course:
+    """Build a course from its decoded CBOR array."""
+    values = list(map(_as_tuples, values))
+    undo, *lists = values[_SCALAR_COUNT:]
+    entries = [tuple(kind(*each) for each in found) for kind, found in zip(_LIST_TYPES.values(), lists, strict=True)]
+    arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]
+    return Course(*arguments).freeze()
+
+
+_Entry = TypeVar("_Entry")
+
+
+def appended(entries: tuple[_Entry, ...], entry: _Entry) -> tuple[_Entry, ...]:
+    """Append an entry. A full list drops one from the middle, so that it keeps how the movement began and ended."""
+    if len(entries) < MAX_ENTRIES_KEPT:
+        return (*entries, entry)
+    half = MAX_ENTRIES_KEPT // 2
+    return (*entries[:half], *entries[half + 1 :], entry)

@@ -1,0 +1,165 @@
+"""The second mechanism: the side with custody restates parts of a movement.
+
+`amend` restates anything. `resume`, `reroute` and `send_back` of version 3 are read as amendments too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from comity.contracts.escort import course as c
+from comity.contracts.escort import record as m
+from comity.contracts.escort.record import Seal
+from comity.contracts.escort.record_extension import append_bounded
+from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
+from comity.contracts.escort.v4._draft import Draft
+from comity.contracts.escort.v4._quantities import divide
+from comity.contracts.escort.v4._readings import answer, read
+
+_OF_THE_PLAN = ("containers", "exit_post", "entry_post", "route")
+# An offer is about these, so it lapses when one of them changes.
+_OFFERED = frozenset(("vehicle", "trailer", "containers", "seals", "declarations", "manifest"))
+
+
+def manifest_of(payload: Mapping[str, Any]) -> tuple[bytes, int, int] | None:
+    manifest = payload.get("manifest")
+    return None if manifest is None else (manifest["sha256"], manifest["lines"], manifest["mass_g"])
+
+
+def _particulars(draft: Draft) -> dict[str, Any]:
+    return {
+        "vehicle": draft.vehicle,
+        "truck": draft.truck,
+        "trailer": draft.course.trailer,
+        "seals": tuple(seal.id for seal in draft.seals if seal.state == m.INTACT),
+        "unsealed": draft.more.unsealed,
+        "declarations": tuple(ucr for ucr, _ in draft.plan.declarations),
+        "manifest": draft.course.manifest,
+        "tare_g": draft.more.tare_g,
+        "limit_s": draft.limit_s,
+        "shares": tuple(lot[:2] for lot in draft.aboard()),
+        **{name: getattr(draft.plan, name) for name in (*_OF_THE_PLAN, "carrier", "receiver")},
+        **dict(draft.course.nominees),
+    }
+
+
+def restate(draft: Draft, terms: Mapping[str, Any]) -> None:
+    """Apply the terms, and record what they changed. A weighing among them is a reading that the sender confirms."""
+    course, before = draft.course, _particulars(draft)
+    _restate_vehicle(draft, terms)
+    draft.plan = replace(draft.plan, **{name: _frozen(terms[name]) for name in _OF_THE_PLAN if name in terms})
+    if draft.plan.containers != before["containers"]:
+        draft.set_more(containers_g=0)
+        end_seals(
+            draft, m.REMOVED, [seal for seal in draft.seals if seal.container not in (None, *draft.plan.containers)]
+        )
+    if "seals" in terms or "unsealed" in terms:
+        restate_seals(draft, terms.get("seals", ()))
+    if "declarations" in terms or "shares" in terms:
+        restate_declarations(draft, terms.get("declarations", before["declarations"]))
+    course.manifest = manifest_of(terms) or course.manifest
+    nominees = {**dict(course.nominees), **{role: terms[role] for role in ("carrier", "receiver") if role in terms}}
+    course.nominees = tuple(sorted(each for each in nominees.items() if each[1] != getattr(draft.plan, each[0])))
+    if "limit_s" in terms:
+        draft.limit_s = terms["limit_s"]
+        draft.end_delay(draft.happened_ms)
+    if "mass_g" in terms or "quantities" in terms:
+        read(draft, with_identity=False)
+        answer(draft, [each for each in course.open_findings() if each.statement == draft.statement], c.CONFIRMED)
+        draft.changes["loaded_mass_g"] = terms.get("mass_g", draft.record.loaded_mass_g)
+    elif "tare_g" in terms:
+        draft.set_more(tare_g=terms["tare_g"])
+    changes = tuple((name, before[name], new) for name, new in _particulars(draft).items() if new != before[name])
+    if changes:
+        _record(draft, changes)
+
+
+def _frozen(value: Any) -> Any:
+    return tuple(value) if isinstance(value, list) else value
+
+
+def _record(draft: Draft, changes: tuple[tuple[str, Any, Any], ...]) -> None:
+    course, payload, names = draft.course, draft.payload, {name for name, _, _ in changes}
+    reason = payload.get("reason_code", ""), payload.get("reason", payload.get("note", ""))
+    course.amendments = c.appended(course.amendments, c.Amendment(changes, *reason, *draft.stamp))
+    draft.undoable = False
+    draft.step("amended")
+    if not names.isdisjoint(("exit_post", "entry_post")):
+        posts = (draft.record.plan.exit_post, draft.record.plan.entry_post)
+        draft.set_more(former_posts=append_bounded(draft.more.former_posts, posts), stood_in=())
+        if course.phase in (c.DEPARTING, c.OFFERED):
+            draft.changes.update(truck_at_border_ms=None, gate_at_border_ms=None)
+            draft.move(m.STARTED, "rerouted")
+    elif course.phase == c.OFFERED and not names.isdisjoint(_OFFERED):
+        draft.move(m.AT_BORDER, "offer_withdrawn")
+
+
+def _restate_vehicle(draft: Draft, terms: Mapping[str, Any]) -> None:
+    record, course = draft.record, draft.course
+    draft.vehicle, draft.truck = terms.get("vehicle", draft.vehicle), terms.get("truck", draft.truck)
+    course.trailer = terms.get("trailer", course.trailer)
+    if "vehicle" in terms or "truck" in terms:
+        course.vehicle_left = 0
+        draft.set_flag(c.VEHICLE_CHANGED, False)
+    if draft.vehicle != record.vehicle:
+        draft.changes["vehicle_since_ms"] = draft.time_ms
+    if record.truck and draft.truck != record.truck:
+        # The old truck's part ended when the movement stopped: its later reports are not about this journey.
+        until_ms = record.journey_ended_ms or (record.since_ms if record.state == m.HELD else draft.time_ms)
+        others = tuple(each for each in record.former_trucks if each[0] != record.truck)
+        draft.changes["former_trucks"] = (*others, (record.truck, until_ms))[-MAX_FORMER_TRUCKS:]
+
+
+def end_seals(draft: Draft, state: str, seals: Sequence[Seal]) -> None:
+    draft.seals = tuple(seal.now(state) if seal.state == m.INTACT and seal in seals else seal for seal in draft.seals)
+
+
+def restate_seals(draft: Draft, entries: Sequence[Mapping[str, Any]], keep: Sequence[Seal] = ()) -> None:
+    """Make these seals, and those in `keep`, the ones in force. An electronic seal may be locked again."""
+    new = {
+        each["id"]: Seal(each["id"], each["class"], each.get("container"), each.get("device"), m.INTACT, draft.by)
+        for each in entries
+    }
+    ended = (m.INTACT, m.OPENED, m.BROKEN)
+    old = (seal for seal in draft.seals if seal.id not in new)
+    stays = [seal.now(m.REPLACED) if seal.state in ended and seal not in keep else seal for seal in old]
+    draft.seals = (*stays, *new.values())
+    unsealed = draft.payload.get("unsealed", "")
+    if unsealed != draft.more.unsealed:
+        draft.set_more(unsealed=unsealed)
+
+
+def restate_declarations(draft: Draft, ucrs: Sequence[str], how: str = "taken off") -> None:
+    """Make these the declarations aboard. The goods of the others stay on the side that has custody."""
+    course, versions = draft.course, dict(draft.plan.declarations)
+    leaving = [lot for lot in draft.aboard() if lot.ucr not in ucrs]
+    coming = [ucr for ucr in ucrs if ucr not in versions]
+    place = c.DELIVERED if draft.has_crossed else c.TAKEN_OFF
+    lots = [lot._replace(place=place) if lot in leaving else lot for lot in course.lots if lot.ucr not in coming]
+    course.lots = (*lots, *map(c.Lot, coming))
+    parted = [each for each in draft.more.parted if each[0] not in coming]
+    parted += [(lot.ucr, versions[lot.ucr], how, draft.time_ms, lot.mass_g) for lot in leaving]
+    draft.set_more(parted=tuple(parted), empty=not ucrs)
+    now = tuple((ucr, versions.get(ucr) or draft.declaration(ucr).version) for ucr in ucrs)
+    draft.plan = replace(draft.plan, declarations=now)
+    measure = course.measure(c.GRAMS)
+    if coming or "shares" in draft.payload:  # the same load, under other declarations
+        divide(draft, None if measure is None else measure.latest, anew=True)
+    elif leaving:
+        # Counts in other units are not known by declaration, so they begin again.
+        off_g = sum(lot.mass_g for lot in leaving)
+        lighter = () if measure is None else (measure.reference - off_g, measure.latest - off_g)
+        course.measures = (c.Measure(c.GRAMS, *lighter, course.finding_count),) if lighter else ()
+
+
+def consent(draft: Draft) -> None:
+    """Make the sender liable in the roles for which an amendment named it."""
+    course = draft.course
+    roles = {role: party for role, party in course.nominees if party == draft.by}
+    course.nominees = tuple(each for each in course.nominees if each[0] not in roles)
+    draft.plan = replace(draft.plan, **roles)  # type: ignore[arg-type]
+    if ("receiver" if draft.has_crossed else "carrier") in roles:
+        draft.pass_custody(course.custody[-1].authority, draft.by)
+    draft.step("consented")

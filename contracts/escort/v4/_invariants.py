@@ -1,0 +1,105 @@
+"""The rules on which two states must agree. One function checks them for every transition.
+
+A decision that breaks one is rejected. A reading that meets a broken one becomes a finding. A joint ruling records it
+as a breach. The remaining rule needs no check: the record has exactly one list of custody periods.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from comity.contracts.declaration import consignment
+from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration
+from comity.contracts.escort import course as c
+from comity.contracts.escort.required_documents import document_shortfall
+from comity.contracts.escort.v4._draft import Draft, Violation
+from comity.contracts.escort.v4._reservations import available_g, claims, other_holder
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.registry.record import REVOKED, load_participant
+
+# An unweighed load counts as all that is left of its declarations. That is not credible above this mass.
+MAX_UNWEIGHED_G = 60_000_000
+_IN_USE = {"container": Outcome.CONTAINER_IN_OTHER_MOVEMENT, "seal": Outcome.SEAL_ALREADY_USED}
+OUTCOMES = (
+    Outcome.DECLARATION_NOT_RELEASED,
+    Outcome.DECLARATION_NOT_RECOGNISED,
+    Outcome.MOVEMENT_LIMIT_REACHED,
+    Outcome.DECLARED_MASS_EXCEEDED,
+    *_IN_USE.values(),
+    Outcome.VEHICLE_IN_OTHER_MOVEMENT,
+    Outcome.LIABLE_PARTY_REVOKED,
+)
+
+
+def violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
+    """Yield every rule that the draft breaks. With `crossed_ms`, recognition is judged at that earlier time."""
+    course = draft.course
+    if course.phase in (c.PLANNED, c.DEPARTING, c.OFFERED) or crossed_ms is not None:
+        for lot in draft.aboard():
+            yield from _declaration_violations(draft, lot, crossed_ms)
+        for party in (draft.plan.carrier, draft.plan.receiver):
+            participant = load_participant(draft.working, party)
+            if participant is None or all(key.state == REVOKED for key in participant.keys):
+                yield Violation("liable", party, Outcome.LIABLE_PARTY_REVOKED)
+    if course.phase in c.JOURNEY or draft.has_crossed:
+        yield from excesses(draft, draft.aboard())
+    for key in claims(draft.preview()):
+        if (holder := other_holder(draft, key)) is not None:
+            outcome = _IN_USE.get(key.partition("/")[0], Outcome.VEHICLE_IN_OTHER_MOVEMENT)
+            yield Violation("in_use", key, outcome, f"on movement {holder}")
+
+
+def _declaration_violations(draft: Draft, lot: c.Lot, crossed_ms: int | None) -> Iterator[Violation]:
+    declaration = draft.declaration(lot.ucr)
+    if declaration.status != RELEASED and (declaration.status != CLEARED or crossed_ms is None):
+        yield Violation("not_released", lot.ucr, Outcome.DECLARATION_NOT_RELEASED)
+    if not _is_recognised(draft, declaration, crossed_ms):
+        yield Violation("unrecognised", lot.ucr, Outcome.DECLARATION_NOT_RECOGNISED)
+    if lot.booked == c.FREE and crossed_ms is None and not consignment.has_room(declaration, draft.plan.mrn):
+        yield Violation("in_use", lot.ucr, Outcome.MOVEMENT_LIMIT_REACHED)
+
+
+def _is_recognised(draft: Draft, declaration: Declaration, crossed_ms: int | None) -> bool:
+    if crossed_ms is not None:
+        return declaration.was_recognised_at(crossed_ms)
+    # Goods that are already planned may travel on the recognition from before a correction.
+    planned = draft.event != "plan" and declaration.ucr in draft.record.came_with()
+    return declaration.recognised_under_way() if planned else declaration.recognised()
+
+
+def excesses(draft: Draft, lots: list[c.Lot]) -> Iterator[Violation]:
+    """Yield the lots that exceed what is left of their declarations, or the goods on a vehicle without any."""
+    parameters, measure = draft.parameters, draft.course.measure(c.GRAMS)
+    if not draft.plan.declarations and measure is not None and measure.latest > parameters.empty_tolerance_g:
+        yield Violation("excess", "", Outcome.DECLARED_MASS_EXCEEDED, "goods on a vehicle without declarations")
+    total_g = sum(lot.mass_g for lot in lots)
+    for lot in lots:
+        left_g = available_g(draft, lot)
+        if left_g is None or 0 < lot.mass_g <= left_g:
+            continue
+        declaration = draft.declaration(lot.ucr)
+        # The scale errs by a share of the whole vehicle, and each lot bears its part of that.
+        gross_g = total_g + (draft.more.tare_g or draft.course.assumed_tare_g or 0)
+        scale_g = consignment.tolerance_g(gross_g, parameters) * lot.mass_g // max(1, total_g)
+        allowed_g = max(scale_g, consignment.goods_tolerance_g(declaration, declaration.may_carry_g(), parameters))
+        if lot.mass_g > left_g + allowed_g or (measure is None and left_g <= 0):
+            detail = f"expected at most {max(0, left_g)} g, got {lot.mass_g} g"
+            yield Violation("excess", lot.ucr, Outcome.DECLARED_MASS_EXCEEDED, detail)
+
+
+def crossing_violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
+    """Yield what stands in the way of a handover: the invariants, the required documents and an unknown mass."""
+    yield from violations(draft, crossed_ms)
+    yield from missing_documents(draft, crossed_ms)
+    if is_unweighed(draft):
+        yield Violation("unweighed", "", Outcome.WEIGHING_MISSING, "weigh the load, or state its mass in a ruling")
+
+
+def missing_documents(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
+    found = document_shortfall(draft.working, draft.parameters, crossed_ms or draft.time_ms, draft.preview())
+    if found is not None:
+        yield Violation("document", "", *found)
+
+
+def is_unweighed(draft: Draft) -> bool:
+    return draft.course.measure(c.GRAMS) is None and sum(lot.mass_g for lot in draft.aboard()) > MAX_UNWEIGHED_G

@@ -1,0 +1,110 @@
+"""Turns weighings into the mass of the goods, divides it between declarations, and knows the tolerances."""
+
+from __future__ import annotations
+
+from comity.contracts.declaration import consignment
+from comity.contracts.declaration.quantities import item_quantities, to_millionths
+from comity.contracts.escort import course as c
+from comity.contracts.escort.v4._draft import Draft
+from comity.contracts.escort.v4._reservations import available_g
+
+PACKAGES = "XPK"
+# Units that are measured rather than counted. A count has no tolerance.
+_MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "BLL"))
+_ONE = to_millionths("1")
+
+
+def _left_g(draft: Draft, lot: c.Lot) -> int:
+    left_g = available_g(draft, lot)
+    return draft.declaration(lot.ucr).may_carry_g() if left_g is None else max(0, left_g)
+
+
+def tare_of(draft: Draft, mass_g: int) -> int:
+    """Return what to subtract from a weighing. Without a stated tare, the first weighing fixes an assumed one."""
+    more, course = draft.more, draft.course
+    boxes_g = more.containers_g or len(draft.plan.containers) * draft.parameters.container_tare_g
+    if more.tare_g is not None:
+        return more.tare_g + boxes_g if more.empty else more.tare_g
+    if course.assumed_tare_g is None:
+        # The tare of a container type is its upper bound. A container of unknown type may not have been weighed.
+        least_g = boxes_g * 3 // 4 if more.containers_g else 0
+        over_g = mass_g - sum(_left_g(draft, lot) for lot in draft.aboard())
+        guess_g = over_g if least_g <= over_g <= boxes_g else boxes_g if more.containers_g or over_g > 0 else 0
+        course.assumed_tare_g = mass_g if more.empty else guess_g
+    return course.assumed_tare_g
+
+
+def divided(draft: Draft, goods_g: int | None, *, anew: bool = False) -> list[c.Lot]:
+    """Return the lots aboard with this mass divided between them, in their present proportions unless `anew`.
+
+    A new division follows the stated shares. Without them, a load of unknown mass takes all that is left, and in a part
+    load the small consignments travel whole.
+    """
+    lots = draft.aboard()
+    if len(lots) == 1 and goods_g is not None:
+        return [lots[0]._replace(mass_g=max(0, goods_g))]
+    weights = [lot.mass_g for lot in lots]
+    if "shares" in draft.payload:
+        stated = {each["ucr"]: each["mass_g"] for each in draft.payload["shares"]}
+        weights = [stated.get(lot.ucr, 0) for lot in lots]
+    elif anew or not any(weights):
+        weights = [_left_g(draft, lot) for lot in lots]
+        if goods_g is not None and goods_g * 10 < sum(weights) * 9:
+            weights = _smallest_first(weights, goods_g)
+    rest_g, rest = sum(weights) if goods_g is None else max(0, goods_g), sum(weights)
+    found = []
+    for position, (lot, weight) in enumerate(zip(lots, weights, strict=True)):
+        mass_g = rest_g * weight // rest if rest else rest_g // (len(lots) - position)
+        found.append(lot._replace(mass_g=mass_g))
+        rest_g, rest = rest_g - mass_g, rest - weight
+    return found
+
+
+def _smallest_first(left: list[int], goods_g: int) -> list[int]:
+    shares = [0] * len(left)
+    for count, position in enumerate(sorted(range(len(left)), key=left.__getitem__)):
+        # The last share is what remains; a consignment that does not fit whole shares with the larger ones.
+        fits = left[position] < goods_g or count == len(left) - 1
+        shares[position] = min(left[position], goods_g) if fits else goods_g // (len(left) - count)
+        goods_g -= shares[position]
+    return shares
+
+
+def divide(draft: Draft, goods_g: int | None, *, anew: bool = False) -> None:
+    others = [lot for lot in draft.course.lots if lot.place != c.ABOARD]
+    draft.course.lots = (*divided(draft, goods_g, anew=anew), *others)
+
+
+def _goods_permille(draft: Draft) -> int:
+    lots = draft.aboard()
+    return min((consignment.goods_permille_of(draft.declaration(lot.ucr), draft.parameters) for lot in lots), default=0)
+
+
+def agrees(draft: Draft, unit: str, seen: int, expected: int, tare_g: int = 0) -> bool:
+    """Return whether two amounts agree within the tolerance of the scale, or of the kind of goods if greater."""
+    parameters, difference = draft.parameters, abs(seen - expected)
+    if unit != c.GRAMS:
+        permille = max(parameters.mass_tolerance_permille, _goods_permille(draft)) if unit in _MEASURED else 0
+        return difference * 1000 <= expected * permille
+    if parameters.mass_within_tolerance(seen + tare_g, expected + tare_g):
+        return True
+    if draft.more.empty:
+        return difference <= parameters.empty_tolerance_g
+    return difference * 1000 <= expected * _goods_permille(draft)
+
+
+def declared_amount(draft: Draft, unit: str) -> tuple[int, bool] | None:
+    """Return the declared total in a unit, and whether all of it should be aboard. None if it is not declared."""
+    if unit == PACKAGES and draft.course.manifest is not None:
+        return draft.course.manifest[1] * _ONE, True
+    total, whole = 0, True
+    for lot in draft.aboard():
+        content = draft.declaration(lot.ucr).content
+        amounts = [
+            item.get("packages", 0) * _ONE if unit == PACKAGES else item_quantities(item).get(unit, 0)
+            for item in content.payload().get("goods", ())
+        ]
+        if not amounts or not all(amounts):
+            return None
+        total, whole = total + sum(amounts), whole and lot.mass_g * 10 >= content.gross_mass_g * 9
+    return (total, whole) if total else None

@@ -1,0 +1,229 @@
+"""The first mechanism: every reading is recorded, every difference is a finding, and an officer answers it.
+
+A quantity is compared with the previous reading, and with the first or last confirmed one, so that small losses cannot
+add up unnoticed. The record follows a reading that differs only when an officer has confirmed it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from comity.contracts.declaration.quantities import from_millionths, to_millionths
+from comity.contracts.escort import course as c
+from comity.contracts.escort import record as m
+from comity.contracts.escort.v4._draft import Draft, Violation
+from comity.contracts.escort.v4._invariants import excesses
+from comity.contracts.escort.v4._quantities import agrees, declared_amount, divide, divided, tare_of
+from comity.contracts.kernel.container_types import typical_tare_g
+
+MAX_FINDINGS_KEPT = 200
+_SEAL_STATES = {"seal_broken": m.BROKEN, "seal_missing": m.MISSING}
+
+
+def find(draft: Draft, kind: str, subject: str = "", expected: Any = None, seen: Any = None, line: Any = None) -> None:
+    """Open a finding, unless this side has the same one open already.
+
+    A full list drops its oldest answered finding. If all are open, the movement is blocked anyway, and the difference
+    is found again by the next reading.
+    """
+    course, new = draft.course, (kind, subject, expected, seen, line, draft.authority)
+    if any(each[1:7] == new for each in course.open_findings()):
+        return
+    kept = list(course.findings)
+    if len(kept) >= MAX_FINDINGS_KEPT:
+        answered = [each for each in kept if each.verdict]
+        if not answered:
+            return
+        kept.remove(answered[0])
+    if course.finding_count == draft.before.finding_count:
+        draft.step("found")
+    course.finding_count += 1
+    course.findings = (*kept, c.Finding(course.finding_count, *new, *draft.stamp))
+    draft.set_flag(c.FINDING)
+
+
+def find_violations(draft: Draft, violations: Iterable[Violation]) -> None:
+    for each in violations:
+        if not any((known.kind, known.subject) == each[:2] for known in draft.course.open_findings()):
+            find(draft, each.kind, each.subject, seen=each.detail or None)
+
+
+def find_reported(draft: Draft) -> None:
+    """Open a finding for each difference that the statement reports in words."""
+    payload = draft.payload
+    for text in (*payload.get("found", ()), *payload.get("findings", ())):
+        find(draft, "reported", seen=text)
+    for each in payload.get("by_line", ()):
+        find(draft, "reported", seen=each["found"], line=each["line"])
+
+
+def read(draft: Draft, *, with_identity: bool = True) -> None:
+    """Record the statement's reading and compare it. `with_identity` is false where the statement restates the load."""
+    payload, course = draft.payload, draft.course
+    mass_g, goods_g = payload.get("mass_g"), None
+    # After a movement is closed, its vehicle is on other journeys.
+    compares = course.phase != c.CLOSED
+    if compares:
+        _take_tare(draft)
+        if mass_g is not None:
+            goods_g = _compare_mass(draft, mass_g)
+        for each in payload.get("quantities", ()):
+            _compare_quantity(draft, each["unit"], to_millionths(each["amount"]))
+    identity = payload if with_identity else {}
+    seals = tuple([(each["id"], each["state"]) for each in identity["seals"]]) if "seals" in identity else None
+    containers = tuple(identity["containers"]) if "containers" in identity else None
+    vehicle, trailer = identity.get("vehicle", ""), identity.get("trailer", "")
+    if compares:
+        _compare_identity(draft, seals, containers, vehicle, trailer)
+        find_reported(draft)
+    quantities = tuple([(each["unit"], each["amount"]) for each in payload.get("quantities", ())])
+    remark = payload.get("not_weighed") or payload.get("mass_reason") or payload.get("note", "")
+    seen = (mass_g, payload.get("tare_g"), goods_g, quantities, seals, containers, vehicle, trailer, remark)
+    course.readings = c.appended(course.readings, c.Reading(draft.event, *seen, draft.authority, *draft.stamp))
+
+
+def _take_tare(draft: Draft) -> None:
+    payload = draft.payload
+    if "tare_g" in payload:
+        draft.set_more(tare_g=payload["tare_g"])
+    if "container_types" in payload:
+        draft.set_more(containers_g=sum(map(typical_tare_g, payload["container_types"])))
+    if "not_weighed" in payload:
+        draft.set_more(not_weighed=draft.more.not_weighed + 1)
+    if "mass_reason" in payload:
+        draft.set_more(mass_reason=payload["mass_reason"])
+
+
+def _compare_identity(
+    draft: Draft, seals: tuple[tuple[str, str], ...] | None, boxes: tuple[str, ...] | None, vehicle: str, trailer: str
+) -> None:
+    if seals is not None:
+        in_force = [seal.id for seal in draft.seals if seal.state == m.INTACT]
+        for seal, state in seals:
+            if seal not in in_force and state == m.INTACT:
+                find(draft, "seal_unknown", seal)
+            elif seal in in_force and state != m.INTACT:
+                find(draft, f"seal_{state}", seal)
+        named = dict(seals)
+        for seal in in_force:
+            if seal not in named:
+                find(draft, "seal_missing", seal)
+    if boxes is not None and boxes != draft.plan.containers:
+        for box in sorted({*boxes} ^ {*draft.plan.containers}):
+            find(draft, "container_unknown" if box in boxes else "container_missing", box)
+    for kind, expected, seen in (("vehicle", draft.vehicle, vehicle), ("trailer", draft.course.trailer, trailer)):
+        if seen and expected and seen != expected:
+            find(draft, kind, "", expected, seen)
+
+
+def _differs_from(draft: Draft, unit: str, seen: int, tare_g: int = 0) -> int | None:
+    """Return the earlier amount with which a reading does not agree, or None."""
+    measure = draft.course.measure(unit)
+    for expected in () if measure is None else (measure.latest, measure.reference):
+        if expected != seen and not agrees(draft, unit, seen, expected, tare_g):
+            return expected
+    return None
+
+
+def _compare_mass(draft: Draft, mass_g: int) -> int:
+    """Compare a weighing with the earlier ones and with the declarations, and return the mass of the goods."""
+    course, is_first = draft.course, draft.course.measure(c.GRAMS) is None
+    tare_g = tare_of(draft, mass_g)
+    goods_g, findings_before = mass_g - tare_g, course.finding_count
+    expected_g = _differs_from(draft, c.GRAMS, goods_g, tare_g)
+    if is_first and draft.more.empty and not agrees(draft, c.GRAMS, goods_g, 0, tare_g):
+        expected_g = 0
+    differs = expected_g is not None
+    if differs:
+        find(draft, "mass", "", expected_g, goods_g)
+    elif is_first and (draft.more.tare_g is None if draft.more.empty else goods_g <= 0):
+        differs = True
+        find(draft, "tare", "", None, goods_g)
+    if differs or not course.count_is_final:
+        for each in excesses(draft, divided(draft, goods_g, anew=is_first)):
+            differs = True
+            find(draft, "excess", each.subject, None, goods_g)
+    # Before the start the load is whatever was loaded, and an overloaded vehicle cannot start.
+    if not differs or (is_first and course.phase == c.PLANNED):
+        take_amount(draft, c.GRAMS, goods_g, draft.authority, findings_before)
+    return goods_g
+
+
+def _compare_quantity(draft: Draft, unit: str, seen: int) -> None:
+    expected = _differs_from(draft, unit, seen)
+    declared = declared_amount(draft, unit) if draft.course.measure(unit) is None else None
+    if declared is not None and (seen > declared[0] or declared[1]) and not agrees(draft, unit, seen, declared[0]):
+        expected = declared[0]
+    if expected is None:
+        take_amount(draft, unit, seen, draft.authority, draft.course.finding_count)
+    else:
+        find(draft, "quantity", unit, from_millionths(expected), from_millionths(seen))
+
+
+def take_amount(draft: Draft, unit: str, seen: int, side: str, findings_before: int, confirmed: bool = False) -> None:
+    """Let the record follow a reading by `side`.
+
+    The declarations count the loading, then each confirmed change, and finally what the receiving side weighed. After
+    that, a loss is no longer theirs, but a confirmed gain shows that more has crossed.
+    """
+    course, earlier = draft.course, draft.course.measure(unit)
+    reference = seen if earlier is None or confirmed else earlier.reference
+    others = [each for each in course.measures if each.unit != unit]
+    course.measures = (*others, c.Measure(unit, reference, seen, findings_before))
+    if unit != c.GRAMS:
+        return
+    course.weighed_by, received = side, side == draft.plan.destination
+    if not course.count_is_final and (earlier is None or confirmed or received):
+        divide(draft, seen, anew=earlier is None and not any(lot.booked_g for lot in course.lots))
+        course.count_is_final = int(received and draft.has_crossed)
+    elif confirmed and draft.has_crossed and seen > sum(lot.mass_g for lot in draft.aboard()):
+        divide(draft, seen)
+
+
+def answer(draft: Draft, findings: Iterable[c.Finding], verdict: str) -> None:
+    """Close findings with a verdict. The record follows those that are confirmed."""
+    course, payload = draft.course, draft.payload
+    said = (verdict, payload.get("reason_code", ""), payload.get("reason", payload.get("note", "")))
+    answered = {
+        each.number: c.Finding._make((*each[:11], *said, draft.by, draft.statement, draft.time_ms)) for each in findings
+    }
+    if not answered:
+        return
+    course.findings = tuple(answered.get(each.number, each) for each in course.findings)
+    if verdict == c.CONFIRMED:
+        for number in sorted(answered):
+            _follow(draft, answered[number])
+    draft.set_flag(c.FINDING, bool(course.open_findings()))
+    if c.FINDING not in course.flags:
+        draft.set_flag(c.DISPUTED, False)
+    draft.undoable = False
+    draft.step("answered")
+
+
+def _follow(draft: Draft, finding: c.Finding) -> None:
+    course = draft.course
+    if finding.kind in _SEAL_STATES:
+        state = _SEAL_STATES[finding.kind]
+        draft.seals = tuple(s.now(state) if (s.id, s.state) == (finding.subject, m.INTACT) else s for s in draft.seals)
+    elif finding.kind == "goods_missing":
+        course.lots = tuple(lot._replace(place=c.MISSING) if lot.ucr == finding.subject else lot for lot in course.lots)
+    elif finding.kind == "quantity" or isinstance(finding.seen, int):
+        unit = c.GRAMS if isinstance(finding.seen, int) else finding.subject
+        measure = course.measure(unit)
+        if measure is None or finding.number > measure.findings_before:  # or a later reading has replaced it
+            seen = finding.seen if isinstance(finding.seen, int) else to_millionths(str(finding.seen))
+            take_amount(draft, unit, seen, finding.authority, finding.number, confirmed=True)
+
+
+def answerable(draft: Draft) -> list[c.Finding]:
+    """Return the open findings that the sender's side may answer: its own, and all once it ends a journey in custody.
+
+    That the goods are in the other country is never for one side alone to confirm.
+    """
+    course = draft.course
+    all_of_them = course.phase == c.ENDED and course.custody[-1].authority == draft.authority
+    mine = [each for each in course.open_findings() if all_of_them or each.authority == draft.authority]
+    if draft.payload.get("verdict") == c.MISREAD:
+        return [each for each in mine if each.kind != "out_of_place" or each.authority == draft.authority]
+    return [each for each in mine if each.kind != "out_of_place"]

@@ -1,0 +1,133 @@
+"""What a movement reserves: its vehicle, containers and seals, and a part of each declaration.
+
+Both follow from the record alone, so every transition, undo and ruling is covered by the same two updates.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from comity.contracts.declaration import consignment
+from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration, declaration_key
+from comity.contracts.escort import course as c
+from comity.contracts.escort import record as m
+from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.record import Movement, load_movement
+
+if TYPE_CHECKING:
+    from comity.contracts.escort.v4._draft import Draft
+
+
+def claims(record: Movement) -> list[str]:
+    """Return the index keys of what the movement has to itself at present."""
+    course = course_of(record)
+    if course.phase in (c.ENDED, c.CLOSED):
+        return []
+    left = record.more.containers_left
+    keys = [m.container_key(each) for each in record.plan.containers if each not in left]
+    if course.vehicle_left:
+        return keys
+    keys += [m.seal_key(seal.id) for seal in record.seals if seal.state == m.INTACT and seal.container not in left]
+    if course.phase == c.PLANNED:  # a vehicle's next trip may be planned while it is under way
+        return keys
+    if course.trailer:
+        keys.append(m.vehicle_key(course.trailer))
+    if course.milestone != m.ARRIVED and c.VEHICLE_CHANGED not in course.flags:
+        keys.append(m.vehicle_key(record.vehicle))
+        if record.truck:
+            keys.append(m.truck_key(record.truck))
+    return keys
+
+
+def other_holder(draft: Draft, key: str) -> str | None:
+    """Return the other movement that has this key. A plan loses its keys after `plan_lapse_s`."""
+    row = draft.working.row(key)
+    holder = None if row is None or row[0] == draft.plan.mrn else load_movement(draft.working, str(row[0]))
+    if holder is None or key not in claims(holder):
+        return None
+    lapsed = draft.time_ms - holder.since_ms > draft.parameters.plan_lapse_s * 1000
+    return None if lapsed and course_of(holder).phase == c.PLANNED else holder.plan.mrn
+
+
+def update_claims(draft: Draft, after: Movement) -> None:
+    """Take every free key that the movement needs, and release the others. A seal's key keeps its last movement."""
+    working, own = draft.working, (after.plan.mrn,)
+    needed = claims(after)
+    for key in needed:
+        if working.row(key) != own and other_holder(draft, key) is None:
+            working.put(key, own)
+    for key in claims(draft.record):
+        if key not in needed and not key.startswith("seal/") and working.row(key) == own:
+            working.put(key, None)
+
+
+def available_g(draft: Draft, lot: c.Lot) -> int | None:
+    """Return the declared mass that other movements have left for this one, or None if it is not tracked."""
+    left_g = consignment.remaining_g(draft.declaration(lot.ucr), draft.plan.mrn)
+    return left_g + lot.booked_g if left_g is not None and lot.booked in (c.EXPORTED, c.BREACHED) else left_g
+
+
+def due_booking(draft: Draft, lot: c.Lot) -> tuple[str, int]:
+    """Return how a lot must count in its declaration, and with which mass."""
+    course = draft.course
+    if lot.place in (c.TAKEN_OFF, c.MISSING) or course.phase == c.PLANNED or course.milestone == m.REFUSED:
+        return c.FREE, 0
+    crossed = c.BREACHED if lot.breached else c.EXPORTED
+    if lot.place == c.DELIVERED and (lot.booked == crossed or c.FINDING not in course.flags):
+        return crossed, lot.mass_g
+    if course.phase in c.JOURNEY or c.FINDING in course.flags:
+        if draft.has_crossed or lot.mass_g == lot.booked_g:
+            return c.UNDER_WAY, lot.mass_g
+        # An overloaded truck cannot cross, so it must not take what other trucks have loaded.
+        most_g = consignment.loadable_g(draft.declaration(lot.ucr), draft.parameters, draft.plan.mrn)
+        return c.UNDER_WAY, lot.mass_g if most_g is None else min(lot.mass_g, most_g)
+    if draft.has_crossed:
+        return crossed, lot.mass_g
+    stayed_g = _stayed_abroad_g(draft, lot)
+    return (crossed, stayed_g) if stayed_g else (c.FREE, 0)
+
+
+def _stayed_abroad_g(draft: Draft, lot: c.Lot) -> int:
+    """Return the part of a lot that crossed and is confirmed not to have come back."""
+    measure = draft.course.measure(c.GRAMS)
+    if not draft.course.count_is_final or measure is None or not measure.findings_before:
+        return 0
+    crossed_g = sum(each.mass_g for each in draft.aboard())
+    missing_g = crossed_g - measure.reference
+    if missing_g * 1000 <= crossed_g * draft.parameters.explained_mass_permille:
+        return 0
+    return min(lot.mass_g, lot.mass_g * missing_g // max(1, crossed_g))
+
+
+def book_goods(draft: Draft) -> None:
+    """Bring every declaration's count in line with the movement."""
+    if draft.course.phase == c.PLANNED and draft.before.phase == c.PLANNED:
+        return
+    lots = []
+    for lot in draft.course.lots:
+        status, mass_g = due_booking(draft, lot)
+        if status == lot.booked and mass_g == lot.booked_g:
+            lots.append(lot)
+            continue
+        draft.working.put(declaration_key(lot.ucr), _rebooked(draft, lot, status, mass_g))
+        lots.append(c.Lot(lot.ucr, lot.mass_g, lot.place, lot.breached, status, mass_g))
+    draft.course.lots = tuple(lots)
+
+
+def _rebooked(draft: Draft, lot: c.Lot, status: str, mass_g: int) -> Declaration:
+    declaration, mrn = draft.declaration(lot.ucr), draft.plan.mrn
+    if declaration.status == CLEARED:  # it was cleared on a count that no longer holds
+        declaration = declaration.reopened(RELEASED, draft.time_ms, draft.statement, draft.by)
+    if lot.booked == c.EXPORTED:
+        declaration = consignment.revert_exit(declaration, mrn, lot.booked_g)
+    elif lot.booked == c.BREACHED:
+        declaration = consignment.count_breach(declaration, -1, -lot.booked_g)
+    movements_open = declaration.movements_open + (status == c.UNDER_WAY) - (lot.booked == c.UNDER_WAY)
+    if status == c.UNDER_WAY:
+        return consignment.record_loading(declaration, mrn, mass_g, movements_open=movements_open)
+    if status == c.EXPORTED:
+        if lot.booked != c.UNDER_WAY:  # this begins the count of a declaration that has none yet
+            declaration = consignment.record_loading(declaration, mrn, mass_g)
+        return consignment.record_exit(declaration, mrn, mass_g, movements_open=movements_open)
+    declaration = consignment.cancel_loading(declaration, mrn, movements_open=movements_open)
+    return consignment.count_breach(declaration, 1, mass_g) if status == c.BREACHED else declaration

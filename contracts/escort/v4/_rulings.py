@@ -1,0 +1,242 @@
+"""The third mechanism: an officer of each side signs the same account of what happened, and the record follows it.
+
+The first signature is kept as a proposal. It lapses after `dispute_s`, or when the custody of one of its movements
+changes. A ruling is never rejected for breaking an invariant: it records a breach, and those goods never count as
+exported.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from itertools import pairwise
+from typing import Any, cast
+
+from comity.contracts.escort import course as c
+from comity.contracts.escort import record as m
+from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.record import Movement, load_movement, movement_key
+from comity.contracts.escort.v4._amendments import restate_seals
+from comity.contracts.escort.v4._draft import Draft, Violation
+from comity.contracts.escort.v4._invariants import crossing_violations, is_unweighed, violations
+from comity.contracts.escort.v4._quantities import agrees
+from comity.contracts.escort.v4._readings import answer, find, take_amount
+from comity.contracts.escort.v4.payloads import RULED_TIMES
+from comity.contracts.kernel.machine import Context, refuses
+from comity.contracts.kernel.outcome import Outcome
+from comity.ledger.cbor import encode
+
+# How long before its plan a movement may be ruled to have happened.
+MAX_BACKDATING_MS = 90 * 86_400_000
+_NOT_TERMS = ("reason", "reason_code", "seals", "unsealed")
+_AFTER_CROSSING = ("handed_over", "arrived", "unloaded", "forwarded")
+_ENDINGS = ("cancelled", "returned", "aborted", "discharged")
+_MILESTONES = {"delivered": m.UNLOADED, "returned": m.RETURNED, "lost": m.ABORTED}
+
+Terms = Mapping[str, Any]
+
+
+def _entries(ctx: Context) -> list[tuple[Movement, Terms]]:
+    """Return each movement of the ruling with its own times and mass."""
+    others = ctx.payload.get("also", ())
+    listed = [(cast(Movement, load_movement(ctx.working, each["mrn"])), each) for each in others]
+    return [(ctx.record, ctx.payload), *listed]
+
+
+@refuses(Outcome.RULING_MOVEMENT_INVALID, Outcome.RULING_TIMES_IMPOSSIBLE, Outcome.WEIGHING_MISSING)
+def ruling_is_possible(ctx: Context) -> Outcome | None:
+    """Each movement is named once and runs between these authorities. Its times are past and in order, and the mass
+    of goods that crossed is known.
+    """
+    sides, named = {ctx.record.plan.departure, ctx.record.plan.destination}, set()
+    for record, entry in _entries(ctx):
+        mrn = entry.get("mrn", ctx.statement.sub)
+        ctx.detail = f"movement {mrn}"
+        if record is None or mrn in named or {record.plan.departure, record.plan.destination} != sides:
+            return Outcome.RULING_MOVEMENT_INVALID
+        named.add(mrn)
+        if not _are_in_order(ctx, record, entry):
+            return Outcome.RULING_TIMES_IMPOSSIBLE
+        draft = Draft(ctx, record)
+        if "goods_g" not in entry and _crossed_ms(draft, entry) is not None and is_unweighed(draft):
+            return Outcome.WEIGHING_MISSING
+    return None
+
+
+def _are_in_order(ctx: Context, record: Movement, entry: Terms) -> bool:
+    times = [entry[name] for name in RULED_TIMES if name in entry]
+    if "truck_at_border_ms" in entry and "gate_at_border_ms" in entry:  # either may report first
+        first = int("started_ms" in entry)
+        times[first : first + 2] = sorted(times[first : first + 2])
+    result, latest_ms = ctx.payload["result"], ctx.time_ms + ctx.parameters.iat_skew_soft_s * 1000
+    times = [record.plan.planned_ms - MAX_BACKDATING_MS, *times, entry["happened_ms"], latest_ms]
+    beyond = {"departing": ("handed_over_ms", "arrived_ms"), "handed_over": ("arrived_ms",)}.get(result, ())
+    return not any(name in entry for name in beyond) and all(one <= other for one, other in pairwise(times))
+
+
+def _proposal(draft: Draft) -> c.Proposal:
+    payload = draft.payload
+    terms = encode({name: value for name, value in payload.items() if name not in _NOT_TERMS})
+    reason = payload.get("reason_code", ""), payload.get("reason", "")
+    return c.Proposal(draft.authority, draft.event, terms, *reason, draft.by, draft.statement, draft.time_ms)
+
+
+def _sign(draft: Draft, records: list[Movement]) -> tuple[c.Proposal, c.Proposal] | None:
+    """Return both signatures if the other side has signed the same, and otherwise keep this one."""
+    own, course = _proposal(draft), draft.course
+    others = tuple(each for each in course.proposals if each.authority != own.authority)
+    changed_ms = max(course_of(record).custody[-1].recorded_ms for record in records)
+    since_ms = max(changed_ms, draft.time_ms - draft.parameters.dispute_s * 1000)
+    agreed = [each for each in others if each.terms == own.terms and each.recorded_ms >= since_ms]
+    course.proposals = () if agreed else (*others, own)
+    return (agreed[0], own) if agreed else None
+
+
+def rule(ctx: Context) -> Movement:
+    draft, entries = Draft(ctx), _entries(ctx)
+    signatures = _sign(draft, [record for record, _ in entries])
+    if signatures is None:
+        return draft.commit()
+    _apply(draft, ctx.payload["result"], ctx.payload, signatures)
+    after = draft.commit()
+    ctx.working.put(movement_key(after.plan.mrn), after)  # the next movement may need what this one has released
+    for record, entry in entries[1:]:
+        listed = Draft(ctx, record)
+        _apply(listed, ctx.payload["result"], entry, signatures, ctx.statement.sub)
+        ctx.working.put(movement_key(record.plan.mrn), listed.commit())
+    return after
+
+
+def resolve(draft: Draft) -> None:
+    """The short form of a ruling for a dispute at the border. It happens now, and it cannot record a breach."""
+    payload = draft.payload
+    if "seals" in payload or "unsealed" in payload:
+        doubtful = {each.subject for each in draft.course.open_findings()}
+        keep = [seal for seal in draft.seals if seal.state == m.INTACT and seal.id not in doubtful]
+        restate_seals(draft, payload.get("seals", ()), keep)
+    side = "departure" if draft.authority == draft.plan.departure else "destination"
+    draft.changes[f"{side}_decision"] = payload["decision"]
+    signatures = _sign(draft, [draft.record])
+    if signatures is not None:
+        _apply(draft, payload["decision"], {"happened_ms": draft.time_ms}, signatures)
+
+
+def _crossed_ms(draft: Draft, entry: Terms) -> int | None:
+    """Return when the ruling says that the goods crossed, or None if it leaves that as it is."""
+    result = draft.payload.get("result") or draft.payload["decision"]
+    implied = result == "handed_over" or (not draft.has_crossed and (result == "delivered" or "arrived_ms" in entry))
+    crossed_ms: int | None = entry.get("handed_over_ms")
+    return entry.get("arrived_ms", entry["happened_ms"]) if crossed_ms is None and implied else crossed_ms
+
+
+def _apply(draft: Draft, result: str, entry: Terms, signatures: tuple[c.Proposal, ...], signed_on: str = "") -> None:
+    course, payload, crossed_ms = draft.course, draft.payload, _crossed_ms(draft, entry)
+    draft.happened_ms, draft.undoable = entry["happened_ms"], False
+    course.proposals = ()
+    draft.end_delay(min(entry[name] for name in (*RULED_TIMES[1:], "happened_ms") if name in entry))
+    # A finding that is newer than the first signature was not part of what both officers judged.
+    judged = [each for each in course.open_findings() if each.recorded_ms <= signatures[0].recorded_ms]
+    answer(draft, judged, payload.get("verdict", c.CONFIRMED))
+    course.flags = tuple(each for each in course.flags if each in (c.FINDING, c.BREACH))
+    _rule_custody(draft, result, crossed_ms)
+    if "goods_g" in entry:
+        _rule_mass(draft, entry["goods_g"])
+    _rule_steps(draft, result, entry, crossed_ms)
+    _record_breaches(draft, crossed_ms)
+    is_complete = result == "delivered" or (draft.more.empty and not draft.plan.limit_to_destination_s)
+    differs = any(each.verdict == c.CONFIRMED and each.kind != "out_of_place" for each in course.findings)
+    if is_complete and draft.has_crossed and not course.flags and not differs:
+        draft.move(m.DISCHARGED, "discharged")
+    signed = tuple((each.authority, each.by, each.statement, each.reason_code, each.reason) for each in signatures)
+    ruled = (result, entry.get("goods_g"), payload.get("paper_sha256"), signed_on or draft.plan.mrn, signed)
+    course.rulings = c.appended(course.rulings, c.Ruling(*ruled, draft.happened_ms, draft.time_ms))
+    draft.step("ruled")
+
+
+def _rule_custody(draft: Draft, result: str, crossed_ms: int | None) -> None:
+    """Rewrite the custody periods, so that they still follow each other without a gap."""
+    course, plan = draft.course, draft.plan
+    if crossed_ms is not None:
+        first, *later = course.custody
+        home = [each for each in later if each.authority == plan.departure and each.happened_ms < crossed_ms]
+        abroad = [each for each in later if each.authority == plan.destination] if draft.has_crossed else []
+        liable = abroad[0].liable if abroad else plan.receiver
+        course.custody = (
+            first._replace(happened_ms=min(first.happened_ms, crossed_ms)),
+            *home,
+            c.CustodyPeriod(plan.destination, liable, draft.statement, crossed_ms, draft.time_ms),
+            *(each for each in abroad[1:] if each.happened_ms > crossed_ms),
+        )
+        course.count_is_final = course.count_is_final or int(course.weighed_by == plan.destination)
+    if result in ("departing", "returned") and draft.has_crossed:
+        first, *later = course.custody
+        course.custody = (first, *(each for each in later if each.happened_ms < draft.happened_ms))
+        # Goods that came back were abroad for a time. Otherwise the handover on record never took place.
+        course.count_is_final = int(draft.has_crossed and result == "returned")
+        if draft.has_crossed:
+            draft.pass_custody(plan.departure, plan.carrier)
+        else:
+            course.lots = tuple(lot._replace(breached=0) for lot in course.lots)
+            draft.set_flag(c.BREACH, False)
+            if course.custody[-1].liable != plan.carrier:
+                draft.pass_custody(plan.departure, plan.carrier)
+
+
+def _rule_mass(draft: Draft, goods_g: int) -> None:
+    course, measure = draft.course, draft.course.measure(c.GRAMS)
+    if measure is not None and not agrees(draft, c.GRAMS, goods_g, measure.reference, draft.more.tare_g or 0):
+        find(draft, "mass", "", measure.reference, goods_g)
+        answer(draft, [each for each in course.open_findings() if each.statement == draft.statement], c.CONFIRMED)
+    # For goods that came back it is what came back. Otherwise it replaces the count.
+    came_back = course.count_is_final and not draft.has_crossed
+    course.count_is_final = int(came_back)
+    take_amount(draft, c.GRAMS, goods_g, draft.plan.destination, course.finding_count, confirmed=True)
+
+
+def _rule_steps(draft: Draft, result: str, entry: Terms, crossed_ms: int | None) -> None:
+    """Move to the result, with a step for each stated time. Steps that these replace or deny become void."""
+    course = draft.course
+    times = {name.removesuffix("_ms"): entry[name] for name in RULED_TIMES if name in entry}
+    if crossed_ms is not None:
+        times["handed_over"] = crossed_ms
+    for party in ("truck_at_border", "gate_at_border"):
+        if party in times:
+            draft.changes[f"{party}_ms"] = times[party]
+    if result == "departing":
+        gate_ms = draft.changes.get("gate_at_border_ms", draft.record.gate_at_border_ms)
+        milestone = m.STARTED if gate_ms is None else m.AT_BORDER
+    else:
+        milestone = _MILESTONES.get(result, course.milestone if course.phase == c.RECEIVED else m.HANDED_OVER)
+    if result in _MILESTONES:
+        times[milestone] = draft.happened_ms
+    void = {*times, *_ENDINGS}
+    if not any(each.authority == draft.plan.destination for each in course.custody):
+        void.update(_AFTER_CROSSING)
+    elif milestone == m.HANDED_OVER:
+        void.update(_AFTER_CROSSING[1:])
+    course.steps = tuple(step._replace(void=draft.time_ms) if step.what in void else step for step in course.steps)
+    for what, happened_ms in sorted(times.items(), key=lambda each: each[1]):
+        draft.step(what, happened_ms)
+    draft.move(milestone)
+
+
+def _record_breaches(draft: Draft, crossed_ms: int | None) -> None:
+    course = draft.course
+    if crossed_ms is not None:
+        found = [
+            each for each in crossing_violations(draft, crossed_ms) if each.kind != "liable" or draft.event != "rule"
+        ]
+    else:
+        kinds = ("in_use", "excess") if draft.has_crossed else ("in_use",)
+        found = [each for each in violations(draft) if each.kind in kinds]
+    if "breach" in draft.payload:
+        found.append(Violation(draft.payload["breach"], "", Outcome.ACCEPTED))
+    draft.breaches = found
+    for each in found:
+        if not any(known[:2] == each[:2] for known in course.breaches):
+            breach = c.Breach(each.kind, each.subject, draft.statement, draft.happened_ms, draft.time_ms)
+            course.breaches = c.appended(course.breaches, breach)
+        of_one = any(lot.ucr == each.subject for lot in course.lots)
+        course.lots = tuple(
+            lot if of_one and lot.ucr != each.subject else lot._replace(breached=1) for lot in course.lots
+        )
+        draft.set_flag(c.BREACH)

@@ -1,0 +1,123 @@
+"""Notes: facts that are added to a record in any state, without changing that state.
+
+A note holds a laboratory result, announces a pending one, or refers to another record or to another ledger's
+certificate. Every contract that has the event `note` uses this schema and stores this type.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any, NamedTuple
+
+from comity.contracts.kernel.machine import Context
+from comity.contracts.kernel.plain_view import View, hex_view
+from comity.contracts.kernel.schema import Field, Schema, boolean, choice, integer, sha256, text
+
+MAX_NOTES_KEPT = 64  # per record; the log has all of them
+MAX_LINE = 1_000_000
+NOTE_KINDS = ("laboratory", "inspection", "reference", "certificate", "legal", "remark")
+
+NOTE_SCHEMA = Schema(
+    (
+        Field("kind", choice(*NOTE_KINDS)),
+        Field("result", choice("satisfactory", "findings"), False),
+        Field("pending", boolean(), False, "true: a result is still to come"),
+        Field("settles", sha256(), False, "the statement of the pending note that this one answers"),
+        Field("sha256", sha256(), False, "hash of the report or certificate, which is stored off the ledger"),
+        Field("record", text(128), False, "the record referred to, as `<contract>/<subject>`"),
+        Field("ledger", text(128), False, "the origin of the ledger that has that record, if it is another one"),
+        Field("line", integer(1, MAX_LINE), False, "the line of the manifest or goods list that it is about"),
+        Field("note", text(), False),
+    ),
+    meaning="Adds a result, a pending result or a reference to the record, in any state. The state does not change.",
+)
+
+
+class Note(NamedTuple):
+    """A note as stored in a record. `status` is `pending`, `settled` or empty."""
+
+    kind: str
+    result: str
+    status: str
+    settles: bytes | None
+    sha256: bytes | None
+    record: str
+    ledger: str
+    line: int | None
+    text: str
+    authority: str
+    by: str
+    statement: bytes
+    recorded_ms: int
+
+
+def note_fault(ctx: Context, notes: tuple[Note, ...]) -> str | None:
+    """Return why the statement's note refers to something that does not exist, or None."""
+    payload = ctx.payload
+    if "settles" in payload and not any(_is_settled_by(each, ctx) for each in notes):
+        return "settles: expected a pending note of your authority on this record"
+    if "record" in payload and "ledger" not in payload:
+        contract, _, subject = payload["record"].partition("/")
+        if not subject or not ctx.working.has(f"contract/{contract}") or not ctx.working.has(payload["record"]):
+            return f"record: expected a record of this ledger, got {payload['record']}"
+    return None
+
+
+def _is_settled_by(note: Note, ctx: Context) -> bool:
+    named = note.statement == ctx.payload.get("settles")
+    return named and note.status == "pending" and note.authority == ctx.issuer.authority
+
+
+def add_note(ctx: Context, notes: tuple[Note, ...]) -> tuple[Note, ...]:
+    """Return the notes with the statement's note added.
+
+    A full list drops a note of the authority that has more of them, so that neither side can push out the other's.
+    Pending notes are dropped last.
+    """
+    payload = ctx.payload
+    kept = [each._replace(status="settled") if _is_settled_by(each, ctx) else each for each in notes]
+    if len(kept) >= MAX_NOTES_KEPT:
+        authorities = [each.authority for each in kept]
+        kept.remove(min(kept, key=lambda each: (-authorities.count(each.authority), each.status == "pending")))
+    new = Note(
+        kind=payload["kind"],
+        result=payload.get("result", ""),
+        status="pending" if payload.get("pending") else "",
+        settles=payload.get("settles"),
+        sha256=payload.get("sha256"),
+        record=payload.get("record", ""),
+        ledger=payload.get("ledger", ""),
+        line=payload.get("line"),
+        text=payload.get("note", ""),
+        authority=ctx.issuer.authority,
+        by=ctx.issuer.id,
+        statement=ctx.statement.id,
+        recorded_ms=ctx.time_ms,
+    )
+    return (*kept, new)
+
+
+def notes_of(fields: Iterable[Any]) -> tuple[Note, ...]:
+    """Build notes from their decoded CBOR arrays."""
+    return tuple(Note(*each) for each in fields)
+
+
+def notes_view(notes: Iterable[Note]) -> list[View]:
+    return [
+        {
+            "kind": each.kind,
+            "result": each.result or None,
+            "pending": each.status == "pending",
+            "settles": hex_view(each.settles),
+            "sha256": hex_view(each.sha256),
+            "record": each.record or None,
+            "ledger": each.ledger or None,
+            "line": each.line,
+            "note": each.text or None,
+            "authority": each.authority,
+            "by": each.by,
+            "statement": each.statement.hex(),
+            "recorded_ms": each.recorded_ms,
+        }
+        for each in notes
+    ]
