@@ -9,8 +9,8 @@ _HASH_BYTES = 32
 
 
 def document_references(kind: str, payload: object) -> tuple[bytes, ...]:
-    """Return the hashes of the sealed documents in a statement's content, or in a `declaration.attach`."""
-    if not isinstance(payload, dict) or not kind.startswith("declaration."):
+    """Return the hashes of the sealed documents in a statement's content, or among its own `attachments`."""
+    if not isinstance(payload, dict) or not kind.startswith(("declaration.", "document.")):
         return ()
     holder = payload.get("content", payload)
     named = holder.get("attachments") if isinstance(holder, dict) else None
@@ -29,7 +29,7 @@ def attachment_references(kind: str, payload: object) -> dict[bytes, str]:
         places = ((payload.get("batch"), "sha256", "telemetry"),)
     elif kind.startswith("escort."):
         places = ((payload, "sha256" if kind == "escort.control" else "photo_sha256", "photo"),)
-    elif kind.startswith("declaration."):
+    elif kind.startswith(("declaration.", "document.")):
         found = dict.fromkeys(document_references(kind, payload), "document")
         # The figures of an import declaration are sealed in the same way as a content.
         content = payload.get("content", payload.get("figures"))

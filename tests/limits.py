@@ -35,7 +35,8 @@ SUBJECTS: dict[str, str] = {
     "private fields": "contracts.declaration.commitments contracts.documents.disclosure",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
     "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards",
-    "official document": "contracts.document_contract.* contracts.official_documents.*",
+    "official document": "contracts.document_contract.* contracts.official_documents.*"
+    " api.gateway.routes._official_documents",
     "phytosanitary certificate": "contracts.phytosanitary.*",
     "participant": "contracts.registry.*",
     "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time",

@@ -71,7 +71,7 @@ DOCUMENT = AttachmentKind(
     "application/comity.document.v1",
     MAX_SEALED_DOCUMENT_BYTES,
     check_sealed_document,
-    frozenset({"declarant", "customs.officer", "customs.system"}),
+    frozenset({"agency", "declarant", "customs.officer", "customs.system"}),
 )
 KINDS = {kind.name: kind for kind in (TELEMETRY, ENVELOPE, PHOTO, GOODS, DOCUMENT)}
 KIND_OF_MEDIA_TYPE = {kind.media_type: kind for kind in KINDS.values()}

@@ -22,7 +22,14 @@ def documents(ucr: str, retry: Retry, rng: random.Random) -> Conversation[list[d
 
 
 def open_document(ucr: str, sha256: str, retry: Retry, rng: random.Random) -> Conversation[Document]:
-    path = f"/v1/declarations/{segment(ucr)}/documents/{segment(sha256)}"
+    return _opened(f"/v1/declarations/{segment(ucr)}/documents/{segment(sha256)}", retry, rng)
+
+
+def open_original(document_id: str, sha256: str, retry: Retry, rng: random.Random) -> Conversation[Document]:
+    return _opened(f"/v1/documents/{segment(document_id)}/files/{segment(sha256)}", retry, rng)
+
+
+def _opened(path: str, retry: Retry, rng: random.Random) -> Conversation[Document]:
     reply = yield from exchange(get(path, authenticated=True), retry, rng)
     name = unquote(reply.headers.get("content-disposition", "").partition("filename*=UTF-8''")[2])
     return Document(safe_file_name(name), reply.headers.get("content-type", UNKNOWN_MEDIA_TYPE), reply.content)

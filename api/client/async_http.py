@@ -308,6 +308,27 @@ class AsyncClient:
         """Have the gateway open a document, which it logs. Raises NotCopied while the file is on its way."""
         return await self._run(self._driver.open_document(ucr, sha256))
 
+    async def open_original(self, document_id: str, sha256: str) -> Document:
+        """Have the gateway open a file of an official document. Raises NotCopied while the file is on its way."""
+        return await self._run(self._driver.open_original(document_id, sha256))
+
+    async def document_kinds(self) -> dict[str, Any]:
+        """Return the kinds of official document, and the requirements that both authorities have agreed on."""
+        return await self._run(self._driver.document("/v1/document-kinds", authenticated=False))
+
+    async def required_documents(self, collection: str, name: str) -> dict[str, Any]:
+        """Return the official documents that one of the "declarations" or "movements" needs and has."""
+        return await self._run(self._driver.required_documents(collection, name))
+
+    def records(self, contract: str, *, state: str = "", category: str = "") -> AsyncIterator[dict[str, Any]]:
+        """Iterate over the records of a contract that the caller may see, most recently changed first."""
+        filters = {"state": state, "category": category}
+        return self._pages(lambda cursor: self._driver.records_page(contract, filters, cursor))
+
+    def work(self, contract: str = "") -> AsyncIterator[dict[str, Any]]:
+        """Iterate over the records that wait for the caller, in the order in which to serve them."""
+        return self._pages(lambda cursor: self._driver.work_page(contract, cursor))
+
     async def comparison(self, ucr: str) -> dict[str, Any]:
         """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""
         return await self._run(self._driver.comparison(ucr))

@@ -242,7 +242,7 @@ class Client:
     def status_proof(self, collection: str, name: str) -> bytes:
         """Return a proof, not verified, of a record's current state or of its absence.
 
-        `collection` is "declarations", "movements" or "participants"; `name` is the UCR, MRN or participant id.
+        `collection` is "declarations", "movements", "participants" or "documents"; `name` is the UCR, MRN or id.
         """
         return self._run(self._driver.status_proof(collection, name))
 
@@ -394,6 +394,27 @@ class Client:
     def open_document(self, ucr: str, sha256: str) -> Document:
         """Have the gateway open a document, which it logs. Raises NotCopied while the file is on its way."""
         return self._run(self._driver.open_document(ucr, sha256))
+
+    def open_original(self, document_id: str, sha256: str) -> Document:
+        """Have the gateway open a file of an official document. Raises NotCopied while the file is on its way."""
+        return self._run(self._driver.open_original(document_id, sha256))
+
+    def document_kinds(self) -> dict[str, Any]:
+        """Return the kinds of official document, and the requirements that both authorities have agreed on."""
+        return self._run(self._driver.document("/v1/document-kinds", authenticated=False))
+
+    def required_documents(self, collection: str, name: str) -> dict[str, Any]:
+        """Return the official documents that one of the "declarations" or "movements" needs and has."""
+        return self._run(self._driver.required_documents(collection, name))
+
+    def records(self, contract: str, *, state: str = "", category: str = "") -> Iterator[dict[str, Any]]:
+        """Iterate over the records of a contract that the caller may see, most recently changed first."""
+        filters = {"state": state, "category": category}
+        return self._pages(lambda cursor: self._driver.records_page(contract, filters, cursor))
+
+    def work(self, contract: str = "") -> Iterator[dict[str, Any]]:
+        """Iterate over the records that wait for the caller, in the order in which to serve them."""
+        return self._pages(lambda cursor: self._driver.work_page(contract, cursor))
 
     def comparison(self, ucr: str) -> dict[str, Any]:
         """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""

@@ -33,6 +33,13 @@ from comity.ledger.binding import check_genesis_sha256
 TOKEN_LIFETIME_S = 240
 TOKEN_RENEWAL_MARGIN_S = 60
 
+_CONTRACT_OF_COLLECTION = {
+    "declarations": "declaration",
+    "movements": "escort",
+    "participants": "registry",
+    "documents": "document",
+}
+
 
 class TokenSigner:
     """Signs one participant's bearer tokens, and caches each until shortly before it expires."""
@@ -204,9 +211,7 @@ class RequestDriver:
 
     def status_proof(self, collection: str, name: str) -> Conversation[bytes]:
         path = exchange.status_proof_path(collection, name)
-        contract = {"declarations": "declaration", "movements": "escort", "participants": "registry"}.get(
-            collection, collection
-        )
+        contract = _CONTRACT_OF_COLLECTION.get(collection, collection)
         return self._file(path, f"{contract}/{name}", client_answers.check_status_proof_subject)
 
     def evidence_bundle(self, evidence_id: str) -> Conversation[bytes]:
@@ -228,6 +233,21 @@ class RequestDriver:
 
     def open_document(self, ucr: str, sha256: str) -> Conversation[Document]:
         return _documents.open_document(ucr, sha256, self.retry, self._rng)
+
+    def open_original(self, document_id: str, sha256: str) -> Conversation[Document]:
+        return _documents.open_original(document_id, sha256, self.retry, self._rng)
+
+    def required_documents(self, collection: str, name: str) -> Conversation[dict[str, Any]]:
+        path = f"/v1/{exchange.segment(collection)}/{exchange.segment(name)}/required-documents"
+        return self.document(path, authenticated=True)
+
+    def records_page(self, contract: str, filters: dict[str, str], cursor: str | None) -> Conversation[Page]:
+        query = {**{name: value or None for name, value in filters.items()}, "cursor": cursor}
+        return exchange.page_of(f"/v1/records/{exchange.segment(contract)}", "records", query, self.retry, self._rng)
+
+    def work_page(self, contract: str, cursor: str | None) -> Conversation[Page]:
+        query = {"contract": contract or None, "cursor": cursor}
+        return exchange.page_of("/v1/work", "work", query, self.retry, self._rng)
 
     def comparison(self, ucr: str) -> Conversation[dict[str, Any]]:
         return self.document(f"/v1/declarations/{exchange.segment(ucr)}/comparison", authenticated=True)

@@ -33,6 +33,7 @@ from comity.api.gateway.routes import (
     _figures,
     _fleet,
     _log_browser,
+    _official_documents,
     _sealing,
     attachments,
     certificates,
@@ -70,6 +71,7 @@ ROUTES = (
     erasures,
     holds,
     documents,
+    _official_documents,
     certificates,
     proofs,
     formats,  # before `records`: a UCR may contain slashes, so those routes match any suffix

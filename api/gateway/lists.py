@@ -44,7 +44,7 @@ async def viewers_of(gateway: Gateway, caller: Principal) -> tuple[str, ...]:
         return (ALL,)
     terminals = (all_terminals(caller.authority),) if TERMINAL in caller.roles else ()
     taken_over = await _predecessors(gateway, caller.id) if DECLARANT in caller.roles else ()
-    return (caller.id, *terminals, *taken_over)
+    return (caller.id, *terminals, *taken_over, *sorted(caller.groups))
 
 
 async def _predecessors(gateway: Gateway, successor: str) -> tuple[str, ...]:

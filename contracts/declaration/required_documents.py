@@ -11,7 +11,8 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
-from comity.contracts.declaration.consignment import remaining_g
+from comity.contracts.declaration.consignment import remaining_g, tolerance_g
+from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.declaration.quantities import KILOGRAM, item_quantities, to_millionths
 from comity.contracts.declaration.record import Content, Declaration
 from comity.contracts.kernel.machine import Context, refuses
@@ -46,8 +47,9 @@ def _item_line(item: _Map) -> GoodsLine:
     return GoodsLine(item["hs"], mass_g, (registration,) if registration else ())
 
 
-def _listed_lines(codes: tuple[str, ...], summary: _Map) -> list[GoodsLine]:
+def _listed_lines(summary: _Map) -> list[GoodsLine]:
     """Return the lines of a goods list. Its summary has masses by six digits or fewer, which its codes share evenly."""
+    codes = listed_codes(summary)
     totals = [total for each in summary.get("quantities", ()) if each["unit"] == KILOGRAM for total in each["totals"]]
     masses_g = {code: to_millionths(amount) // _MILLIGRAMS_PER_G for code, amount in map(str.split, totals)}
     groups = [next((code[:digits] for digits in (6, 4, 2) if code[:digits] in masses_g), "") for code in codes]
@@ -59,14 +61,13 @@ def _listed_lines(codes: tuple[str, ...], summary: _Map) -> list[GoodsLine]:
     ]
 
 
-@lru_cache(_CONTENT_CACHE_SIZE)
-def _lines_and_citations(content: Content) -> tuple[tuple[GoodsLine, ...], tuple[tuple[str, str], ...]]:
-    payload = content.payload()
+def draft_goods(declarant: str, payload: _Map) -> DeclaredGoods:
+    """Return what documents must cover of a content in the form of a payload, which need not be lodged."""
     summary = payload.get("goods_list", {})
-    lines = _listed_lines(content.listed.hs, summary) if content.listed else list(map(_item_line, payload["goods"]))
+    lines = _listed_lines(summary) if summary else list(map(_item_line, payload["goods"]))
     # Goods without a mass of their own share what the others leave of the whole.
     unknown = sum(not line.mass_g for line in lines)
-    whole_g = payload.get("net_mass_g", content.gross_mass_g)
+    whole_g = payload.get("net_mass_g", payload["gross_mass_g"])
     if "quantities" not in summary:
         whole_g = summary.get("mass_g", whole_g)
     share_g = max(0, whole_g - sum(line.mass_g for line in lines)) // max(1, unknown)
@@ -77,12 +78,17 @@ def _lines_and_citations(content: Content) -> tuple[tuple[GoodsLine, ...], tuple
     cited += [(each["kind"], each["number"]) for each in payload.get("documents", ())]
     cited += [(each["certificate"], number) for each in summary.get("certificates", ()) for number in each["numbers"]]
     merged = tuple(GoodsLine(code, mass_g, producers) for (code, producers), mass_g in masses_g.items())
-    return merged, tuple(dict.fromkeys(cited))
+    return DeclaredGoods("", declarant, merged, tuple(dict.fromkeys(cited)))
+
+
+@lru_cache(_CONTENT_CACHE_SIZE)
+def _whole(content: Content) -> DeclaredGoods:
+    return draft_goods("", content.payload())
 
 
 def declared_goods(ucr: str, declarant: str, content: Content, part_g: int | None = None) -> DeclaredGoods:
     """Return what documents must cover of a content, or of the part with the gross mass `part_g`."""
-    lines, cited = _lines_and_citations(content)
+    _, _, lines, cited = _whole(content)
     if part_g is not None and part_g < content.gross_mass_g:
         lines = tuple(line._replace(mass_g=line.mass_g * part_g // content.gross_mass_g) for line in lines)
     return DeclaredGoods(ucr, declarant, lines, cited)
@@ -95,12 +101,15 @@ def direction_of(record: Declaration) -> Direction:
 def declaration_coverage(
     working: WorkingSet, parameters: Parameters, time_ms: int, record: Declaration, *, for_release: bool = False
 ) -> list[Coverage]:
-    """Return the coverage of the goods that no truck has taken yet.
+    """Return the coverage of the goods that no truck has taken yet: nothing once all are on their way.
 
     A side releases on its own documents before the partner has recognised them. A truck starts only after that.
     """
     rest_g = remaining_g(record)
-    goods = declared_goods(record.ucr, record.declarant, record.content, None if rest_g is None else max(0, rest_g))
+    has_trucks = bool(record.movements_open or record.exits)
+    if has_trucks and rest_g is not None and rest_g <= tolerance_g(record.content.gross_mass_g, parameters):
+        return []
+    goods = declared_goods(record.ucr, record.declarant, record.content, rest_g)
     matcher = Matcher(
         working,
         direction_of(record),

@@ -28,6 +28,8 @@ from comity.contracts.documents.crossing_pass import (
 from comity.contracts.documents.pass_code import decode_pass_code
 from comity.contracts.documents.verifier_types import CheckList, Context, Verification
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id, parse_ucr
+from comity.contracts.official_documents.ids import parse_document_id
+from comity.contracts.official_documents.record import OfficialDocument
 from comity.ledger import time_format
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.merkle import inclusion_root, leaf_hash
@@ -204,12 +206,13 @@ def _transparent_facts(transparent: TransparentStatement | None) -> dict[str, An
 # --- status proof ----------------------------------------------------------------------------------------------------
 
 # The display name of the records under each key prefix.
-_RECORD_KINDS = {"declaration": "declaration", "escort": "movement", "registry": "participant"}
+_RECORD_KINDS = {"declaration": "declaration", "escort": "movement", "registry": "participant", "document": "document"}
 # The parser of each prefix's record names. Absence can be proven only for a valid name.
 _NAMES: dict[str, Callable[[str], object]] = {
     "declaration": parse_ucr,
     "escort": parse_mrn,
     "registry": parse_participant_id,
+    "document": parse_document_id,
 }
 
 
@@ -344,6 +347,10 @@ def _read(prefix: str, value: bytes) -> dict[str, Any]:
         from comity.contracts.declaration.record import decode_declaration
 
         return declaration_view(decode_declaration(value))
+    if prefix == "document":
+        from comity.contracts.official_documents.views import document_view
+
+        return document_view(OfficialDocument.decode(value))
     if prefix == "escort":
         from comity.contracts.escort.record import decode_movement
 
@@ -369,9 +376,21 @@ def _status_summary(proof: StatusProof | None, facts: dict[str, Any]) -> str:
             f"{as_of} {what} is {record['status']} in version {record['version']}; "
             f"its recognition is {record['recognition']['state']}"
         )
+    if sort == "document":
+        return f"{as_of} {what} {_describe_document(proof.value, proof.block.time_ms)}"
     if sort == "escort":
         return f"{as_of} {what} is {record['state']}, in the custody of {record['custody']['authority']}"
     return f"{as_of} {what} of {record['authority']} {_describe_roles(proof.value, proof.block.time_ms)}"
+
+
+def _describe_document(value: bytes, time_ms: int) -> str:
+    document: OfficialDocument = OfficialDocument.decode(value)
+    status = document.status(time_ms)
+    described = f"has the status {status.replace('_', ' ')}; its last day is {document.valid_until}"
+    if document.remaining is None:
+        return described
+    left = f"{document.remaining // 1000} kg" if document.unit == "mass" else f"{document.remaining} trips"
+    return f"{described}; {left} are left"
 
 
 def _describe_roles(value: bytes, time_ms: int) -> str:

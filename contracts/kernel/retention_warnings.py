@@ -27,6 +27,7 @@ RETENTION_WARNINGS: Mapping[str, str] = MappingProxyType(
                 "not_weighed",
                 "not_done",
                 "mass_reason",
+                "details",
             ),
             _TEXT,
         ),

@@ -45,6 +45,8 @@ from comity.contracts.declaration.commitments import Opening, commitments_of
 from comity.contracts.declaration.goods_list import LISTED, unfold
 from comity.contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HASH
 from comity.contracts.declaration.record import Declaration, content_of, declaration_key
+from comity.contracts.official_documents.kinds import MOVEMENT
+from comity.contracts.official_documents.record import OfficialDocument, agency_group
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.statement import Statement, parse_statement
 
@@ -170,6 +172,25 @@ class SealedDataOpener:
         document = await self._run(open_document, await self._read(sha256, DOCUMENT, ucr), self._keys, ucr)
         await self._record(caller, ucr, DOCUMENT.name, sha256, purpose)
         return document
+
+    async def original(self, caller: Principal, document_id: str, sha256: bytes) -> Document:
+        """Return a file of an official document, decrypted."""
+        key = OfficialDocument.key(document_id)
+        may_see = await self._access.may_see_record(caller, "document", document_id)
+        raw = (await self._pool.records([key])).get(key) if may_see else None
+        if raw is None or sha256 not in (record := OfficialDocument.decode(raw)).attachments:
+            raise Problem("not_found")
+        is_agency = agency_group(self._authority, record.kind) in caller.groups
+        # A scan would show its subject what the scanner can and cannot see.
+        is_holder = caller.id in record.holders and record.applies_to != MOVEMENT
+        if not (self._is_own_customs(caller) or is_agency or is_holder):
+            raise Problem("not_yours_to_open", f"this gateway opens it for {self._own_customs()} and their agencies")
+        if not self._keys:
+            raise Problem("envelope_key_not_held", "this gateway has no envelope key")
+        sealed = await self._read(sha256, DOCUMENT, document_id)
+        opened = await self._run(open_document, sealed, self._keys, document_id)
+        await self._record(caller, document_id, DOCUMENT.name, sha256, "download")
+        return opened
 
     async def files(self, caller: Principal, ucr: str) -> tuple[Declaration, list[ListedFile]]:
         """List a declaration's envelope, goods list and documents, with names where the caller may have them opened."""

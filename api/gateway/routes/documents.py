@@ -8,7 +8,7 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
-from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE
+from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE, Document
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_UCR
 from comity.api.gateway.files.models import DeclarationFiles, OpenedContent, OpeningPage
 from comity.api.gateway.files.opening import PROBLEMS, ListedFile
@@ -122,8 +122,13 @@ async def open_document(ucr: UcrInPath, sha256: Sha256, gateway: GatewayDep, cal
     with ExitStack() as slot:
         slot.enter_context(gateway.attaching.downloading(caller))
         document = await gateway.opener.document(caller, subject, digest, purpose="download")
-        media_type = document.media_type if document.media_type in _SERVED_TYPES else UNKNOWN_MEDIA_TYPE
-        return Download(document.data, media_type, download_headers(document.name), slot.pop_all().close)
+        headers = download_headers(document.name)
+        return Download(document.data, served_media_type(document), headers, slot.pop_all().close)
+
+
+def served_media_type(document: Document) -> str:
+    """Return the media type under which an opened file is safe to serve."""
+    return document.media_type if document.media_type in _SERVED_TYPES else UNKNOWN_MEDIA_TYPE
 
 
 @router.get(

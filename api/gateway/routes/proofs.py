@@ -41,7 +41,7 @@ def _bytes(media_type: str, what: str) -> dict[int | str, dict[str, Any]]:
     return {200: {"description": what, "content": {media_type: content}}}
 
 
-_STATUS_PROOF = {
+STATUS_PROOF_RESPONSES = {
     **_bytes(STATUS_PROOF_TYPE, "Status proof"),
     **problems(*_COMMON_PROBLEMS, "state_not_final", "validators_unreachable"),
 }
@@ -84,7 +84,7 @@ async def get_receipt(
         " a proof that there is none."
     ),
     response_class=Response,
-    responses=_STATUS_PROOF,
+    responses=STATUS_PROOF_RESPONSES,
 )
 async def get_declaration_status_proof(
     ucr: UcrInPath,
@@ -92,7 +92,7 @@ async def get_declaration_status_proof(
     caller: CallerDep,
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
-    return await _status_proof(gateway, f"declaration/{ucr}")
+    return await status_proof_response(gateway, f"declaration/{ucr}")
 
 
 @router.get(
@@ -104,7 +104,7 @@ async def get_declaration_status_proof(
         "auditors; that there is none, for the latter two."
     ),
     response_class=Response,
-    responses=_STATUS_PROOF,
+    responses=STATUS_PROOF_RESPONSES,
 )
 async def get_movement_status_proof(
     mrn: MrnInPath,
@@ -112,7 +112,7 @@ async def get_movement_status_proof(
     caller: CallerDep,
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
-    return await _status_proof(gateway, f"escort/{mrn}")
+    return await status_proof_response(gateway, f"escort/{mrn}")
 
 
 @router.get(
@@ -122,7 +122,7 @@ async def get_movement_status_proof(
     description=f"{_DESCRIPTION}For itself, customs and auditors. "
     "Only customs and auditors get a proof that there is none.",
     response_class=Response,
-    responses=_STATUS_PROOF,
+    responses=STATUS_PROOF_RESPONSES,
 )
 async def get_participant_status_proof(
     request: Request,
@@ -134,10 +134,10 @@ async def get_participant_status_proof(
     if request.scope.get("raw_path", b"").upper().endswith(b"%2FSTATUS-PROOF"):
         return await get_participant(f"{id}/status-proof", gateway, caller)
     check_sees_participant(caller, id)
-    return await _status_proof(gateway, f"registry/{id}")
+    return await status_proof_response(gateway, f"registry/{id}")
 
 
-async def _status_proof(gateway: GatewayDep, key: str) -> Response:
+async def status_proof_response(gateway: GatewayDep, key: str) -> Response:
     proof = await gateway.status_proof(key)
     return Response(proof, media_type=STATUS_PROOF_TYPE, headers=NO_STORE)
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import click
 
 from comity.contracts.kernel.identifiers import parse_mrn, parse_participant_id, parse_ucr
+from comity.contracts.official_documents.ids import parse_document_id
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
@@ -14,8 +15,18 @@ from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import canonical_identifier
 from comity.nodes.shell_commands import command
 
-COLLECTIONS = {"declaration": "declarations", "movement": "movements", "participant": "participants"}
-PARSERS = {"declaration": parse_ucr, "movement": parse_mrn, "participant": parse_participant_id}
+COLLECTIONS = {
+    "declaration": "declarations",
+    "movement": "movements",
+    "participant": "participants",
+    "document": "documents",
+}
+PARSERS = {
+    "declaration": parse_ucr,
+    "movement": parse_mrn,
+    "participant": parse_participant_id,
+    "document": parse_document_id,
+}
 
 
 @click.command("status-proof")
@@ -31,8 +42,8 @@ def status_proof(
 ) -> None:
     """Fetch the proof of a record's current state, or of its absence.
 
-    SORT is declaration, movement or participant. `comity verify` checks the proof offline, and shows the time at which
-    the record had this state. Only customs and auditors get a proof of absence.
+    SORT is declaration, movement, participant or document. `comity verify` checks the proof offline, and shows the time
+    at which the record had this state. Only customs and auditors get a proof of absence.
     """
     record = canonical_identifier(PARSERS[sort], name, f"name of a {sort}")
     with open_client(gateway, participant_id, key) as client:

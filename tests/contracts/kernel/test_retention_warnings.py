@@ -13,7 +13,20 @@ from comity.contracts.kernel.schema import Schema
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "privacy.md"
 FREE_TEXT_CHARS = 100
 # Long texts that are not free text: a treaty, a signed change, a plant, keys, a document, a place.
-NOT_FREE = {"agreement", "change", "name", "to", "number", "numbers", "place"}
+NOT_FREE = {
+    "agreement",
+    "change",
+    "name",
+    "to",
+    "number",
+    "numbers",
+    "place",
+    "scientific_name",
+    "equipment",
+    "title_ru",
+    "title_kk",
+    "title_zh",
+}
 
 
 def free_texts(schema: Schema) -> Iterator[str]:

@@ -1,0 +1,1 @@
+"""The subcommands of `comity document` for certificates, approvals, inspection results and permits."""

@@ -1,0 +1,125 @@
+"""What the commands about official documents share: the caller's options, ids as people type them, and signing."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import wraps
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.contracts.official_documents.ids import document_id, parse_document_id
+from comity.ledger.errors import LedgerError, Misuse
+from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
+from comity.nodes.cli.files.envelope import printable
+from comity.nodes.cli.keys import private_key
+from comity.nodes.cli.offline import canonical_identifier, read_policy, stop
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
+
+if TYPE_CHECKING:
+    from comity.api.attachments.documents import Document
+    from comity.api.client.http import Client
+
+FILE = click.Path(path_type=Path, dir_okay=False)
+policy_option = click.option(
+    "--policy", "policy_path", type=FILE, help="Policy file, to verify the keys that files are sealed to."
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    """A participant's connection to a gateway."""
+
+    client: Client
+    participant: str
+    key: KeyLocation
+    as_json: bool
+
+    def authority(self) -> tuple[str, str]:
+        """Return the name and the country of the caller's authority."""
+        record = self.client.participant(self.participant)["record"]
+        return record["authority"], record["country"]
+
+    def countries(self) -> dict[str, str]:
+        return {each["name"]: each["country"] for each in self.client.status()["authorities"]}
+
+    def document(self, document: str) -> dict[str, Any]:
+        from comity.api.client.http import NotFound
+
+        try:
+            return dict(self.client.record("document", document)["record"])
+        except NotFound:
+            stop(f"there is no document {document} that you may see: `comity document records` lists them", EXIT_FAILED)
+
+    def seal(self, document: str, files: Sequence[Document], policy_path: Path | None) -> list[bytes]:
+        """Seal files to both authorities, upload them, and return their hashes."""
+        from comity.api.attachments.documents import seal_document
+        from comity.api.attachments.kinds import DOCUMENT
+        from comity.api.attachments.sealing import proven_envelope_keys
+
+        if not files:
+            return []
+        if policy_path is None:
+            stop("--policy is needed to seal the files to both authorities", EXIT_USAGE)
+        try:
+            keys = proven_envelope_keys(self.client, read_policy(policy_path))
+            sealed = [seal_document(document, file, keys) for file in files]
+        except LedgerError as error:
+            stop(str(error), EXIT_USAGE if isinstance(error, Misuse) else EXIT_FAILED)
+        for each in sealed:
+            self.client.put_attachment(DOCUMENT.media_type, each.raw)
+        return [each.sha256 for each in sealed]
+
+    def send(self, kind: str, subject: str, payload: Mapping[str, Any], done: str) -> None:
+        """Sign a statement without the fields that are None, wait until it is final, and report it."""
+        given: Any = {name: value for name, value in payload.items() if value is not None}
+        statement = signed_statement(private_key(self.key), kind, self.participant, subject, given, client=self.client)
+        receipt = self.client.submit(statement.raw, wait="final")
+        result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index}
+        self.show(result, [f"{subject}: {done} (entry {receipt.index})"])
+
+    def show(self, value: Mapping[str, Any], lines: Sequence[str] | Iterator[str]) -> None:
+        if self.as_json:
+            click.echo(json.dumps(value, indent=2))
+            return
+        for line in lines:
+            click.echo(printable(line))
+
+
+def with_session(function: Callable[..., None]) -> Callable[..., None]:
+    """Add the connection options to a command, and pass it an open `Session` as its first argument."""
+
+    @gateway_option()
+    @signer_options
+    @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+    @wraps(function)
+    def command(gateway: str, participant_id: str | None, key: KeyLocation | None, as_json: bool, **rest: Any) -> None:
+        with _session(gateway, participant_id, key, as_json) as session:
+            function(session, **rest)
+
+    return command
+
+
+@contextmanager
+def _session(gateway: str, participant: str | None, key: KeyLocation | None, as_json: bool) -> Iterator[Session]:
+    if participant is None or key is None:
+        stop("identify yourself with --as and --key", EXIT_USAGE)
+    with open_client(gateway, participant, key) as client:
+        yield Session(client, participant, key, as_json)
+
+
+def typed_id(text: str) -> str:
+    """Return the id of a document that is given as kind, country and printed number."""
+    parts = text.strip().split("/", 2)
+    if len(parts) == 3 and not parts[2].startswith("_") and "_0" not in parts[2]:
+        text = document_id(parts[0].lower(), parts[1].upper(), parts[2])
+    return canonical_identifier(parse_document_id, text, "DOCUMENT")
+
+
+def id_argument(command: Callable[..., None]) -> Callable[..., None]:
+    return click.argument("document", callback=lambda _context, _parameter, text: typed_id(text))(command)

@@ -1,0 +1,29 @@
+"""The command `comity document`: official documents, and the sealed files of a declaration."""
+
+from __future__ import annotations
+
+from comity.nodes.cli.files.documents import document as document
+from comity.nodes.cli.official_documents import deciding, issuing, reading
+
+for _command in (
+    issuing.issue,
+    issuing.import_,
+    issuing.read,
+    issuing.renew,
+    deciding.recognise,
+    deciding.refuse,
+    deciding.waive,
+    deciding.suspend,
+    deciding.resume,
+    deciding.withdraw,
+    deciding.acknowledge,
+    deciding.present,
+    deciding.authorise,
+    reading.kinds,
+    reading.records,
+    reading.show,
+    reading.check,
+    reading.export,
+    reading.original,
+):
+    document.add_command(_command)
