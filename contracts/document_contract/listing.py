@@ -17,6 +17,18 @@ from comity.contracts.official_documents.write_offs import movement_documents
 
 _CUSTOMS = (OFFICER, SYSTEM)
 _TRUSTED = "trusted trader"
+_STATUSES = {
+    "awaiting_recognition": "issued; the partner has not decided",
+    "in_force": "valid and recognised",
+    "exhausted": "trucks have used its whole quantity",
+    "suspended": "suspended by the issuing side",
+    "recognition_suspended": "the partner has suspended its recognition",
+    "recognition_refused": "the partner does not recognise it",
+    "recognition_withdrawn": "the partner has withdrawn its recognition",
+    "withdrawn": "withdrawn by the issuing side",
+    "replaced": "another document has taken its place",
+    "expired": "its last day has passed",
+}
 
 
 def _alert(document: str, status: str, authority: str) -> Task:
@@ -76,4 +88,5 @@ LISTING = Listing(
     adds_tasks={"escort": _alerts_of_movement},
     prioritises={"declaration": _declaration_priority, "escort": _movement_priority},
     ignores=("finished", "flagged"),
+    states=_STATUSES,
 )

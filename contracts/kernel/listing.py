@@ -58,6 +58,7 @@ class Listing:
     - `adds_tasks`: tasks that this contract adds to the records of other contracts, by contract name.
     - `prioritises`: why a record is served before others, or "", by contract name.
     - `ignores`: record fields that change often and affect no list.
+    - `states`: the states of summaries with their descriptions, if they are not those of the first machine.
     """
 
     summary: Callable[[Any], Summary]
@@ -66,3 +67,4 @@ class Listing:
     adds_tasks: Mapping[str, TaskSource] = field(default_factory=dict)
     prioritises: Mapping[str, PrioritySource] = field(default_factory=dict)
     ignores: tuple[str, ...] = ()
+    states: Mapping[str, str] = field(default_factory=dict)

@@ -23,7 +23,9 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "crossing": CommandEntry("proofs.crossing:crossing", "Create and print a crossing certificate."),
         "disclosure": CommandEntry("files.envelope:disclosure", "Disclose selected private fields to a third party."),
         "dismiss": CommandEntry("declarations._dismiss:dismiss", "Close all open work of a suspended declarant."),
-        "document": CommandEntry("files.documents:document", "Attach, list and download sealed documents."),
+        "document": CommandEntry(
+            "official_documents.group:document", "Issue and recognise certificates; attach sealed files."
+        ),
         "envelope": CommandEntry("files.envelope:envelope", "Seal private fields to both authorities, and open them."),
         "erase": CommandEntry("files.erase:erase", "Delete the files that a gateway stores about a subject."),
         "export": CommandEntry("declarations.exports:export", "Export the ledger, a national draft, EPCIS or WCO."),

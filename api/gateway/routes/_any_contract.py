@@ -75,7 +75,7 @@ def _states_of(name: str) -> dict[str, str]:
     for (other, _), contract in sorted(CONTRACTS.items()):
         if other == name:
             states |= contract.machines[0].states
-    return states
+    return dict(LISTINGS[name].states) or states
 
 
 def _list_query(

@@ -38,6 +38,7 @@ MAX_TRIPS = 1_000_000
 
 METHODS = ("scan", "weighing", "physical")
 CONFORMS = "conforms"
+RESULTS = (CONFORMS, "differs", "inconclusive")
 FINDING_CODES = (
     "undeclared_goods",
     "goods_differ",
@@ -102,7 +103,7 @@ FINDING = Schema(
 INSPECTION = Schema(
     (
         Field("method", choice(*METHODS)),
-        Field("result", choice(CONFORMS, "differs", "inconclusive")),
+        Field("result", choice(*RESULTS)),
         _optional("mass_g", _MASS, "as weighed"),
         _optional("equipment", text(200), "the scanner or weighbridge"),
         _optional("findings", list_of(map_of(FINDING, name="inspection finding"), 1, MAX_FINDINGS)),

@@ -92,6 +92,8 @@ class Gateway:
                     unanswered = unanswered or is_retryable(error)
                     continue
                 report.update(state=receipt.state, index=receipt.index)
+                if lacking := _lacking_documents(client, statement.sub):
+                    report["lacking_documents"] = lacking
         return unanswered
 
     @contextmanager
@@ -101,6 +103,17 @@ class Gateway:
                 yield client
             except LedgerError as error:
                 stop(f"{self.url}: {error}", EXIT_FAILED)
+
+
+def _lacking_documents(client: Client, ucr: str) -> list[str]:
+    """Return what would stop the goods for want of official documents. An older gateway does not know."""
+    from comity.api.client.http import ClientError
+
+    try:
+        coverage = client.required_documents("declarations", ucr)
+    except ClientError:
+        return []
+    return [problem["message"] for kind in coverage["kinds"] for problem in kind["problems"]]
 
 
 def _opened(client: Client, ucr: str, content: dict[str, Any], openings: bytes) -> Mapping[str, Any]:

@@ -43,6 +43,7 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
         yield f"  signed {report['statement']}, {report.get('state', 'not sent')}{detail}"
     elif "detail" in report:
         yield f"  {report['detail']}"
+    yield from (f"  LACKING: {message}" for message in report.get("lacking_documents", ()))
 
 
 def _problem(problem: dict[str, Any], document_format: str) -> str:

@@ -57,9 +57,12 @@ _json = click.option("--json", "as_json", is_flag=True, help="Print the result a
 
 @click.group()
 def document() -> None:
-    """Attach, list and download invoices, certificates and waybills.
+    """Issue and recognise official documents; attach sealed files to a declaration.
 
-    Each file (up to 16 MiB) is encrypted on your machine, for the two authorities and the declarant alone.
+    Certificates, approvals, inspection results and permits are records on the ledger, named KIND/COUNTRY/NUMBER.
+
+    Invoices and waybills are files of a declaration: see attach, list, get, seal and open. Each (up to 16 MiB) is
+    encrypted on your machine, for the two authorities and the declarant alone.
     """
 
 
@@ -96,7 +99,9 @@ def document_attach(
         stop("identify yourself with --as and --key", EXIT_USAGE)
     if len(files) > _MAX_FILES:
         stop(f"expected at most {_MAX_FILES} files at once, got {len(files)}", EXIT_USAGE)
-    plain_hashes = [hashlib.sha256(_read(path, media_type).data).hexdigest() for path in files]  # before any upload
+    plain_hashes = [
+        hashlib.sha256(read_plain_file(path, media_type).data).hexdigest() for path in files
+    ]  # before any upload
     own_key = _public_key(declarant_key)
     with open_client(gateway, participant_id, key) as client:
         known = {each["plain_sha256"]: each["sha256"] for each in client.documents(ucr) if each["current"]}
@@ -105,7 +110,7 @@ def document_attach(
         for path, plain in zip(files, plain_hashes, strict=True):
             is_new = plain not in known
             if is_new:
-                sealed = _checked(partial(seal_document, ucr, _read(path, media_type), keys, own_key))
+                sealed = _checked(partial(seal_document, ucr, read_plain_file(path, media_type), keys, own_key))
                 click.echo(f"uploading {path} ({len(sealed.raw)} bytes)", err=True)
                 client.put_attachment(DOCUMENT.media_type, sealed.raw)
                 known[plain] = sealed.sha256.hex()
@@ -157,7 +162,7 @@ def document_seal(
         parse_ucr(ucr)
     except IdentifierError as error:
         stop(f"--about: {error}", EXIT_USAGE)
-    plain, own_key = _read(file, media_type), _public_key(declarant_key)
+    plain, own_key = read_plain_file(file, media_type), _public_key(declarant_key)
     with open_client(gateway, participant_id, key) as client:
         sealed = _checked(partial(seal_document, ucr, plain, _authority_keys(client, policy_path), own_key))
     write_new(out, sealed.raw, PUBLIC_FILE_MODE)
@@ -275,7 +280,7 @@ def document_open(file: Path, key_paths: tuple[Path, ...], ucr: str | None, fold
         opened = open_document(raw, keys, ucr)
     except LedgerError as error:
         stop(f"{file}: {error}", EXIT_FAILED)
-    click.echo(_save(opened, folder))
+    click.echo(save_opened(opened, folder))
 
 
 @document.command("openings")
@@ -299,7 +304,8 @@ def document_openings(
 # ---- reading files and keys
 
 
-def _read(path: Path, media_type: str | None) -> Document:
+def read_plain_file(path: Path, media_type: str | None) -> Document:
+    """Read a file that is to be sealed, or exit with a message."""
     from comity.api.attachments.documents import read_document
 
     if path.exists() and not path.is_file():  # a pipe would be waited for
@@ -403,7 +409,7 @@ def _download(
                 opened = open_document(client.attachment(file["sha256"], statement_id=file["statement"]), keys, ucr)
             else:
                 opened = client.open_document(ucr, file["sha256"])
-            return result | {"file": str(_save(opened, folder))}
+            return result | {"file": str(save_opened(opened, folder))}
         except NotCopied:
             if time.monotonic() >= deadline_s:
                 return result | {"problem": "not copied to this gateway yet; try --wait", "status": EXIT_UNAVAILABLE}
@@ -417,7 +423,7 @@ def _download(
         time.sleep(_POLL_S)
 
 
-def _save(opened: Document, folder: Path) -> Path:
+def save_opened(opened: Document, folder: Path) -> Path:
     """Write a document under its own name, or under that with its hash if another file has the name."""
     from comity.api.attachments.documents import safe_file_name
 

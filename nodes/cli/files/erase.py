@@ -10,7 +10,7 @@ from __future__ import annotations
 import base64
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
@@ -69,7 +69,7 @@ def erase(
     refuse: str | None,
     as_json: bool,
 ) -> None:
-    """Delete the files that a gateway stores about SUBJECT: a UCR, an MRN or a participant id.
+    """Delete the files that a gateway stores about SUBJECT: a UCR, an MRN, or the id of a participant or document.
 
     Only an officer or registrar of the gateway's authority may do this. The command finds envelopes of all versions,
     goods lists, documents, telemetry and photos, including damaged files and those that no statement names. It lists
@@ -150,11 +150,17 @@ def erase(
 
 
 def _is_known(client: Client, subject: str) -> bool:
-    """Return whether the subject is a known participant, declaration or movement, or has an erasure request."""
+    """Return whether the subject is on the ledger, or has an erasure request."""
     from comity.api.client.http import NotFound
     from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id, parse_ucr
+    from comity.contracts.official_documents.ids import parse_document_id
 
-    known = ((parse_participant_id, client.participant), (parse_ucr, client.declaration), (parse_mrn, client.movement))
+    known: tuple[tuple[Callable[[str], object], Callable[[str], object]], ...] = (
+        (parse_participant_id, client.participant),
+        (parse_ucr, client.declaration),
+        (parse_mrn, client.movement),
+        (parse_document_id, lambda name: client.record("document", name)),
+    )
     for parse, ask in known:
         with suppress(IdentifierError, NotFound):
             parse(subject)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -12,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.contracts.official_documents.ids import document_id, parse_document_id
+from comity.contracts.official_documents.ids import ID_PATTERN, document_id, parse_document_id
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
@@ -116,7 +117,8 @@ def _session(gateway: str, participant: str | None, key: KeyLocation | None, as_
 def typed_id(text: str) -> str:
     """Return the id of a document that is given as kind, country and printed number."""
     parts = text.strip().split("/", 2)
-    if len(parts) == 3 and not parts[2].startswith("_") and "_0" not in parts[2]:
+    # An underscore in an id stands for a character outside ASCII, so such a text is an id already.
+    if len(parts) == 3 and not ("_" in parts[2] and re.fullmatch(ID_PATTERN, text)):
         text = document_id(parts[0].lower(), parts[1].upper(), parts[2])
     return canonical_identifier(parse_document_id, text, "DOCUMENT")
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import datetime
+import json
 import re
 from collections.abc import Callable, Mapping
+from dataclasses import asdict
 from decimal import Decimal
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -53,7 +55,9 @@ def _common_options(command: Callable[..., None]) -> Callable[..., None]:
         click.option("--mass", "mass_g", callback=_grams, metavar="75t", help="Net mass, in t or kg."),
         click.option("--until", type=_DAY, metavar="DATE", help="The last day. Default: as late as its kind allows."),
         click.option("--replaces", metavar="NUMBER", help="Your side's document that this one replaces."),
-        click.option("--partner", metavar="NAME", help="The authority that is to recognise it. Default: the other one."),
+        click.option(
+            "--partner", metavar="NAME", help="The authority that is to recognise it. Default: the other one."
+        ),
         click.option("--file", "files", multiple=True, type=FILE, help="The original or an image, to attach sealed."),
         policy_option,
     )
@@ -118,9 +122,7 @@ def _inspection(options: Mapping[str, Any]) -> dict[str, Any] | None:
 @click.option("--method", type=click.Choice(METHODS), help="Of an inspection.")
 @click.option("--result", type=click.Choice(RESULTS), help="Of an inspection.")
 @click.option("--weighed", "weighed_g", callback=_grams, metavar="38.2t", help="The mass that an inspection found.")
-@click.option(
-    "--finding", "findings", multiple=True, metavar="CODE[=NOTE]", help=f"One of {', '.join(FINDING_CODES)}."
-)
+@click.option("--finding", "findings", multiple=True, metavar="CODE[=NOTE]", help=f"One of {', '.join(FINDING_CODES)}.")
 @_common_options
 @with_session
 def issue(session: Session, kind: str, number: str, **options: Any) -> None:
@@ -201,9 +203,6 @@ def _known(session: Session, document: str) -> str | None:
 @click.argument("file", type=FILE)
 def read(file: Path) -> None:
     """Print, as JSON, what `comity document import` takes from an SPSCertificate file. Needs no gateway."""
-    import json
-    from dataclasses import asdict
-
     certificate = _read_certificate(read_plain_file(file, "application/xml"), file)
     click.echo(json.dumps(asdict(certificate), indent=2))
 

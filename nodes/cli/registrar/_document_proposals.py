@@ -43,9 +43,7 @@ def _check_versions(client: Client, needed: Mapping[str, int]) -> None:
         stop(f"this needs newer contracts. {advice}", EXIT_FAILED)
 
 
-def _propose(
-    client: Client, proposal_id: str, payload: Any, key: KeyLocation, registrar: str, as_json: bool
-) -> None:
+def _propose(client: Client, proposal_id: str, payload: Any, key: KeyLocation, registrar: str, as_json: bool) -> None:
     statement = signed_statement(private_key(key), "governance.propose", registrar, proposal_id, payload, client=client)
     show_receipt(client.submit(statement.raw, wait="final"), as_json)
     if not as_json:

@@ -22,6 +22,7 @@ from comity.nodes.cli._ledger import held_ledger, ledger_option
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
+from comity.nodes.cli.registrar._document_proposals import define_document, require_documents
 from comity.nodes.cli.registrar._require_binding import require_binding
 from comity.nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
@@ -52,6 +53,8 @@ def governance() -> None:
 
 
 governance.add_command(require_binding)
+governance.add_command(define_document)
+governance.add_command(require_documents)
 
 
 @governance.command("propose")
