@@ -94,6 +94,13 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
     metavar="PLACE",
     help="For a terminal: allow it to sign only for movements through this post. Needs registry 3 or later.",
 )
+@click.option(
+    "--document-kind",
+    "document_kinds",
+    multiple=True,
+    metavar="KIND",
+    help="For an agency: a kind of document that it issues and recognises. Repeat for each.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def enrol(
     gateway: str,
@@ -108,6 +115,7 @@ def enrol(
     post: str | None,
     as_json: bool,
     list_path: Path | None = None,
+    document_kinds: tuple[str, ...] = (),
 ) -> None:
     """Enrol a participant's key, or a list of participants, and wait until both authorities have made it final.
 
@@ -117,7 +125,8 @@ def enrol(
         if at_ms is not None and (unit := likely_time_unit(at_ms)):
             got = f"{at_ms}, which looks like {unit}"
             stop(f"{option}: expected milliseconds since 1970, got {got}", EXIT_USAGE)
-    optional = {
+    optional: dict[str, Any] = {
+        "document_kinds": list(document_kinds) or None,
         "valid_from_ms": valid_from_ms,
         "valid_until_ms": valid_until_ms,
         "description": description,

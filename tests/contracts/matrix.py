@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import matrix_declaration_2 as declaration_2
 from tests.contracts import matrix_declaration_3 as declaration_3
+from tests.contracts import matrix_document as document
 
 
 def words(text: str) -> list[str]:
@@ -383,6 +384,7 @@ def stands(side: str, sender: Sender, state: str) -> bool:
         "partner": sender.side == "partner",
         "destination": sender.side == "partner",
         "lodger": sender.its,
+        "holder": sender.name == "kz/carrier/steppe",
         "its": sender.its,
         "force": sender.its and state not in SEAL_OFF,
         "custody": sender.side == ("partner" if over else "home"),
@@ -466,6 +468,15 @@ def _phytosanitary(taken: str, facts: str) -> Table:
     )
 
 
+def _document() -> Table:
+    def no_row(event: str) -> Outcome:
+        is_partners = "recogni" in event or event in ("waive", "refuse")
+        return Outcome.DOCUMENT_RECOGNITION_NOT_ALLOWED if is_partners else Outcome.DOCUMENT_TRANSITION_NOT_ALLOWED
+
+    unknown, exists = Outcome.DOCUMENT_UNKNOWN, Outcome.DOCUMENT_ALREADY_ISSUED
+    return Table(_taken(document.TAKEN), _facts(document.FACTS), unknown, exists, no_row, "issue")
+
+
 def _governance() -> Table:
     return Table(
         _taken(GOVERNANCE),
@@ -481,6 +492,10 @@ TABLES = {
     ("registry", 1): _registry(REGISTRY_FACTS),
     ("registry", 2): _registry(REGISTRY_2_FACTS),
     ("registry", 3): _registry(REGISTRY_3_FACTS, REGISTRY_3),
+    ("registry", 4): _registry(
+        REGISTRY_3_FACTS, REGISTRY_3 + "assign_kinds customs.registrar@own active suspended revoked registrar"
+    ),
+    ("document", 1): _document(),
     ("declaration", 1): _declaration(DECLARATION, DECLARATION_FACTS),
     ("declaration", 2): _declaration(declaration_2.TAKEN, declaration_2.FACTS),
     ("declaration", 3): _declaration(declaration_3.TAKEN, declaration_3.FACTS),

@@ -15,12 +15,13 @@ import pytest
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.record import load_proposal
+from comity.contracts.kernel.official_time import DAY_MS, date_of
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity.ledger.algorithms import PublicKey
 from tests.contracts import corridor as c
-from tests.contracts import governing
+from tests.contracts import governing, matrix_document
 from tests.contracts import stages as s
 from tests.contracts.matrix import EVERYBODY, KEYS, TABLES, Sender, words
 from tests.contracts.matrix_declaration_3 import IMPORT_STATES, ON_BEHALF
@@ -37,6 +38,7 @@ NEWCOMERS = {"cn/truck/t-101": "truck", "cn/eseal/e-101": "eseal", "cn/auditor":
 SUBJECT = "kz/spare"
 STOPPED = {"suspended": "suspend", "revoked": "revoke"}
 PROPOSAL, THEIRS = "kz-kgd/proposed", "cn-gacc/proposed"
+INSPECTION = "inspection/KZ/1"
 CERTIFICATE, OTHER_CERTIFICATE = "KZ/2026-004711", "KZ/2026-004712"
 
 
@@ -210,6 +212,43 @@ def certificate_in(state: str, version: int = 1) -> c.Ledger:
     return ledger
 
 
+def document_in(state: str) -> c.Ledger:
+    ledger = s.movement_at("started").under("document", 1)
+    if state == "-":
+        return ledger
+    ledger.must("document.issue", "kz-kgd/officer", INSPECTION, _document_payload("issue", ledger))
+    steps = {
+        "recognised": "recognise",
+        "refused": "refuse",
+        "paused": "recognise suspend_recognition",
+        "dropped": "recognise withdraw_recognition",
+        "suspended": "suspend",
+        "withdrawn": "withdraw",
+    }
+    for event in words(steps.get(state, "")):
+        sender = "kz-kgd/officer" if event in ("suspend", "withdraw") else "cn-gacc/officer"
+        ledger.must(f"document.{event}", sender, INSPECTION, _document_payload(event, ledger))
+    if state == "replaced":
+        replacement = {**_document_payload("issue", ledger), "number": "2", "replaces": INSPECTION}
+        ledger.must("document.issue", "kz-kgd/officer", "inspection/KZ/2", replacement)
+    if state == "expired":
+        ledger.pass_time(4 * 86_400)
+    return ledger
+
+
+def _document_payload(event: str, ledger: c.Ledger) -> dict[str, Any]:
+    scan = {"mrn": c.MRN, "inspection": {"method": "scan", "result": "conforms"}}
+    payloads: dict[str, dict[str, Any]] = {
+        "issue": {"number": "1", "partner": "cn-gacc", "valid_until": date_of(ledger.now_ms + 2 * DAY_MS), **scan},
+        "renew": {"valid_until": date_of(ledger.now_ms + 9 * DAY_MS)},
+        "present": {"mrn": c.MRN},
+        "waive": {"mrn": c.MRN, "method": "scan"},
+        "recognise": {},
+        "acknowledge": {},
+    }
+    return payloads.get(event, {"reason": "x"})
+
+
 MOVEMENT_STATES = words("""- planned loaded sealed sealed+suspended sealed+cleared started started+truck started+gate
     refused at_border offered offered+suspended disputed disputed+decided returned handed_over arrived unloaded
     discrepancy recovery recovery+lost discharged held held+over overdue overdue+over aborted aborted+over""")
@@ -225,6 +264,8 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("registry", 1): (PARTICIPANT_STATES, participant_in),
     ("registry", 2): (PARTICIPANT_STATES, partial(participant_in, version=2)),
     ("registry", 3): (PARTICIPANT_STATES, partial(participant_in, version=3)),
+    ("registry", 4): (PARTICIPANT_STATES, partial(participant_in, version=4)),
+    ("document", 1): (words(matrix_document.STATES), document_in),
     ("declaration", 1): (DECLARATION_STATES, declaration_in),
     ("declaration", 2): (DECLARATION_2_STATES, partial(declaration_in, version=2)),
     ("declaration", 3): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=3)),
@@ -245,7 +286,7 @@ def _subject(contract: str, state: str) -> str:
         return {"-": "kz/nobody", "registrar": "kz-kgd/registrar"}.get(state, SUBJECT)
     if contract == "governance":
         return THEIRS if state.endswith("+theirs") else PROPOSAL
-    return {"declaration": c.UCR, "escort": c.MRN, "phytosanitary": CERTIFICATE}[contract]
+    return {"declaration": c.UCR, "escort": c.MRN, "document": INSPECTION, "phytosanitary": CERTIFICATE}[contract]
 
 
 def _proposal_payload(event: str, state: str, ledger: c.Ledger) -> dict[str, Any]:
@@ -284,6 +325,7 @@ def _registry_payload(event: str, state: str) -> dict[str, Any]:
         "revoke_all": reason,
         "publish_envelope_key": {"authority": "kz-kgd", "key": bytes(range(32))},
         "assign_post": reason,
+        "assign_kinds": reason,
         "describe": {"description": "Astyk Agro LLP", **reason},
         "succeed": {"successor": "kz/declarant/other", **reason},
     }
@@ -296,6 +338,8 @@ def _payload(contract: str, event: str, state: str, ledger: c.Ledger) -> dict[st
         return _registry_payload(event, state)
     if contract == "governance":
         return _proposal_payload(event, state, ledger)
+    if contract == "document":
+        return _document_payload(event, ledger)
     if contract == "phytosanitary":
         return _certificate_payload(event, ledger)
     if contract == "declaration":

@@ -89,6 +89,7 @@ def _of_everybody() -> Iterator[Question]:
         "/v1/outcomes/0",
         "/v1/schemas/escort.plan",
         "/v1/parameters",
+        "/v1/document-kinds",
         "/v1/governance",
         f"/v1/governance/{s.PROPOSAL}",
         "/v1/checkpoint",
@@ -124,6 +125,16 @@ def _of_records() -> Iterator[Question]:
         yield Question(f"/v1/records/{contract}/{subject}", f"of `{contract}`")
         yield Question(f"/v1/view/{contract}/{subject}", f"of `{contract}`")
     yield Question(f"/v1/possible/declaration/{s.UCR}", "of `declaration`")
+
+
+def _of_official_documents(story: s.Story[Any]) -> Iterator[Question]:
+    yield Question(f"/v1/records/document/{s.CERTIFICATE}", "of `document`")
+    yield Question("/v1/records/document", "of `document`", found=_listed("records", "key"))
+    yield Question(f"/v1/documents/{s.CERTIFICATE}/status-proof")
+    yield Question(f"/v1/documents/{s.CERTIFICATE}/files/{sha256(story.original).hexdigest()}", sided=True)
+    yield Question(f"/v1/declarations/{s.UCR}/required-documents")
+    yield Question(f"/v1/movements/{s.MRN}/required-documents", found=_listed("kinds", "kind"))
+    yield Question("/v1/document-checks", "", "POST", b"{}", "application/json")
 
 
 def _of_lists() -> Iterator[Question]:
@@ -219,6 +230,7 @@ def questions(story: s.Story[Any]) -> tuple[Question, ...]:
     return (
         *_of_everybody(),
         *_of_records(),
+        *_of_official_documents(story),
         *_of_lists(),
         *_of_statements(story),
         *_of_attachments(story),

@@ -33,8 +33,12 @@ WAITING_TRUCK = "kz/truck/t-003"
 GATE, FAR_GATE = "kz/terminal/bakhty", "cn/terminal/baketu"
 OTHER_GATE, OTHER_FAR_GATE = "kz/terminal/other", "cn/terminal/other"
 OFFICER_BEFORE = "kz-kgd/officer-before"
+CERTIFICATE = "phytosanitary/KZ/1"
+AGENCY, FAR_AGENCY, OTHER_AGENCY = "kz-kgd/plants", "cn-gacc/plants", "kz/agency/roads"
+DOCUMENT_KINDS = {AGENCY: "phytosanitary", FAR_AGENCY: "phytosanitary", OTHER_AGENCY: "road_permit"}
 # Participants in addition to those of the corridor.
 MORE: dict[str, tuple[str, ...]] = {
+    **dict.fromkeys(DOCUMENT_KINDS, ("agency",)),
     SUCCESSOR: ("declarant",),
     CARRIER_BEFORE: ("carrier",),
     OTHER_GATE: ("terminal",),
@@ -87,6 +91,7 @@ class Story(Generic[B]):
         self._last: dict[tuple[str, str], Statement] = {}
         self.envelope = envelope()
         self.document = seal_document(UCR, Document("invoice.pdf", "application/pdf", b"%PDF-1.7"), SEALED_TO).raw
+        self.original = seal_document(CERTIFICATE, Document("1.xml", "application/xml", b"<a/>"), SEALED_TO).raw
         content, goods = fold(UCR, c.content(), lambda size: bytes(size))
         self.goods = goods.encode()
         content = {name: value for name, value in content.items() if name != "consignee"}
@@ -95,6 +100,7 @@ class Story(Generic[B]):
         content["envelope_sha256"] = sha256(self.envelope).digest()
         self._people()
         self._declarations(content)
+        self._certificate()
         self._movement()
         self._proposal()
         self._what_changed_since()
@@ -132,6 +138,16 @@ class Story(Generic[B]):
             ("declaration.attach", DECLARANT, UCR, {"attachments": [sha256(self.document).digest()]}),
             ("declaration.name_carrier", DECLARANT, UCR, {"carrier": CARRIER, **BECAUSE}),
             ("registry.succeed", "kz-kgd/registrar", DECLARANT, {"successor": SUCCESSOR, **BECAUSE}),
+        )
+
+    def _certificate(self) -> None:
+        for name, kind in DOCUMENT_KINDS.items():
+            registrar = "kz-kgd/registrar" if name.startswith("kz") else "cn-gacc/registrar"
+            self.say(("registry.assign_kinds", registrar, name, {"document_kinds": [kind], **BECAUSE}))
+        issue = {"number": "1", "partner": "cn-gacc", "ucr": UCR, "mass_g": 100 * c.MASS}
+        self.say(
+            ("document.issue", AGENCY, CERTIFICATE, {**issue, "attachments": [sha256(self.original).digest()]}),
+            ("document.recognise", FAR_AGENCY, CERTIFICATE, {}),
         )
 
     def _movement(self) -> None:

@@ -44,6 +44,9 @@ READERS: dict[str, tuple[str, ...]] = {
     "other terminal of departure": (s.OTHER_GATE,),
     "other terminal of destination": (s.OTHER_FAR_GATE,),
     "former officer who took part": (s.OFFICER_BEFORE,),
+    "issuing agency": (s.AGENCY,),
+    "other side's agency for that kind": (s.FAR_AGENCY,),
+    "agency for other kinds": (s.OTHER_AGENCY,),
     "auditor": ("kz/auditor",),
     "officer": (f"{OWN_SIDE}/officer",),
     "system": (f"{OWN_SIDE}/system",),
@@ -184,6 +187,7 @@ def _name_of(question: Question | Call, gateway: GatewayProbe) -> str:
 async def leave(gateways: Mapping[str, GatewayProbe], story: s.Story[Any]) -> None:
     """Upload the files that statements name: by their owners at home, and as an officer's copies at the other side."""
     for kind, data, who, statement in (
+        (DOCUMENT, story.original, s.AGENCY, story.last("document.issue", s.CERTIFICATE)),
         (ENVELOPE, story.envelope, s.DECLARANT, story.last("declaration.lodge", s.UCR)),
         (GOODS, story.goods, s.DECLARANT, story.last("declaration.lodge", s.UCR)),
         (DOCUMENT, story.document, s.DECLARANT, story.last("declaration.attach", s.UCR)),

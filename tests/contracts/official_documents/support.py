@@ -35,7 +35,9 @@ SCAN = {"method": "scan", "result": "conforms"}
 
 class Border(governing.Governed):
     def send(self, kind, iss, sub, payload, *, age_s=0, key=None):
-        return super().send(kind, iss, sub, payload, age_s=age_s, key=key or (c.key_of(iss) if iss in AGENCIES else None))
+        return super().send(
+            kind, iss, sub, payload, age_s=age_s, key=key or (c.key_of(iss) if iss in AGENCIES else None)
+        )
 
     @property
     def working(self):

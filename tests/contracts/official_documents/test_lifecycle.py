@@ -94,7 +94,8 @@ def test_one_side_cannot_lift_the_other_sides_suspension():
     ledger.must("document.suspend", s.PLANTS, name, s.WHY)
     ledger.must("document.suspend_recognition", s.PARTNER, name, s.WHY)
     ledger.must("document.resume", s.PLANTS, name, s.WHY)
-    ledger.must("document.renew", s.PLANTS, name, {"valid_until": ledger.pass_time(5 * DAY_S) or day(ledger, 88)})
+    ledger.pass_time(5 * DAY_S)
+    ledger.must("document.renew", s.PLANTS, name, {"valid_until": day(ledger, 88)})
     assert ledger.document(name).status(ledger.now_ms) == "recognition_suspended"
     ledger.must("document.resume_recognition", s.PARTNER, name, {"version": 2, **s.WHY})
     record = ledger.document(name)

@@ -66,7 +66,7 @@ def test_a_certificate_covers_only_its_holder_its_declaration_and_its_goods(ledg
         ledger.lodge(4, goods=[s.item("120600", 75)]),
     ):
         assert ledger.release(ucr) is O.REQUIRED_DOCUMENT_MISSING
-        assert ledger.needs(ucr)["kinds"][0]["documents"] == [] or ucr == c.make_ucr(4)
+    assert ledger.needs(c.make_ucr(2))["kinds"][0]["documents"] == []  # nor does a stranger learn its status
     assert ledger.release(first) is O.ACCEPTED
 
 
