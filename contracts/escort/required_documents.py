@@ -10,6 +10,8 @@ from dataclasses import replace
 
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.declaration.required_documents import declared_goods
+from comity.contracts.escort.course import ABOARD
+from comity.contracts.escort.course import FREE as NOT_BOOKED
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.reservations import FREE, UNDER_WAY, reservation_status, shares_of
 from comity.contracts.kernel.machine import Context, refuses
@@ -31,19 +33,26 @@ _REFUSALS = (
 )
 
 
+def _load_of(record: Movement) -> dict[str, int | None]:
+    """Return the mass of each declaration that is aboard or has left with this movement; None if it is unknown."""
+    if record.course is None:
+        shares_g = dict(shares_of(record))
+        return {ucr: shares_g.get(ucr) for ucr, _ in record.plan.declarations}
+    return {lot.ucr: lot.mass_g for lot in record.course.lots if lot.place == ABOARD or lot.booked != NOT_BOOKED}
+
+
 def movement_coverage(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Coverage]:
     """Return the coverage of a movement: of each declaration's share of the load, then of the trip."""
     plan = record.plan
     authorities = (load_authority(working, name) for name in (plan.departure, plan.destination))
     direction = Direction(plan.departure, plan.destination, tuple(each.country for each in authorities if each))
     matcher = Matcher(working, direction, time_ms, mrn=plan.mrn, tolerance_permille=parameters.mass_tolerance_permille)
-    shares_g = dict(shares_of(record))
     found: list[Coverage] = []
     codes: list[str] = []
-    for ucr, _ in plan.declarations:
+    for ucr, mass_g in _load_of(record).items():
         declaration = load_declaration(working, ucr)
         if declaration is not None:
-            goods = declared_goods(ucr, declaration.declarant, declaration.content, shares_g.get(ucr))
+            goods = declared_goods(ucr, declaration.declarant, declaration.content, mass_g)
             codes += [line.code for line in goods.lines]
             found += matcher.cover_goods(goods)
     return found + matcher.cover_trip(plan.carrier, list(dict.fromkeys(codes)), (kinds.CARRIER, kinds.MOVEMENT))
@@ -102,15 +111,18 @@ def update_documents(
     working: WorkingSet, parameters: Parameters, time_ms: int, before: Movement, after: Movement
 ) -> None:
     """Write off, give back or close the movement's documents after any change of its record."""
+    if not documents_matter(working, after.plan.departure, after.plan.destination):
+        return
     was, now = reservation_status(before), reservation_status(after)
     crossed_before, crossed = _has_crossed(before), _has_crossed(after)
-    load_changed = before.plan.declarations != after.plan.declarations or shares_of(before) != shares_of(after)
-    assign = now != FREE and (was == FREE or (not crossed_before and (crossed or load_changed)))
-    if (was == now and not assign) or not documents_matter(working, after.plan.departure, after.plan.destination):
+    load_before, load = _load_of(before), _load_of(after)
+    if was == now and crossed_before == crossed and load_before == load:
         return
+    assign = now != FREE and (was == FREE or not crossed_before or not load.keys() <= load_before.keys())
     mrn = after.plan.mrn
     uses = _write_off(working, parameters, time_ms, after) if assign else list(movement_documents(working, mrn))
     if now == FREE:
         # Goods that come back may leave again, but a truck that has crossed has made its trip.
         uses = [use for use in uses if crossed and not use.ucr]
+    uses = [use for use in uses if not use.ucr or use.ucr in load]
     set_uses(working, mrn, uses, under_way=now == UNDER_WAY)

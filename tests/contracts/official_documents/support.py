@@ -6,6 +6,7 @@ from functools import cache
 from typing import Any
 
 from comity.contracts.declaration.required_documents import declaration_coverage
+from comity.contracts.escort.views import movement_view
 from comity.contracts.execute import genesis_state
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import read_parameters
@@ -104,7 +105,7 @@ class Border(governing.Governed):
     def load(self, number, ucrs, tonnes=25):
         """Plan, load and seal a manned truck, and return its MRN."""
         mrn = c.make_mrn(number)
-        plan = c.plan(declarations=list(ucrs), containers=[], vehicle=f"fleet/BKT-{number:04}")
+        plan = c.plan(declarations=list(ucrs), containers=[], vehicle=f"fleet/BKT-{number:04}", manned=True)
         del plan["truck"]
         self.must("escort.plan", OFFICER, mrn, plan)
         self.must("escort.load", "kz/terminal/bakhty", mrn, {"containers": [], "mass_g": round(tonnes * T)})
@@ -140,6 +141,13 @@ class Border(governing.Governed):
     def unload(self, mrn):
         self.must("escort.arrive", "cn/terminal/baketu", mrn)
         self.must("escort.unload", PARTNER, mrn, {"as_declared": True, **self.reading(mrn)})
+
+    def open_findings(self, mrn):
+        return [each for each in movement_view(self.movement(mrn))["finding_details"] if each["open"]]
+
+    def answer_finding(self, mrn, finding):
+        payload = {"findings": [finding["number"]], "verdict": "confirmed", **WHY}
+        return self.send("escort.answer", f"{finding['authority']}/officer", mrn, payload)
 
     def work(self, contract, record):
         return work_of(contract, record, self.working)
