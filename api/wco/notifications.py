@@ -17,6 +17,7 @@ from xml.sax.saxutils import escape
 
 from comity.api.history import History, RecordedStatement
 from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
+from comity.contracts.kernel.reasons import REASON_CODES
 
 RESPONSE_NAMESPACE = "urn:wco:datamodel:WCO:RES-DMS:2"
 RESPONSE_TYPES_NAMESPACE = "urn:wco:datamodel:WCO:Response_DS:DMS:2"
@@ -153,7 +154,7 @@ def _response(
     if event in ("control_result", "correct"):
         nodes.append(("Amendment", [("Pointer", [("DocumentSectionCode", "42A")])]))
     if event in ("reject", "refuse"):
-        nodes += [("Error", [("Description", reason)]) for reason in payload["reasons"]]
+        nodes += [("Error", [("Description", reason)]) for reason in payload.get("reasons") or [_reason(payload)]]
     if row.status:
         nodes.append(("Status", [("EffectiveDateTime", at), ("NameCode", row.status)]))
     number = declaration.numbers.get(authority, "")
@@ -165,6 +166,10 @@ def _response(
     return nodes
 
 
+def _reason(payload: Mapping[str, Any]) -> str:
+    return str(payload.get("reason") or REASON_CODES.get(payload.get("reason_code", ""), ""))
+
+
 def _information(event: str, payload: Mapping[str, Any], row: ResponseType, authority: str) -> Iterator[list[Node]]:
     def comment(code: str, text: str) -> list[Node]:
         described: list[Node] = [("StatementDescription", text)] if text else []
@@ -173,11 +178,11 @@ def _information(event: str, payload: Mapping[str, Any], row: ResponseType, auth
     if event == "control":
         yield comment(payload["control"].upper(), payload.get("note", ""))
     elif row.code:
-        yield comment(row.code, payload["reason"])
+        yield comment(row.code, _reason(payload))
         basis = payload["legal_basis"]
         yield comment("LEGAL_BASIS", f"{basis['agreement']}; {basis['article']}; {basis['effective']}")
         yield comment("AUTHORITY", authority)
-    elif text := payload.get("reason", payload.get("note", "")):
+    elif text := _reason(payload) or payload.get("note", ""):
         yield [("StatementDescription", text), ("StatementTypeCode", STATEMENT_TYPE)]
 
 

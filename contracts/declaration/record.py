@@ -20,6 +20,7 @@ from comity.contracts.declaration.consignment_record import Consignment, consign
 from comity.contracts.declaration.content_schemas import CONTENT_2
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.kernel.fast_replace import make_replacer
+from comity.contracts.kernel.notes import Note
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.kernel.working_set import WorkingSet, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
@@ -221,6 +222,10 @@ class Declaration:
         return self.additions.attachments
 
     @property
+    def notes(self) -> tuple[Note, ...]:
+        return self.additions.notes
+
+    @property
     def content_statement(self) -> bytes | None:
         """The id of the statement that has the present content; None if it was signed as a change before version 3."""
         return self.lodged_statement if self.version == 1 else self.additions.revision_statement
@@ -241,8 +246,8 @@ class Declaration:
         """Return whether goods that crossed at an earlier time were covered by a recognition."""
         if any(since_ms <= time_ms < until_ms for since_ms, until_ms in self.additions.unrecognised):
             return False
-        ended_later = self.recognition.state in (SUSPENDED, WITHDRAWN) and self.recognition.since_ms > time_ms
-        return self.recognised_under_way() or ended_later
+        once_recognised = self.recognition.state in (SUSPENDED, WITHDRAWN) or bool(self.additions.unrecognised)
+        return self.recognised_under_way() or (once_recognised and self.recognition.since_ms > time_ms)
 
     def may_carry_g(self) -> int:
         """Return the total mass that may exit: the declared mass, capped at the recognised mass while a correction is

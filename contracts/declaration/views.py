@@ -10,7 +10,9 @@ from comity.contracts.declaration import record as d
 from comity.contracts.declaration.additions import ImportDeclaration
 from comity.contracts.declaration.comparison import compare
 from comity.contracts.declaration.record import Content, Declaration
+from comity.contracts.kernel.notes import notes_view
 from comity.contracts.kernel.plain_view import View, hex_view, pending_view
+from comity.contracts.kernel.reasons import reason_code_of
 
 
 def _value_view(value: tuple[int, str] | None) -> View | None:
@@ -33,7 +35,8 @@ def _consignment_view(record: Declaration) -> View | None:
     return {
         "gone_g": gone_g,
         "under_way_g": under_way_g,
-        "to_come_g": max(0, record.content.gross_mass_g - gone_g - under_way_g),
+        "to_come_g": max(0, record.content.gross_mass_g - gone_g - under_way_g - count.breached[1]),
+        **({"breached_g": count.breached[1]} if count.breached[0] else {}),
         "under_way": [{"mrn": mrn, "mass_g": mass_g} for mrn, mass_g in count.under_way],
     }
 
@@ -177,6 +180,8 @@ def declaration_view(record: Declaration) -> View:
         "control": record.control or None,
         "control_result": record.control_result or None,
         "reasons": list(record.reasons),
+        "reason_code": reason_code_of(record.reasons[0]) if record.reasons else None,
+        "notes": notes_view(record.notes),
         "recognition": {
             "state": recognition.state,
             "version": recognition.version or None,
@@ -184,6 +189,7 @@ def declaration_view(record: Declaration) -> View:
             "in_force_under_way": record.recognised_under_way(),
             "number": recognition.number or None,
             "reason": recognition.reason or None,
+            "reason_code": reason_code_of(recognition.reason),
             "legal_basis": {"agreement": agreement, "article": article, "effective": effective} if agreement else None,
             "since": {
                 "time_ms": recognition.since_ms or None,

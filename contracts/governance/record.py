@@ -22,9 +22,10 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from comity.contracts.kernel.working_set import Row, WorkingSet, encode_record, record_fields
-from comity.ledger.cbor import Encodable
+from comity.ledger.cbor import Encodable, encode, head
 
 TAG = "proposal.v1"
+_START_WITH_NOTES = head(4, 19) + encode(TAG)
 
 OPEN = "open"
 APPROVED = "approved"
@@ -79,6 +80,7 @@ class Proposal:
     reason: str
     previous: tuple[tuple[str, str], ...]  # topic, and the proposal that changed it before this one
     flagged: int = 0
+    notes: tuple[tuple[Any, ...], ...] = ()  # encoded last, and only if it has any; since version 4
 
     @property
     def statement(self) -> bytes:
@@ -109,12 +111,14 @@ class Proposal:
                 self.reason,
                 self.previous,
                 self.flagged,
+                *((self.notes,) if self.notes else ()),
             ),
         )
 
 
 def decode_proposal(raw: bytes) -> Proposal:
-    fields = cast(Any, record_fields(TAG, raw, 17))
+    fields = cast(Any, record_fields(TAG, raw, 17 + raw.startswith(_START_WITH_NOTES)))
+    fields[17:] = (tuple(map(tuple, notes)) for notes in fields[17:])
     fields[4] = tuple(tuple(change) for change in fields[4])
     fields[6] = tuple(Approval(*approval) for approval in fields[6])
     fields[9] = tuple(fields[9])

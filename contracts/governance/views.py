@@ -6,6 +6,7 @@ from typing import Any
 
 from comity.contracts.governance.changes import fields_of, topic_of
 from comity.contracts.governance.record import APPROVED, OPEN, Change, Proposal
+from comity.contracts.kernel.notes import notes_of, notes_view
 
 View = dict[str, Any]
 
@@ -64,6 +65,7 @@ def proposal_view(record: Proposal) -> View:
         "reason": record.reason or None,
         "previous": [{"topic": topic, "proposal": name} for topic, name in record.previous],
         "flagged": record.flagged,
+        **({"notes": notes_view(notes_of(record.notes))} if record.notes else {}),
         "pending": _pending(record),
     }
 

@@ -6,15 +6,27 @@ certificate. Every contract that has the event `note` uses this schema and store
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import Any, NamedTuple
 
-from comity.contracts.kernel.machine import Context
+from comity.contracts.kernel.machine import (
+    OFFICER,
+    SYSTEM,
+    AllowedSender,
+    Context,
+    Contract,
+    Machine,
+    Transition,
+    refuses,
+)
+from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_view import View, hex_view
 from comity.contracts.kernel.schema import Field, Schema, boolean, choice, integer, sha256, text
 
 MAX_NOTES_KEPT = 64  # per record; the log has all of them
 MAX_LINE = 1_000_000
+RECORDED = "recorded"
 NOTE_KINDS = ("laboratory", "inspection", "reference", "certificate", "legal", "remark")
 
 NOTE_SCHEMA = Schema(
@@ -121,3 +133,45 @@ def notes_view(notes: Iterable[Note]) -> list[View]:
         }
         for each in notes
     ]
+
+
+def any_authority(ctx: Context) -> bool:
+    """Either authority."""
+    return True
+
+
+def _stored_notes(record: Any) -> tuple[Note, ...]:
+    return notes_of(record.notes)
+
+
+def _with_stored_notes(record: Any, notes: tuple[Note, ...]) -> Any:
+    return replace(record, notes=tuple(map(tuple, notes)))
+
+
+def with_notes(
+    contract: Contract,
+    unknown_reference: Outcome,
+    *,
+    roles: tuple[str, ...] = (OFFICER, SYSTEM),
+    store: Callable[[Any, tuple[Note, ...]], Any] = _with_stored_notes,
+) -> Contract:
+    """Return the contract with the event `note`, as a machine of its own, so that it applies in every state.
+
+    The record has its notes in `notes`, as plain tuples unless `store` keeps them in another way.
+    """
+
+    @refuses(unknown_reference)
+    def note_refers_to_what_exists(ctx: Context) -> Outcome | None:
+        """A record of this ledger that the note refers to exists, and so does the pending note that it settles."""
+        ctx.detail = note_fault(ctx, _stored_notes(ctx.record))
+        return None if ctx.detail is None else unknown_reference
+
+    def note(ctx: Context) -> Any:
+        return store(ctx.record, add_note(ctx, _stored_notes(ctx.record)))
+
+    who = tuple(AllowedSender(role, any_authority) for role in roles)
+    rows = {(RECORDED, "note"): Transition(who, note, (RECORDED,), (note_refers_to_what_exists,))}
+    states = {RECORDED: "the record exists, in whatever state"}
+    not_allowed = contract.machines[0].not_allowed
+    machine = Machine("notes", rows, lambda record, payload: RECORDED, not_allowed, states, begins=(RECORDED,))
+    return replace(contract, machines=(*contract.machines, machine), schemas={**contract.schemas, "note": NOTE_SCHEMA})

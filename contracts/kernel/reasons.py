@@ -6,8 +6,13 @@ The list is part of the payload schemas that use it. Once one of those is releas
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
+from functools import wraps
 from types import MappingProxyType
+from typing import Any
 
+from comity.contracts.kernel.machine import OFFICER, Context, Contract, Effect, refuses
+from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Field, choice
 
 REASON_CODES: Mapping[str, str] = MappingProxyType(
@@ -30,4 +35,50 @@ REASON_CODES: Mapping[str, str] = MappingProxyType(
         "other": "another reason, given as text",
     }
 )
+_REASON_FIELDS = ("reason", "reasons")
 REASON_CODE = Field("reason_code", choice(*REASON_CODES), False, "the reason, which each side reads in its language")
+
+
+def reason_code_of(reason: str) -> str | None:
+    """Return the code with which a stored reason begins, or None. A coded reason is `code` or `code: text`."""
+    code = reason.partition(": ")[0]
+    return code if code in REASON_CODES else None
+
+
+def with_reason_codes(contract: Contract, missing: Outcome) -> Contract:
+    """Return the contract with `reason_code` on every decision of an officer that requires a reason.
+
+    The text becomes optional. Effects see the code at the start of the text, so the record needs no new field.
+    """
+
+    @refuses(missing)
+    def reason_is_given(ctx: Context) -> Outcome | None:
+        """There is a reason in words, or a reason code other than `other`."""
+        in_words = "reason" in ctx.payload or "reasons" in ctx.payload
+        return None if in_words or ctx.payload.get("reason_code", "other") != "other" else missing
+
+    schemas, machines = dict(contract.schemas), []
+    for machine in contract.machines:
+        rows = dict(machine.transitions)
+        for (state, event), row in machine.transitions.items():
+            fields = contract.schemas[event].fields
+            needs_reason = any(each.name in _REASON_FIELDS and each.required for each in fields)
+            if needs_reason and any(who.role == OFFICER for who in row.who):
+                optional = (replace(each, required=False) if each.name in _REASON_FIELDS else each for each in fields)
+                schemas[event] = replace(schemas[event], fields=(*optional, REASON_CODE))
+                rows[state, event] = replace(row, effect=_coding(row.effect), guards=(reason_is_given, *row.guards))
+        machines.append(replace(machine, transitions=rows))
+    return replace(contract, machines=tuple(machines), schemas=schemas)
+
+
+def _coding(effect: Effect) -> Effect:
+    @wraps(effect)
+    def coded(ctx: Context) -> Any:
+        payload = ctx.payload
+        if "reason_code" in payload:
+            first, *others = payload.get("reasons", [payload.get("reason")])
+            reason = payload["reason_code"] if first is None else f"{payload['reason_code']}: {first}"
+            ctx.payload = {**payload, "reason": reason, "reasons": [reason, *others]}
+        return effect(ctx)
+
+    return coded

@@ -81,6 +81,7 @@ class OfficialDocument(PlainRecord):
     under_way: tuple[tuple[str, int], ...] = ()  # MRN and amount
     finished: tuple[tuple[str, int], ...] = ()  # only the latest
     acknowledged: tuple[str, ...] = ()  # the authorities that know that it stopped being in force
+    notes: tuple[tuple[Any, ...], ...] = ()
 
     @property
     def kind(self) -> str:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from comity.contracts.kernel.notes import notes_of, notes_view
 from comity.contracts.kernel.plain_view import View, hex_view, pending_view
+from comity.contracts.kernel.reasons import reason_code_of
 from comity.contracts.official_documents.coverage import Coverage
 from comity.contracts.official_documents.record import OfficialDocument
 
@@ -33,12 +35,15 @@ def document_view(record: OfficialDocument) -> View:
         "issued": {"by": record.issuer, "time_ms": record.issued_ms, "statement": record.issued_statement.hex()},
         "since": {"by": record.by, "time_ms": record.since_ms, "statement": hex_view(record.statement)},
         "reason": record.reason or None,
+        "reason_code": reason_code_of(record.reason),
+        "notes": notes_view(notes_of(record.notes)),
         "recognition": {
             "state": record.recognition,
             "by": record.recognition_by or None,
             "time_ms": record.recognition_ms or None,
             "statement": hex_view(record.recognition_statement),
             "reason": record.recognition_reason or None,
+            "reason_code": reason_code_of(record.recognition_reason),
             "waived": record.waived,
         },
         "valid_from": record.valid_from,

@@ -578,10 +578,33 @@ ADVICE: dict[Outcome, Advice] = {
         "The ruling lists a movement twice, or one that is not a movement between these two authorities.",
         "`detail` names it. Plan a movement that crossed on paper first, with `on_paper`.",
     ),
-    O.MOVEMENT_NOTE_REFERENCE_UNKNOWN: Advice(
-        "The note refers to a record or a pending note that does not exist.",
-        "`detail` names the field. For a record of another ledger, give `ledger` too.",
+    **dict.fromkeys(
+        (outcome for outcome in O if outcome.name.endswith("_NOTE_REFERENCE_UNKNOWN")),
+        Advice(
+            "The note refers to a record or a pending note that does not exist.",
+            "`detail` names the field. For a record of another ledger, give `ledger` too.",
+        ),
     ),
+    **dict.fromkeys(
+        (O.DECLARATION_REASON_MISSING, O.DOCUMENT_REASON_MISSING),
+        Advice("The decision gives no reason.", "Give a `reason_code`, a reason in words, or both."),
+    ),
+    O.DECLARATION_EXCEEDED: Advice(
+        "More goods have left than the present version declares.",
+        "Correct the declaration, or correct the count by a joint ruling.",
+    ),
+    O.DECLARATION_HAS_BREACH: Advice(
+        "Some of its goods crossed in breach of the rules. They can never be cleared.",
+        "To clear the goods that left lawfully, give `rest` and no other evidence.",
+    ),
+    O.TRIP_NOT_REQUESTED: Advice(
+        "This carrier has no open request with this reference to this authority.",
+        "Check the reference and the carrier, or plan the movement without `request`.",
+    ),
+    O.TRIP_UNKNOWN: Advice("No trip was requested with this reference.", "Check the reference."),
+    O.TRIP_ALREADY_REQUESTED: Advice("This reference is taken.", "Choose another one."),
+    O.TRIP_TRANSITION_NOT_ALLOWED: Advice("The request is no longer open.", "Look at its state."),
+    O.TRIP_AUTHORITY_UNKNOWN: Advice("`departure` is not an authority of this network.", _CORRECT_AND_SIGN),
     O.MANIFEST_LINE_UNKNOWN: Advice(
         "A finding names a line that the movement's manifest does not have.",
         "Check the line, or amend the movement with the right manifest.",

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from comity.contracts.kernel.listing import Listing, Summary
-from comity.contracts.registry.record import Participant
+from comity.contracts.registry.record import ACTIVE, Participant
 
 
 def _summary(record: Participant) -> Summary:
-    """Summarise a participant. Its state is that of its newest key."""
+    """Summarise a participant. Its state is that of its newest key; one without a key is active."""
+    if not record.keys:
+        return Summary(ACTIVE, record.enrolled_ms, record.enrolled_ms, record.description, record.roles[0])
     key = record.keys[-1]
     return Summary(key.state, key.since_ms, record.enrolled_ms, record.description or "", record.roles[0])
 

@@ -10,8 +10,7 @@ from comity.contracts.kernel.working_set import StateView, WorkingSet, encode_re
 from comity.ledger.cbor import encode, head
 
 PARTICIPANT_TAG = "participant.v1"
-_START_WITH_POST = head(4, 12) + encode(PARTICIPANT_TAG)
-_START_WITH_KINDS = head(4, 13) + encode(PARTICIPANT_TAG)
+_LONGER_STARTS = {count: head(4, count + 1) + encode(PARTICIPANT_TAG) for count in (11, 12, 13)}
 AUTHORITY_TAG = "authority.v1"
 
 ACTIVE = "active"
@@ -55,7 +54,8 @@ class Participant:
     keys: tuple[EnrolledKey, ...]
     flagged: int = 0
     post: str = ""  # the only post that a terminal may report for; encoded only if set, or with the next
-    document_kinds: tuple[str, ...] = ()  # those that an agency handles; encoded last, and only if it has any
+    document_kinds: tuple[str, ...] = ()  # those that an agency handles; encoded only if it has any, or notes
+    notes: tuple[tuple[Any, ...], ...] = ()  # encoded last, and only if it has any
 
     def key(self, kid: bytes) -> EnrolledKey | None:
         for key in self.keys:
@@ -81,8 +81,9 @@ class Participant:
             )
             for k in self.keys
         )
-        post = (self.post,) if self.post or self.document_kinds else ()
-        kinds = (self.document_kinds,) if self.document_kinds else ()
+        later = [self.post, self.document_kinds, self.notes]
+        while later and not later[-1]:
+            later.pop()
         return encode_record(
             PARTICIPANT_TAG,
             (
@@ -96,8 +97,7 @@ class Participant:
                 self.description,
                 keys,
                 self.flagged,
-                *post,
-                *kinds,
+                *later,
             ),
         )
 
@@ -106,9 +106,10 @@ _amend = make_replacer(Participant)
 
 
 def decode_participant(raw: bytes) -> Participant:
-    count = 12 if raw.startswith(_START_WITH_KINDS) else 10 + raw.startswith(_START_WITH_POST)
+    count = next((count for count, start in _LONGER_STARTS.items() if raw.startswith(start)), 10)
     fields = cast(Any, record_fields(PARTICIPANT_TAG, raw, count))
     fields[11:] = map(tuple, fields[11:])
+    fields[12:] = (tuple(map(tuple, notes)) for notes in fields[12:])
     fields[3] = tuple(fields[3])
     fields[8] = tuple(EnrolledKey(*key) for key in fields[8])
     return Participant(*fields)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from comity.contracts.kernel.notes import notes_of, notes_view
 from comity.contracts.kernel.plain_view import View, hex_view
 from comity.contracts.registry.record import Participant
 
@@ -31,4 +32,5 @@ def participant_view(record: Participant) -> View:
         "flagged": record.flagged,
         "post": record.post or None,
         **({"document_kinds": list(record.document_kinds)} if record.document_kinds else {}),
+        **({"notes": notes_view(notes_of(record.notes))} if record.notes else {}),
     }

@@ -12,7 +12,16 @@ from functools import wraps
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.declaration.sealed_field_rules import sealed_fields_stay_sealed
 from comity.contracts.declaration.v1 import contract as v1
-from comity.contracts.kernel.machine import DECLARANT, SYSTEM, AllowedSender, Context, Effect, Transition, refuses
+from comity.contracts.kernel.machine import (
+    DECLARANT,
+    OFFICER,
+    SYSTEM,
+    AllowedSender,
+    Context,
+    Effect,
+    Transition,
+    refuses,
+)
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import load_participant
 from comity.contracts.registry.succession import acts_for
@@ -29,14 +38,24 @@ def _is_declarant_of_it(ctx: Context, who: str) -> bool:
     return acts_for(ctx.working, who, ctx.record.declarant)
 
 
+def _may_represent(ctx: Context) -> bool:
+    """An officer represents only a declarant that has no key, such as an aid convoy."""
+    if SYSTEM in ctx.issuer.roles:
+        return True
+    participant = load_participant(ctx.working, ctx.payload["declarant"])
+    return OFFICER in ctx.issuer.roles and participant is not None and not participant.keys
+
+
 @refuses(Outcome.DECLARANT_NOT_REPRESENTED)
 def declarant_signs_or_is_represented(ctx: Context) -> Outcome | None:
     """The declarant signs, or the home authority's system signs and names an enrolled declarant of this declaration."""
     named = ctx.payload.get("declarant")
     if named is None and ctx.record is None and DECLARANT in ctx.issuer.roles:
         return None
-    if named is not None and not (SYSTEM in ctx.issuer.roles and v1.home(ctx)):
-        ctx.detail = "declarant: only the home authority's system may sign on behalf of another"
+    if named is not None and not (_may_represent(ctx) and v1.home(ctx)):
+        ctx.detail = (
+            "declarant: only the home authority's system may sign for another, or its officer for one without a key"
+        )
     elif not _is_declarant_of_it(ctx, named or ctx.issuer.id):
         ctx.detail = f"declarant: expected an enrolled declarant of this declaration, got {named or 'none'}"
     else:
@@ -64,9 +83,10 @@ def with_representation(event: str, row: Transition) -> Transition:
     if event not in REPRESENTED_EVENTS:
         return row
     sealing = (representative_opens_nothing,) if event == "request_amendment" else ()
+    officer = (AllowedSender(OFFICER, v1.home),) if event == "lodge" else ()
     return replace(
         row,
-        who=(*row.who, AllowedSender(SYSTEM, v1.home)),
+        who=(*row.who, AllowedSender(SYSTEM, v1.home), *officer),
         guards=(*row.guards, declarant_signs_or_is_represented, *sealing),
         effect=_naming_declarant(row.effect) if event == "lodge" else row.effect,
     )

@@ -32,6 +32,7 @@ from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity.contracts.declaration.v1 import contract as v1
 from comity.contracts.declaration.v2 import contract as v2
 from comity.contracts.declaration.v3 import imports
+from comity.contracts.declaration.v3._crossings import exits_account_for_the_goods, noting_excess, recognition_rows
 from comity.contracts.declaration.v3._representation import with_representation
 from comity.contracts.declaration.v3.content_rules import Fault, consistency_fault, mass_fault
 from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS, SCHEMAS_3
@@ -47,7 +48,9 @@ from comity.contracts.kernel.machine import (
     Transitions,
     refuses,
 )
+from comity.contracts.kernel.notes import Note, with_notes
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.reasons import with_reason_codes
 
 # Guards.
 
@@ -121,6 +124,8 @@ def _tracking_content(effect: Effect) -> Effect:
         after: Declaration = effect(ctx)
         if after.version == before.version and after.amendment is before.amendment:
             return after
+        if after.version != before.version:
+            after = noting_excess(ctx, after)
         revision, amendment = before.additions.revision_statement, before.additions.amendment_statement
         source = ctx.statement.id if "content" in ctx.payload else amendment
         return after.with_additions(
@@ -137,6 +142,7 @@ def _tracking_content(effect: Effect) -> Effect:
 _GUARDS: dict[Guard, tuple[Guard, ...]] = {
     v2.goods_fit_gross_mass: (goods_fit_gross_mass, content_is_consistent),
     v2.private_fields_are_committed: (private_fields_are_committed,),
+    v2.all_has_left_or_the_rest_stays: (exits_account_for_the_goods,),
     numbers.replacement_number_is_valid: (imports.corrected_number_is_good,),
 }
 # The events that can change the content, or begin or end an amendment.
@@ -177,9 +183,24 @@ TRANSITIONS_3: Transitions = {
 }
 
 _STATUS, _RECOGNITION = v2.DECLARATION_2.machines
-DECLARATION_3 = replace(
+_WITHOUT_NOTES = replace(
     v2.DECLARATION_2,
     version=3,
-    machines=(replace(_STATUS, transitions=TRANSITIONS_3), _RECOGNITION, imports.IMPORT_MACHINE),
+    machines=(
+        replace(_STATUS, transitions=TRANSITIONS_3),
+        replace(_RECOGNITION, transitions=recognition_rows(_RECOGNITION.transitions)),
+        imports.IMPORT_MACHINE,
+    ),
     schemas=SCHEMAS_3,
+)
+
+
+def _store_notes(record: Declaration, notes: tuple[Note, ...]) -> Declaration:
+    return record.with_additions(notes=notes)
+
+
+DECLARATION_3 = with_notes(
+    with_reason_codes(_WITHOUT_NOTES, Outcome.DECLARATION_REASON_MISSING),
+    Outcome.DECLARATION_NOTE_REFERENCE_UNKNOWN,
+    store=_store_notes,
 )

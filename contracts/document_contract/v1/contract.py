@@ -32,7 +32,9 @@ from comity.contracts.kernel.machine import (
     Transition,
     Transitions,
 )
+from comity.contracts.kernel.notes import with_notes
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.reasons import with_reason_codes
 from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.record import (
     EXPIRED,
@@ -128,7 +130,7 @@ _RECOGNITIONS = {
 }
 _EXPIRY = DeadlineRule(EXPIRED, "its last day has passed", effects.expire)
 
-DOCUMENT = Contract(
+_WITHOUT_NOTES = Contract(
     name="document",
     version=1,
     title="Certificates, approvals, inspection results and permits of one side, recognised by the other",
@@ -163,4 +165,7 @@ DOCUMENT = Contract(
     deadlines=Deadlines("document", lambda record: record.due_s, {VALID: _EXPIRY, SUSPENDED: _EXPIRY}),
     listing=LISTING,
     sources=("ISPM 12 (phytosanitary certificates)", "WCO SAFE Framework of Standards (mutual recognition)"),
+)
+DOCUMENT = with_notes(
+    with_reason_codes(_WITHOUT_NOTES, Outcome.DOCUMENT_REASON_MISSING), Outcome.DOCUMENT_NOTE_REFERENCE_UNKNOWN
 )

@@ -14,6 +14,7 @@ from comity.contracts.escort import course as c
 from comity.contracts.escort.required_documents import document_shortfall
 from comity.contracts.escort.v4._draft import Draft, Violation
 from comity.contracts.escort.v4._reservations import available_g, claims, other_holder
+from comity.contracts.governance.legal_basis import is_struck
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import REVOKED, load_participant
 
@@ -39,7 +40,7 @@ def violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violatio
             yield from _declaration_violations(draft, lot, crossed_ms)
         for party in (draft.plan.carrier, draft.plan.receiver):
             participant = load_participant(draft.working, party)
-            if participant is None or all(key.state == REVOKED for key in participant.keys):
+            if participant is not None and participant.keys and all(key.state == REVOKED for key in participant.keys):
                 yield Violation("liable", party, Outcome.LIABLE_PARTY_REVOKED)
     if course.phase in c.JOURNEY or draft.has_crossed:
         yield from excesses(draft, draft.aboard())
@@ -64,6 +65,10 @@ def _is_recognised(draft: Draft, declaration: Declaration, crossed_ms: int | Non
         return declaration.was_recognised_at(crossed_ms)
     # Goods that are already planned may travel on the recognition from before a correction.
     planned = draft.event != "plan" and declaration.ucr in draft.record.came_with()
+    if draft.before.phase == c.PLANNED or not planned:
+        basis = (declaration.recognition_before or declaration.recognition).legal_basis
+        if is_struck(draft.working, *basis[:2]):
+            return False
     return declaration.recognised_under_way() if planned else declaration.recognised()
 
 

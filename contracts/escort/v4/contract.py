@@ -60,6 +60,7 @@ from comity.contracts.kernel.machine import (
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.trip.record import mark_planned, request_is_open
 
 _Change = Callable[[Context, Draft], None]
 
@@ -75,7 +76,12 @@ def _drafted(ctx: Context, change: _Change) -> Draft:
 
 
 def _effect(change: _Change) -> Effect:
-    return lambda ctx: _drafted(ctx, change).commit()
+    def effect(ctx: Context) -> Movement:
+        if "request" in ctx.payload:
+            mark_planned(ctx)
+        return _drafted(ctx, change).commit()
+
+    return effect
 
 
 def _invariants_after(change: _Change) -> Guard:
@@ -130,13 +136,19 @@ _SAME = ""  # as a target: the phase does not change
 _CHECKED: Any = object()  # as a guard: the invariants are checked on the result
 _NAMED = (guard.declarations_fit, guard.parties_are_known, guard.route_is_allowed)
 _RESTATED = (*_NAMED, guard.new_seals_fit, _CHECKED)
-_PLANNED = (guard_3.plan_has_goods_or_is_empty, guard_3.partner_is_known, guard_2.mrn_is_of_departure_country, *_NAMED)
+_PLANNED = (
+    guard_3.plan_has_goods_or_is_empty,
+    guard_3.partner_is_known,
+    guard_2.mrn_is_of_departure_country,
+    *_NAMED,
+    guard_2.corridor_is_narrow_enough,
+)
 _AFTER_STOP = guard.decision_follows_the_stop
 _ANSWERED = (guard.findings_can_be_answered, _CHECKED)
 
 # Event: phases, senders, change, next phases, guards.
 _TABLE: dict[str, tuple[Any, ...]] = {
-    "plan": ((ABSENT,), by.DEPARTURE, do.plan, (PLANNED,), *_PLANNED, guard_2.corridor_is_narrow_enough, _CHECKED),
+    "plan": ((ABSENT,), by.DEPARTURE, do.plan, (PLANNED,), *_PLANNED, request_is_open, _CHECKED),
     "load": ((PLANNED, DEPARTING), by_3.LOADING, do.load, (_SAME,), guard.declarations_fit),
     "seal": ((PLANNED,), _SEALERS, do.seal, (_SAME,), guard.new_seals_fit, _CHECKED),
     "start": ((PLANNED,), by.DEPARTURE, do.start, (DEPARTING,), _CHECKED, documents.documents_allow_start),

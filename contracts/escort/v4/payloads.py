@@ -12,7 +12,7 @@ from comity.contracts.declaration.v3.payloads import MAX_QUANTITIES, QUANTITY
 from comity.contracts.escort.course import CONFIRMED, MISREAD
 from comity.contracts.escort.v1_2 import payloads as v2
 from comity.contracts.escort.v3 import payloads as v3
-from comity.contracts.kernel.identifiers import parse_mrn
+from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity.contracts.kernel.notes import MAX_LINE, NOTE_SCHEMA
 from comity.contracts.kernel.reasons import REASON_CODE
 from comity.contracts.kernel.schema import (
@@ -113,6 +113,11 @@ _SCHEMAS = {
         "plan",
         _TRAILER,
         _MANIFEST,
+        _optional(
+            "request",
+            identifier(parse_ucr, "reference"),
+            "the reference of the carrier's `trip.request` that it answers",
+        ),
         _optional("on_paper", boolean(), "true: it has already happened, and a joint ruling will say how"),
     ),
     "load": _with(

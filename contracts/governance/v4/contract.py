@@ -11,7 +11,8 @@ from dataclasses import replace
 
 from comity.contracts.governance.payloads import SCHEMAS_4
 from comity.contracts.governance.v1_3.contract import GOVERNANCE_3, the_changes_can_be_made_now
-from comity.contracts.kernel.machine import Context, Transition, refusals, refuses
+from comity.contracts.kernel.machine import REGISTRAR, Context, Transition, refusals, refuses
+from comity.contracts.kernel.notes import with_notes
 from comity.contracts.kernel.outcome import Outcome
 
 
@@ -29,9 +30,10 @@ def _upgraded(row: Transition) -> Transition:
 
 
 (_PROPOSAL,) = GOVERNANCE_3.machines
-GOVERNANCE_4 = replace(
+_WITHOUT_NOTES = replace(
     GOVERNANCE_3,
     version=4,
     schemas=SCHEMAS_4,
     machines=(replace(_PROPOSAL, transitions={key: _upgraded(row) for key, row in _PROPOSAL.transitions.items()}),),
 )
+GOVERNANCE_4 = with_notes(_WITHOUT_NOTES, Outcome.PROPOSAL_NOTE_REFERENCE_UNKNOWN, roles=(REGISTRAR,))

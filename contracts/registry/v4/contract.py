@@ -1,14 +1,15 @@
 """Version 4 of the contract `registry`: the role `agency`, for the bodies that issue certificates and permits.
 
 An agency is enrolled by the registrar of its own side, for some kinds of document. It issues and recognises only those,
-and reads no other records. `assign_kinds` changes the list.
+and reads no other records. `assign_kinds` changes the list. `_emergencies` has the other additions.
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.kernel.machine import ABSENT, AGENCY, ROLES, Context, Transition, refuses
+from comity.contracts.kernel.machine import ABSENT, AGENCY, OFFICER, REGISTRAR, ROLES, Context, Transition, refuses
+from comity.contracts.kernel.notes import with_notes
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Field, Schema, choice, identifier, list_of, text
 from comity.contracts.official_documents.ids import parse_kind_name
@@ -16,6 +17,7 @@ from comity.contracts.official_documents.kinds import MAX_KINDS, document_kinds
 from comity.contracts.registry.record import Participant
 from comity.contracts.registry.v1_2.contract import ENROLLED
 from comity.contracts.registry.v3.contract import PARTICIPANT_TRANSITIONS_3, REGISTRY_3, enrol_at_post
+from comity.contracts.registry.v4 import _emergencies
 
 _ROLES = Field("roles", list_of(choice(*ROLES), 1, len(ROLES), unique=True))
 _KINDS = Field(
@@ -68,12 +70,16 @@ _TRANSITIONS = PARTICIPANT_TRANSITIONS_3 | {
     (ENROLLED, "assign_kinds"): Transition(_REGISTRAR, assign_kinds, (ENROLLED,), (kinds_are_known_and_for_an_agency,)),
 }
 _PARTICIPANTS, _KEYS = REGISTRY_3.machines
-REGISTRY_4 = replace(
+_WITHOUT_NOTES = replace(
     REGISTRY_3,
     version=4,
-    machines=(replace(_PARTICIPANTS, transitions=_TRANSITIONS), _KEYS),
+    machines=(
+        replace(_PARTICIPANTS, transitions=_TRANSITIONS | _emergencies.PARTICIPANT_ROWS),
+        replace(_KEYS, transitions=_emergencies.key_rows(_KEYS.transitions)),
+    ),
     schemas={
         **REGISTRY_3.schemas,
+        **_emergencies.SCHEMAS,
         "enrol": _with_new_roles("enrol", _KINDS),
         "change_roles": _with_new_roles("change_roles"),
         "assign_kinds": Schema(
@@ -81,3 +87,4 @@ REGISTRY_4 = replace(
         ),
     },
 )
+REGISTRY_4 = with_notes(_WITHOUT_NOTES, Outcome.PARTICIPANT_NOTE_REFERENCE_UNKNOWN, roles=(REGISTRAR, OFFICER))
