@@ -42,6 +42,7 @@ nav:
   - Operator:
       - start/operator.md
       - install.md
+      - going-live.md
       - upgrade.md
       - configuration.md
       - gateways.md
@@ -51,7 +52,7 @@ nav:
       - hardware-keys.md
       - corridors.md
       - performance.md
-  - Auditor: [start/auditor.md, audit.md, threat-model.md, access.md, model/README.md]
+  - Auditor: [start/auditor.md, audit.md, tables.md, threat-model.md, access.md, model/README.md]
   - Integrator: [start/integrator.md, client.md, api.md, http.md, wco.md, epcis.md, formats.md, c2sp.md]
   - Contributor: [start/contributor.md, architecture.md, design.md, writing-a-contract.md, testing.md, test-results.md]
   - Reference: [commands.md, contracts.md, outcomes.md, limits.md, metrics.md, glossary.md]

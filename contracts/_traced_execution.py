@@ -8,6 +8,7 @@ from typing import Any
 from comity.contracts.execute import BlockExecution, main_state
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.working_set import Record, Row, StateView, WorkingSet
+from comity.contracts.registry.record import Participant, load_participant
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,3 +56,6 @@ class TracedExecution(BlockExecution):
         """Return the states in which the last accepted statement left its record, by machine."""
         pairs = [str(each) for each in self.results[-1][1:]]
         return dict(zip(pairs[::2], pairs[1::2], strict=True))
+
+    def participant(self, participant_id: str) -> Participant | None:
+        return load_participant(self._working, participant_id)

@@ -101,6 +101,106 @@ export const ROWS = {
     "offered",
     "held"
   ],
+  "closed control": [
+    "closed"
+  ],
+  "closed note": [
+    "closed"
+  ],
+  "closed position": [
+    "closed"
+  ],
+  "closed read": [
+    "closed"
+  ],
+  "closed rule": [
+    "closed",
+    "departing",
+    "received",
+    "ended"
+  ],
+  "closed seen": [
+    "closed"
+  ],
+  "closed undo": [
+    "planned",
+    "departing",
+    "offered",
+    "received",
+    "returning",
+    "ended"
+  ],
+  "departing abort": [
+    "ended"
+  ],
+  "departing amend": [
+    "departing"
+  ],
+  "departing answer": [
+    "departing"
+  ],
+  "departing consent": [
+    "departing"
+  ],
+  "departing control": [
+    "departing"
+  ],
+  "departing give_up": [
+    "ended",
+    "closed"
+  ],
+  "departing incident": [
+    "departing",
+    "ended"
+  ],
+  "departing load": [
+    "departing"
+  ],
+  "departing note": [
+    "departing"
+  ],
+  "departing offer": [
+    "offered"
+  ],
+  "departing position": [
+    "departing"
+  ],
+  "departing reach_border": [
+    "departing"
+  ],
+  "departing read": [
+    "departing"
+  ],
+  "departing reroute": [
+    "departing"
+  ],
+  "departing resolve_overdue": [
+    "departing",
+    "ended"
+  ],
+  "departing resume": [
+    "departing"
+  ],
+  "departing rule": [
+    "departing",
+    "received",
+    "ended",
+    "closed"
+  ],
+  "departing seen": [
+    "departing"
+  ],
+  "departing turn_back": [
+    "ended"
+  ],
+  "departing undo": [
+    "planned",
+    "departing",
+    "offered",
+    "received",
+    "returning",
+    "ended"
+  ],
   "discharged position": [
     "discharged"
   ],
@@ -171,6 +271,60 @@ export const ROWS = {
     "disputed",
     "offered",
     "held"
+  ],
+  "ended amend": [
+    "ended"
+  ],
+  "ended answer": [
+    "ended"
+  ],
+  "ended consent": [
+    "ended"
+  ],
+  "ended control": [
+    "ended"
+  ],
+  "ended discharge": [
+    "closed"
+  ],
+  "ended discrepancy": [
+    "ended"
+  ],
+  "ended give_up": [
+    "ended",
+    "closed"
+  ],
+  "ended note": [
+    "ended"
+  ],
+  "ended position": [
+    "ended"
+  ],
+  "ended read": [
+    "ended"
+  ],
+  "ended recover": [
+    "ended"
+  ],
+  "ended rule": [
+    "ended",
+    "departing",
+    "received",
+    "closed"
+  ],
+  "ended seen": [
+    "ended"
+  ],
+  "ended send_back": [
+    "returning"
+  ],
+  "ended undo": [
+    "planned",
+    "departing",
+    "offered",
+    "received",
+    "returning",
+    "ended"
   ],
   "handed_over arrive": [
     "arrived",
@@ -274,20 +428,48 @@ export const ROWS = {
     "planned",
     "loaded"
   ],
+  "offered abort": [
+    "ended"
+  ],
   "offered accept": [
     "handed_over",
-    "discharged"
+    "discharged",
+    "offered",
+    "received",
+    "closed"
   ],
   "offered accept_with_differences": [
-    "disputed"
+    "disputed",
+    "offered"
+  ],
+  "offered amend": [
+    "offered",
+    "departing"
+  ],
+  "offered answer": [
+    "offered"
+  ],
+  "offered consent": [
+    "offered"
   ],
   "offered control": [
     "offered"
   ],
+  "offered give_up": [
+    "ended",
+    "closed"
+  ],
   "offered incident": [
     "offered",
     "held",
-    "aborted"
+    "aborted",
+    "ended"
+  ],
+  "offered note": [
+    "offered"
+  ],
+  "offered offer": [
+    "offered"
   ],
   "offered position": [
     "offered"
@@ -295,16 +477,45 @@ export const ROWS = {
   "offered reach_border": [
     "offered"
   ],
+  "offered read": [
+    "offered"
+  ],
   "offered refuse_handover": [
-    "at_border"
+    "at_border",
+    "departing"
+  ],
+  "offered resolve": [
+    "offered",
+    "received",
+    "ended",
+    "closed"
+  ],
+  "offered resume": [
+    "offered",
+    "departing"
+  ],
+  "offered rule": [
+    "offered",
+    "departing",
+    "received",
+    "ended",
+    "closed"
   ],
   "offered seen": [
     "offered"
   ],
+  "offered turn_back": [
+    "ended"
+  ],
   "offered undo": [
     "offered",
     "at_border",
-    "held"
+    "held",
+    "planned",
+    "departing",
+    "received",
+    "returning",
+    "ended"
   ],
   "overdue arrive": [
     "arrived",
@@ -343,26 +554,140 @@ export const ROWS = {
   "overdue undo": [
     "overdue"
   ],
+  "planned amend": [
+    "planned"
+  ],
+  "planned answer": [
+    "planned"
+  ],
+  "planned consent": [
+    "planned"
+  ],
+  "planned control": [
+    "planned"
+  ],
   "planned give_up": [
-    "refused"
+    "refused",
+    "ended",
+    "closed"
   ],
   "planned load": [
-    "loaded"
+    "loaded",
+    "planned"
+  ],
+  "planned note": [
+    "planned"
+  ],
+  "planned read": [
+    "planned"
   ],
   "planned refuse_start": [
-    "refused"
+    "refused",
+    "closed"
   ],
   "planned reroute": [
+    "planned"
+  ],
+  "planned rule": [
+    "planned",
+    "departing",
+    "received",
+    "ended",
+    "closed"
+  ],
+  "planned seal": [
     "planned"
   ],
   "planned seen": [
     "planned"
   ],
   "planned start": [
-    "started"
+    "started",
+    "departing"
   ],
   "planned undo": [
-    "planned"
+    "planned",
+    "departing",
+    "offered",
+    "received",
+    "returning",
+    "ended"
+  ],
+  "received abort": [
+    "ended"
+  ],
+  "received amend": [
+    "received"
+  ],
+  "received answer": [
+    "received"
+  ],
+  "received arrive": [
+    "received",
+    "closed"
+  ],
+  "received consent": [
+    "received"
+  ],
+  "received control": [
+    "received"
+  ],
+  "received forward": [
+    "received",
+    "ended",
+    "closed"
+  ],
+  "received give_up": [
+    "ended",
+    "closed"
+  ],
+  "received incident": [
+    "received",
+    "ended"
+  ],
+  "received note": [
+    "received"
+  ],
+  "received position": [
+    "received"
+  ],
+  "received reach_border": [
+    "received"
+  ],
+  "received read": [
+    "received"
+  ],
+  "received resolve_overdue": [
+    "received",
+    "ended"
+  ],
+  "received resume": [
+    "received"
+  ],
+  "received rule": [
+    "received",
+    "departing",
+    "ended",
+    "closed"
+  ],
+  "received seen": [
+    "received"
+  ],
+  "received send_back": [
+    "returning"
+  ],
+  "received undo": [
+    "planned",
+    "departing",
+    "offered",
+    "received",
+    "returning",
+    "ended"
+  ],
+  "received unload": [
+    "received",
+    "ended",
+    "closed"
   ],
   "recovery discharge": [
     "discharged"
@@ -401,6 +726,62 @@ export const ROWS = {
     "disputed",
     "sent_back",
     "returned"
+  ],
+  "returning abort": [
+    "ended"
+  ],
+  "returning amend": [
+    "returning"
+  ],
+  "returning answer": [
+    "returning"
+  ],
+  "returning consent": [
+    "returning"
+  ],
+  "returning control": [
+    "returning"
+  ],
+  "returning give_up": [
+    "ended",
+    "closed"
+  ],
+  "returning incident": [
+    "returning",
+    "ended"
+  ],
+  "returning note": [
+    "returning"
+  ],
+  "returning position": [
+    "returning"
+  ],
+  "returning read": [
+    "returning"
+  ],
+  "returning resume": [
+    "returning"
+  ],
+  "returning rule": [
+    "returning",
+    "departing",
+    "received",
+    "ended",
+    "closed"
+  ],
+  "returning seen": [
+    "returning"
+  ],
+  "returning take_back": [
+    "ended"
+  ],
+  "returning undo": [
+    "planned",
+    "departing",
+    "offered",
+    "received",
+    "returning",
+    "ended"
   ],
   "sealed control": [
     "sealed"

@@ -28,7 +28,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         ),
         "envelope": CommandEntry("files.envelope:envelope", "Seal private fields to both authorities, and open them."),
         "erase": CommandEntry("files.erase:erase", "Delete the files that a gateway stores about a subject."),
-        "export": CommandEntry("declarations.exports:export", "Export the ledger, a national draft, EPCIS or WCO."),
+        "export": CommandEntry("declarations.exports:export", "Export the ledger, tables, a draft, EPCIS or WCO."),
         "find": CommandEntry("archives.lookup:find", "Find declarations and movements by any identifier."),
         "goods": CommandEntry("declarations.goods:goods", "Split and read the goods list of a large declaration."),
         "hold": CommandEntry("files.hold:hold", "Place or lift a legal hold."),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from comity.api.epcis import mapping as epcis
+from comity.api.tables._schema import SOURCE_COLUMNS, TABLES
 from comity.api.wco.mapping import ROWS, UNNAMED
 from comity.api.wco.notifications import DOCUMENTARY_CONTROL
 from comity.api.wco.notifications import ROWS as NOTIFICATIONS
@@ -40,8 +41,16 @@ def events() -> Iterator[str]:
 
 
 # page -> name of the table -> its lines
+def analyst_tables() -> Iterator[str]:
+    yield from ("| table | one row is | key | period by | other columns |", "| --- | --- | --- | --- | --- |")
+    for table in TABLES.values():
+        others = ", ".join(name for name in table.names[len(table.key) :] if name not in SOURCE_COLUMNS)
+        yield f"| `{table.name}` | {table.row_is} | {', '.join(table.key)} | {table.time} | {others} |"
+
+
 PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {
     "docs/wco.md": {"elements": elements, "notifications": notifications},
+    "docs/tables.md": {"tables": analyst_tables},
     "docs/epcis.md": {"events": events},
 }
 

@@ -59,6 +59,20 @@ _folder = click.Path(path_type=Path, file_okay=False)
 )
 @click.option("--html", "html_path", type=_file, help="Write the report as an HTML page, to read or print.")
 @click.option(
+    "--language",
+    type=click.Choice(["en", "ru", "kk", "zh"], case_sensitive=False),
+    default="en",
+    show_default=True,
+    help="The language of the HTML page. Descriptions of faults stay in English.",
+)
+@click.option(
+    "--tables",
+    "tables_path",
+    metavar="FOLDER",
+    type=_folder,
+    help="If no fault is found, write the tables there as CSV (see comity export). The HTML page links to them.",
+)
+@click.option(
     "--evidence",
     "evidence_path",
     type=_folder,
@@ -77,6 +91,8 @@ def audit(
     html_path: Path | None,
     evidence_path: Path | None,
     as_json: bool,
+    language: str = "en",
+    tables_path: Path | None = None,
 ) -> None:
     """Audit a complete archive offline: check every hash, signature and block record, and re-execute every block.
 
@@ -138,10 +154,13 @@ def audit(
     bundles = []
     if evidence_path is not None:
         bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
+    tables = _write_tables(directory, report, tables_path, unwritten)
     if html_path is not None and figures is not None:
         from comity.nodes.cli.archives.audit_html import AuditPageHeader, audit_page
 
-        heading = AuditPageHeader(str(directory), str(policy_path), sha256(policy).hexdigest(), program)
+        links = tuple((Path(os.path.relpath(path, html_path.parent)).as_posix(), rows) for path, rows in tables.items())
+        digest = sha256(policy).hexdigest()
+        heading = AuditPageHeader(str(directory), str(policy_path), digest, program, language, links)
         _write(html_path, audit_page(report, figures, heading), unwritten)
     if as_json:
         shown = report.as_dict()
@@ -161,6 +180,22 @@ def audit(
         click.echo(f"error: {line}", err=True)
     held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
     raise SystemExit(held if report.holds else EXIT_FAILED)
+
+
+def _write_tables(directory: Path, report: AuditReport, folder: Path | None, unwritten: list[str]) -> dict[Path, int]:
+    """Write the tables of exactly the audited entries, and return the number of rows in each file."""
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.tlog.checkpoint import Checkpoint
+    from comity.nodes.cli.archives._tables import TableRequest, write_tables
+
+    if folder is None or not report.holds or report.origin is None or report.root is None:
+        return {}
+    try:
+        result = write_tables(directory, Checkpoint(report.origin, report.size, report.root), TableRequest(folder))
+    except (LedgerError, OSError) as error:
+        unwritten.append(f"{folder}: no tables were written: {error}")
+        return {}
+    return {folder / name: rows for name, rows in result.files.items()}
 
 
 def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list[bytes]:

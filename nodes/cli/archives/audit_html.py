@@ -8,9 +8,10 @@ which has the complete report.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
+from urllib.parse import quote
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 from comity.contracts.queries.audit_figures import AuditStatistics
@@ -19,6 +20,7 @@ from comity.ledger.audit.report import AuditCheck, AuditReport
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.proof_check import Verdict
+from comity.nodes.cli.archives._audit_words import ReportWords
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500
@@ -61,30 +63,35 @@ class AuditPageHeader:
     policy: str
     policy_sha256: str
     program: str
+    language: str = "en"
+    # The tables that were built from the archive: each file's path relative to the page, and its number of rows.
+    tables: tuple[tuple[str, int], ...] = ()
 
 
 def audit_page(report: AuditReport, figures: AuditStatistics, heading: AuditPageHeader) -> bytes:
     """Render the report and its charts as an HTML document."""
-    page = Element("html", lang="en")
+    say = ReportWords(heading.language)
+    page = Element("html", lang=heading.language)
     head = SubElement(page, "head")
     SubElement(head, "meta", charset="utf-8")
     policy = "default-src 'none'; style-src 'unsafe-inline'"
     SubElement(head, "meta", {"http-equiv": "Content-Security-Policy", "content": policy})
     SubElement(head, "meta", name="viewport", content="width=device-width, initial-scale=1")
-    _text(head, "title", f"Audit of {report.origin or 'an archive'}")
+    _text(head, "title", say("Audit of {origin}", origin=report.origin or say("an archive")))
     _text(head, "style", _STYLE)
     body = SubElement(page, "body")
-    _verdict(body, report, heading)
-    _checks(body, report)
-    _signers(body, report)
-    _membership(body, report)
-    _volumes(body, figures)
-    _dwell(body, figures)
+    _verdict(body, say, report, heading)
+    _checks(body, say, report)
+    _signers(body, say, report)
+    _membership(body, say, report)
+    _volumes(body, say, figures)
+    _dwell(body, say, figures)
     if report.before:
         only = "Both sections cover only the entries that this audit read, and omit passages that began earlier."
-        _text(body, "p", only, kind="soft")
-    _faults(body, report)
-    _not_checked(body, report)
+        _text(body, "p", say(only), kind="soft")
+    _tables(body, say, report, heading.tables)
+    _faults(body, say, report)
+    _not_checked(body, say, report)
     document: bytes = tostring(page, encoding="utf-8", method="html", short_empty_elements=False)
     return b"<!doctype html>\n" + document + b"\n"
 
@@ -132,91 +139,111 @@ def _count_of_faults(report: AuditReport) -> int:
     return len(report.faults) + sum(report.uncounted.values())
 
 
-def _verdict(body: Element, report: AuditReport, heading: AuditPageHeader) -> None:
-    _text(body, "h1", "Audit of a ledger archive")
-    _text(body, "p", f"{report.origin or 'origin unknown'} · {heading.archive}", kind="soft")
+def _verdict(body: Element, say: ReportWords, report: AuditReport, heading: AuditPageHeader) -> None:
+    _text(body, "h1", say("Audit of a ledger archive"))
+    _text(body, "p", f"{report.origin or say('origin unknown')} · {heading.archive}", kind="soft")
     box = SubElement(body, "div", {"class": "verdict" if report.holds else "verdict bad"})
-    _text(box, "strong", "The archive is valid." if report.holds else "The archive is invalid.")
+    _text(box, "strong", say("The archive is valid.") if report.holds else say("The archive is invalid."))
     faults = _count_of_faults(report)
-    found = "No fault was found." if not faults else f"Faults found: {_number(faults)}, listed below."
-    size = (
-        f"{_number(report.size)} entries: {_number(report.statements)} statements in {_number(report.blocks)} blocks."
+    found = say("Faults found: {count}, listed below.", count=_number(faults)) if faults else say("No fault was found.")
+    size = say(
+        "{size} entries: {statements} statements in {blocks} blocks.",
+        size=_number(report.size),
+        statements=_number(report.statements),
+        blocks=_number(report.blocks),
     )
-    compared = f"Re-executed and compared up to block {_number(report.height_compared)}."
+    compared = say("Re-executed and compared up to block {height}.", height=_number(report.height_compared))
     _text(box, "p", f"{found} {size} {compared}")
     if report.not_comparable_from is not None:
-        because = f"From entry {_number(report.not_comparable_from)} on, execution could not be compared: "
-        _text(box, "p", because + str(report.not_comparable_because))
+        entry, reason = _number(report.not_comparable_from), report.not_comparable_because
+        _text(
+            box,
+            "p",
+            say("From entry {entry} on, execution could not be compared: {reason}", entry=entry, reason=reason),
+        )
     rows = [
-        ("Root", "" if report.root is None else report.root.hex()),
-        ("Policy", heading.policy),
-        ("SHA-256 of the policy", heading.policy_sha256),
-        ("Program", heading.program),
+        (say("Root"), "" if report.root is None else report.root.hex()),
+        (say("Policy"), heading.policy),
+        (say("SHA-256 of the policy"), heading.policy_sha256),
+        (say("Program"), heading.program),
     ]
     if report.before:
-        rows.append(("Audited before", f"the first {_number(report.before)} entries, without a fault; not read again"))
+        before = say("the first {count} entries, without a fault; not read again", count=_number(report.before))
+        rows.append((say("Audited before"), before))
     _table(body, (), [[(name, ""), (text, "code")] for name, text in rows])
 
 
-def _checks(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "What was checked")
+def _checks(body: Element, say: ReportWords, report: AuditReport) -> None:
+    _text(body, "h2", say("What was checked"))
     rows = []
     for check in AuditCheck:
         faults, found = report.fault_count(check), report.verdict(check)
-        verdict = (found.value, "good" if found is Verdict.HOLDS else "soft")
+        verdict = (say("holds"), "good") if found is Verdict.HOLDS else (say("not reached"), "soft")
         if faults:
-            verdict = (f"{_number(faults)} fault{'s' if faults > 1 else ''}", "bad")
-        sentence = check.sentence[:1].upper() + check.sentence[1:].replace("`", "")
-        rows.append([(str(int(check)), "number"), (f"{sentence}.", ""), verdict])
+            verdict = (say("{count} faults", count=_number(faults)) if faults > 1 else say("1 fault"), "bad")
+        rows.append([(str(int(check)), "number"), (say.check(check), ""), verdict])
     _table(body, (), rows)
     if report.remarks:
-        _text(body, "p", "These findings are not faults, but a person should review them:")
+        _text(body, "p", say("These findings are not faults, but a person should review them:"))
         items = SubElement(body, "ul")
         for remark in report.remarks:
-            _text(items, "li", f"{remark}.")
+            _text(items, "li", f"{remark}.", lang="en")
 
 
-def _signers(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "Signers")
+def _signers(body: Element, say: ReportWords, report: AuditReport) -> None:
+    _text(body, "h2", say("Signers"))
     rows = [
-        [(name, ""), (_time(at_s) if at_s else "no time given", ""), ("cosigned", "good")]
+        [(name, ""), (_time(at_s) if at_s else say("no time given"), ""), (say("cosigned"), "good")]
         for name, at_s in report.signed.items()
     ]
-    rows += [[(name, ""), ("", ""), ("did not cosign", "soft")] for name in report.missing]
-    _table(body, ("Validator", "Time by its own clock", ""), rows)
+    rows += [[(name, ""), ("", ""), (say("did not cosign"), "soft")] for name in report.missing]
+    _table(body, (say("Validator"), say("Time by its own clock"), ""), rows)
     if report.log_keys:
-        _text(body, "p", "Log keys of the authorities, as recorded on the log:", kind="soft")
+        _text(body, "p", say("Log keys of the authorities, as recorded on the log:"), kind="soft")
         _table(body, (), [[(str(each), "code")] for each in report.log_keys])
     if report.further_cosigners is not None:
-        _text(body, "p", f"Both authorities have agreed on extra cosigners: {report.further_cosigners}", kind="soft")
+        agreed = say("Both authorities have agreed on extra cosigners: {names}", names=report.further_cosigners)
+        _text(body, "p", agreed, kind="soft")
 
 
-def _membership(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "Membership")
+def _membership(body: Element, say: ReportWords, report: AuditReport) -> None:
+    _text(body, "h2", say("Membership"))
     if not report.membership and report.verdict(AuditCheck.GENESIS) is not Verdict.HOLDS:
-        _text(body, "p", f"Not established: see check {int(AuditCheck.GENESIS)}.")
+        _text(body, "p", say("Not established: see check {number}.", number=int(AuditCheck.GENESIS)))
         return
     if not report.membership:
-        _text(body, "p", "The validators of the genesis record; no change since.")
+        _text(body, "p", say("The validators of the genesis record; no change since."))
         return
     _text(
         body,
         "p",
-        "The validators of the genesis record, and these changes, each signed by the registrars of all sides.",
+        say("The validators of the genesis record, and these changes, each signed by the registrars of all sides."),
     )
     rows = [
         [(str(number), "number"), ("; ".join(steps), "code")]
         for number, steps in enumerate(report.membership[:MAX_SHOWN_CHANGES], 1)
     ]
-    _table(body, ("No.", "Change"), rows)
+    _table(body, (say("No."), say("Change")), rows)
     if len(report.membership) > MAX_SHOWN_CHANGES:
-        _text(body, "p", f"{len(report.membership) - MAX_SHOWN_CHANGES} more changes are in the archive.", kind="soft")
+        more = len(report.membership) - MAX_SHOWN_CHANGES
+        _text(body, "p", say("{count} more changes are in the archive.", count=more), kind="soft")
 
 
-def _faults(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "Faults")
+def _tables(body: Element, say: ReportWords, report: AuditReport, tables: Sequence[tuple[str, int]]) -> None:
+    if not tables:
+        return
+    _text(body, "h2", say("Tables"))
+    size = _number(report.size)
+    _text(body, "p", say("Built from the first {size} entries. Each row names the entry that proves it.", size=size))
+    _table(body, (say("File"), say("Rows")), [[("", ""), (_number(rows), "number")] for _, rows in tables])
+    for cell, (path, _) in zip(body[-1].findall("tbody/tr/td[1]"), tables, strict=True):
+        _text(cell, "a", path.rpartition("/")[2], href=quote(path))
+
+
+def _faults(body: Element, say: ReportWords, report: AuditReport) -> None:
+    _text(body, "h2", say("Faults"))
     if not _count_of_faults(report):
-        _text(body, "p", "None.")
+        _text(body, "p", say("None."))
         return
     rows = []
     for fault in report.faults[:MAX_SHOWN_FAULTS]:
@@ -224,31 +251,31 @@ def _faults(body: Element, report: AuditReport) -> None:
         rows.append(
             [(str(int(fault.check)), "number"), (entry, "number"), (fault.file or "", "code"), (fault.message, "")]
         )
-    _table(body, ("Check", "Entry", "File", "What"), rows)
+    _table(body, (say("Check"), say("Entry"), say("File"), say("What")), rows)
     more = _count_of_faults(report) - len(rows)
     if more:
-        _text(body, "p", f"{_number(more)} more faults: see the JSON report.", kind="soft")
+        _text(body, "p", say("{count} more faults: see the JSON report.", count=_number(more)), kind="soft")
 
 
-def _not_checked(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "What an audit of an archive cannot show")
+def _not_checked(body: Element, say: ReportWords, report: AuditReport) -> None:
+    _text(body, "h2", say("What an audit of an archive cannot show"))
     items = SubElement(body, "ul")
     lines = ["whether there is a newer checkpoint", "whether a statement was kept off the log"]
     if report.before:
         lines.append("whether the earlier audit really ran as its saved file states: that file is the auditor's own")
     for line in lines:
-        _text(items, "li", line)
+        _text(items, "li", say(line))
 
 
 # --- charts ----------------------------------------------------------------------------------------------------------
 
 
-def _volumes(body: Element, figures: AuditStatistics) -> None:
-    _text(body, "h2", "Statements per day")
+def _volumes(body: Element, say: ReportWords, figures: AuditStatistics) -> None:
+    _text(body, "h2", say("Statements per day"))
     present = sorted(figures.days)
     days = _grouped(present)
     if not days:
-        _text(body, "p", "The audited entries contain no statements.", kind="soft")
+        _text(body, "p", say("The audited entries contain no statements."), kind="soft")
         return
     totals: dict[str, int] = {}
     for counts in figures.days.values():
@@ -260,31 +287,31 @@ def _volumes(body: Element, figures: AuditStatistics) -> None:
         inside = present[bisect_left(present, group.start) : bisect_left(present, group.stop)]
         bars.append((_span(group), [sum(figures.days[day].get(name, 0) for day in inside) for name in shown]))
     figure = SubElement(body, "figure")
-    _bar_chart(figure, bars, [_colour(number) for number in range(len(shown))], "statements")
-    caption = _text(figure, "figcaption", "By contract:")
+    _bar_chart(figure, bars, [_colour(number) for number in range(len(shown))], say)
+    caption = _text(figure, "figcaption", say("By contract:"))
     for number, name in enumerate(shown):
         key = SubElement(caption, "span", {"class": "key", "style": f"background:{_colour(number)}"})
         key.tail = escape_controls(f"{name} {_number(totals[name])}")
     if len(days[0]) > 1:
-        _text(body, "p", f"Each bar is {len(days[0])} days.", kind="soft")
+        _text(body, "p", say("Each bar is {count} days.", count=len(days[0])), kind="soft")
 
 
-def _dwell(body: Element, figures: AuditStatistics) -> None:
-    _text(body, "h2", "How long passages took")
+def _dwell(body: Element, say: ReportWords, figures: AuditStatistics) -> None:
+    _text(body, "h2", say("How long passages took"))
     if not any(figures.times[name] for name in INTERVALS):
-        _text(body, "p", "No interval of a passage ended in the audited entries.", kind="soft")
+        _text(body, "p", say("No interval of a passage ended in the audited entries."), kind="soft")
         return
     rows = []
     for name in INTERVALS:
         times = figures.all_times(name)
         if times.count:
-            middle, late = _duration(times.percentile_ms(50)), _duration(times.percentile_ms(95))
-            rows.append([(name, ""), (_number(times.count), "number"), (middle, "number"), (late, "number")])
-    _table(body, ("Interval", "Count", "Median", "95th percentile"), rows)
+            middle, late = (_duration(times.percentile_ms(share), say) for share in (50, 95))
+            rows.append([(say(name), ""), (_number(times.count), "number"), (middle, "number"), (late, "number")])
+    _table(body, (say("Interval"), say("Count"), say("Median"), say("95th percentile")), rows)
     _text(
         body,
         "p",
-        "Accurate to three per cent; comity dwell is exact for each post. See dwell-times.md for the intervals.",
+        say("Accurate to three per cent; comity dwell is exact for each post. See dwell-times.md for the intervals."),
         kind="soft",
     )
     for name in INTERVALS:
@@ -293,15 +320,15 @@ def _dwell(body: Element, figures: AuditStatistics) -> None:
             shown = sorted(days)[-MAX_BARS:]
             points = [(_date(day), days[day].percentile_ms(50), days[day].percentile_ms(95)) for day in shown]
             figure = SubElement(body, "figure")
-            _line_chart(figure, points)
-            caption = _text(figure, "figcaption", f"{name}, per day: ")
-            for colour, text in ((COLOURS[0], "median"), (COLOURS[1], "95th percentile")):
+            _line_chart(figure, points, say)
+            caption = _text(figure, "figcaption", say("{name}, per day: ", name=say(name)))
+            for colour, text in ((COLOURS[0], say("median")), (COLOURS[1], say("95th percentile"))):
                 SubElement(caption, "span", {"class": "key", "style": f"background:{colour}"}).tail = text
     if figures.forgotten:
         _text(
             body,
             "p",
-            f"{_number(figures.forgotten)} passages are omitted because they stayed open too long.",
+            say("{count} passages are omitted because they stayed open too long.", count=_number(figures.forgotten)),
             kind="soft",
         )
 
@@ -323,15 +350,15 @@ def _colour(number: int) -> str:
     return COLOURS[min(number, len(COLOURS) - 1)]
 
 
-def _duration(took_ms: int) -> str:
+def _duration(took_ms: int, say: ReportWords) -> str:
     seconds = took_ms // 1000
     if not took_ms:
         return "0"
     if seconds < 60:
-        return f"{took_ms / 1000:.1f} s" if took_ms < 10_000 else f"{seconds} s"
+        return say("{seconds} s", seconds=f"{took_ms / 1000:.1f}" if took_ms < 10_000 else seconds)
     if seconds < 172_800:
         return f"{seconds // 3600}:{seconds // 60 % 60:02}:{seconds % 60:02}"
-    return f"{seconds // 86_400} d {seconds // 3600 % 24} h"
+    return say("{days} d {hours} h", days=seconds // 86_400, hours=seconds // 3600 % 24)
 
 
 def _chart(figure: Element, what: str) -> Element:
@@ -339,14 +366,13 @@ def _chart(figure: Element, what: str) -> Element:
     return SubElement(figure, "svg", {"viewBox": box, "role": "img", "aria-label": what})
 
 
-def _scale(svg: Element, highest: int, labels: Sequence[str], *, duration: bool) -> None:
+def _scale(svg: Element, highest: int, labels: Sequence[str], value_text: Callable[[int], str]) -> None:
     """Draw the grid, the value labels on the left, and the first and last day below."""
     base = CHART_HEIGHT - BOTTOM
     for part in range(5):
         y = base - (base - TOP) * part // 4
         SubElement(svg, "line", x1=str(LEFT), x2=str(CHART_WIDTH), y1=str(y), y2=str(y), stroke="#e5e8eb")
-        value = highest * part // 4
-        text = _duration(value) if duration else _number(value)
+        text = value_text(highest * part // 4)
         _text(svg, "text", text, **{"x": str(LEFT - 8), "y": str(y + 4), "text-anchor": "end"})
     for x, anchor, label in ((LEFT, "start", labels[0]), (CHART_WIDTH, "end", labels[-1])):
         if anchor == "start" or len(labels) > 1:
@@ -364,16 +390,18 @@ def _axis_maximum(highest: int) -> int:
     return step
 
 
-def _bar_chart(figure: Element, bars: Sequence[tuple[str, Sequence[int]]], colours: Sequence[str], what: str) -> None:
-    svg = _chart(figure, f"{what} per day")
+def _bar_chart(
+    figure: Element, bars: Sequence[tuple[str, Sequence[int]]], colours: Sequence[str], say: ReportWords
+) -> None:
+    svg = _chart(figure, say("Statements per day"))
     highest = _axis_maximum(max(sum(values) for _, values in bars))
-    _scale(svg, highest, [label for label, _ in bars], duration=False)
+    _scale(svg, highest, [label for label, _ in bars], _number)
     base, room = CHART_HEIGHT - BOTTOM, CHART_WIDTH - LEFT
     for number, (label, values) in enumerate(bars):
         left = LEFT + room * number / len(bars)
         width = max(0.6, room / len(bars) - (1 if len(bars) < 200 else 0))
         group = SubElement(svg, "g")
-        _text(group, "title", f"{label}: {_number(sum(values))} {what}")
+        _text(group, "title", f"{label}: {_number(sum(values))} {say('statements')}")
         y = float(base)
         for value, colour in zip(values, colours, strict=True):
             height = (base - TOP) * value / highest
@@ -388,10 +416,10 @@ def _bar_chart(figure: Element, bars: Sequence[tuple[str, Sequence[int]]], colou
                 SubElement(group, "rect", {**size, "fill": colour})
 
 
-def _line_chart(figure: Element, points: Sequence[tuple[str, int, int]]) -> None:
-    svg = _chart(figure, "times per day")
+def _line_chart(figure: Element, points: Sequence[tuple[str, int, int]], say: ReportWords) -> None:
+    svg = _chart(figure, say("How long passages took"))
     highest = max(1000, *(late for _, _, late in points))
-    _scale(svg, highest, [label for label, _, _ in points], duration=True)
+    _scale(svg, highest, [label for label, _, _ in points], lambda took_ms: _duration(took_ms, say))
     base, room = CHART_HEIGHT - BOTTOM, CHART_WIDTH - LEFT
     for which, colour in ((1, COLOURS[0]), (2, COLOURS[1])):
         places = []

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import datetime
 import json
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -22,6 +23,7 @@ from comity.nodes.cli.connection import checkpoint_for, gateway_option, open_cli
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.keys import read_pem, write_new
 from comity.nodes.cli.offline import (
+    DAY,
     canonical_identifier,
     follow_membership,
     genesis_option,
@@ -35,6 +37,7 @@ if TYPE_CHECKING:
     from comity.api.history import History
 
 _path = click.Path(path_type=Path, dir_okay=False)
+_TABLE_FORMATS = ("csv", "xlsx", "parquet")
 _DRAFT_FORMATS = [name for name, each in formats().items() if each.write is not None]
 
 
@@ -57,35 +60,42 @@ class _DraftOptions:
 @click.option(
     "--format",
     "document_format",
-    type=click.Choice(["archive", "epcis", "wco", *_DRAFT_FORMATS]),
+    type=click.Choice(["archive", "epcis", "wco", *_TABLE_FORMATS, *_DRAFT_FORMATS]),
     default="archive",
     show_default=True,
     help="archive: fetch everything to DIRECTORY. epcis, wco: read the archive in DIRECTORY, offline. "
+    "csv, xlsx, parquet: write its tables. "
     "Any other: a national draft, from --gateway or from the archive in DIRECTORY.",
 )
 @click.option("--movement", "mrn", metavar="MRN", help="epcis: the movement.")
 @click.option("--declaration", "ucr", metavar="UCR", help="wco and drafts: the declaration.")
-@click.option("--out", type=_path, help="File to write the document or draft to; printed if not given.")
+@click.option(
+    "--out",
+    type=click.Path(path_type=Path),
+    help="File to write the document or draft to; printed if not given. Tables: their folder.",
+)
+@click.option("--from", "first_day", type=DAY, help="Tables: the first day, in UTC.")
+@click.option("--to", "last_day", type=DAY, help="Tables: the last day, in UTC.")
 @click.option("--format-version", "version", default="", metavar="VERSION", help="eaeu-r055: 1.2.0 (default) or 1.0.0.")
 @click.option(
     "--envelope-key",
     "envelope_keys",
     multiple=True,
     type=_path,
-    help="Drafts: an authority's private envelope key, to open sealed fields locally. Without it, the gateway "
-    "opens them.",
+    help="An authority's private envelope key, to open sealed fields locally. Without it, the gateway opens those "
+    "of a draft, and tables leave them empty.",
 )
 @click.option(
     "--attachment",
     "attachments",
     multiple=True,
-    type=_path,
-    help="Drafts from an archive: the declaration's envelope or goods list. Repeat for each.",
+    type=click.Path(path_type=Path),
+    help="Drafts from an archive, and tables: an envelope or a goods list. Repeat for each. Tables also take folders.",
 )
 @tables_option
 @genesis_option
 @signer_options
-@click.option("--json", "as_json", is_flag=True, help="archive and drafts: print the result as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="archive, tables and drafts: print the result as JSON.")
 def export(
     directory: Path | None,
     gateway: str | None,
@@ -98,9 +108,15 @@ def export(
     participant_id: str | None,
     key: KeyLocation | None,
     as_json: bool,
+    first_day: datetime.datetime | None = None,
+    last_day: datetime.datetime | None = None,
     **draft_values: Any,
 ) -> None:
-    """Export the ledger from a gateway to the archive DIRECTORY, or write a document about one subject.
+    """Export the ledger from a gateway to the archive DIRECTORY, or write its tables, or a document about one subject.
+
+    Tables are written to the folder --out, one file each. They are also kept in the SQLite file beside it, so that the
+    next run reads only new entries. Goods lists and sealed fields are not in an archive: add --attachment, or --gateway
+    with --as and --key.
 
     A national draft is a country's declaration, filled from the ledger. The command lists the fields that the importer
     must still supply, including sealed fields that cannot be opened, and never invents a value.
@@ -115,6 +131,17 @@ def export(
     that it is final under the policy.
     """
     draft = _DraftOptions(**draft_values)
+    if document_format in _TABLE_FORMATS:
+        if ucr is not None or mrn is not None or draft.version or draft.tables_path:
+            stop("--movement, --declaration, --format-version and --tables do not apply to tables", EXIT_USAGE)
+        source = _Source(directory, gateway, policy_path, participant_id, key)
+        days = first_day and first_day.date(), last_day and last_day.date()
+        _export_tables(document_format, source, genesis_path, draft, out, days, as_json)
+        return
+    if first_day is not None or last_day is not None:
+        stop("--from and --to apply only to tables", EXIT_USAGE)
+    if out is not None and out.is_dir():
+        stop(f"--out: {out} is a folder: expected the name of a file", EXIT_USAGE)
     if document_format in _DRAFT_FORMATS:
         if ucr is None or mrn is not None:
             stop(f"--format {document_format} needs --declaration, and takes no --movement", EXIT_USAGE)
@@ -152,6 +179,33 @@ class _Source:
     policy_path: Path | None
     participant_id: str | None
     key: KeyLocation | None
+
+
+def _export_tables(
+    file_format: str,
+    source: _Source,
+    genesis_path: Path | None,
+    options: _DraftOptions,
+    out: Path | None,
+    days: tuple[datetime.date | None, datetime.date | None],
+    as_json: bool,
+) -> None:
+    from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.api.tables._contents import GatewayFiles
+    from comity.nodes.cli.archives._tables import TableRequest, export_tables, given_files
+
+    if source.directory is None or source.policy_path is None or out is None:
+        stop(f"--format {file_format} needs DIRECTORY, --policy, and a folder as --out", EXIT_USAGE)
+    if (source.gateway is None) != (source.participant_id is None) or (source.gateway and options.attachments):
+        stop("for goods lists and envelopes, give either --attachment, or --gateway, --as and --key", EXIT_USAGE)
+    if options.envelope_keys and not (source.gateway or options.attachments):
+        stop("an archive has no envelopes to open: add --attachment, or --gateway, --as and --key", EXIT_USAGE)
+    keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in options.envelope_keys]
+    with ExitStack() as stack:
+        client = source.gateway and stack.enter_context(open_client(source.gateway, source.participant_id, source.key))
+        files = GatewayFiles(client) if client else given_files(options.attachments)
+        request = TableRequest(out, file_format, days, files, keys)
+        export_tables(source.directory, source.policy_path, genesis_path, request, as_json)
 
 
 def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, out: Path | None, as_json: bool) -> None:

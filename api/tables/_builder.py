@@ -1,0 +1,163 @@
+"""Brings the tables up to date by executing the blocks that they lack.
+
+Each batch of blocks is proven to be part of the checkpoint before it is executed, and is stored in one transaction with
+the new position. Signatures and state roots are left to the cosigners and to `comity audit`.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from comity.api.tables import _contents, _movement_rows, _rows
+from comity.api.tables._database import TablesDatabase
+from comity.api.tables._schema import TABLES, Row
+from comity.contracts._traced_execution import ChangedRecord, TracedExecution
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.escort.record import Movement
+from comity.contracts.execute import genesis_state
+from comity.contracts.kernel.machine import AGENCY, OFFICER, REGISTRAR, SYSTEM
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.registry.record import Participant, decode_participant, participant_key
+from comity.ledger.archive._verified_blocks import Block, verified_blocks
+from comity.ledger.archive.export import TileSource
+from comity.ledger.errors import Misuse, Untrue
+from comity.ledger.statement import Statement
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.ledger.tlog.entry import BlockRecord, Genesis
+
+_BUNDLES_A_BATCH = 64
+_DECIDING_ROLES = frozenset((OFFICER, SYSTEM, REGISTRAR, AGENCY))
+_CONVERTERS: dict[type, Callable[[Any, _rows.Source], _rows.Rows]] = {
+    Declaration: _rows.of_declaration,
+    Movement: _movement_rows.of_movement,
+    OfficialDocument: _rows.of_document,
+    Participant: _rows.of_participant,
+}
+
+
+def update_tables(
+    database: TablesDatabase,
+    source: TileSource,
+    checkpoint: Checkpoint,
+    progress: Callable[[int, int], None] | None = None,
+    *,
+    until: int | None = None,
+) -> int:
+    """Execute the blocks up to a verified checkpoint or to entry `until`, and return how many entries were read.
+
+    Raises Untrue if the log is not the one that the tables were built from, or not that of the checkpoint.
+    """
+    start = position = database.position
+    for blocks, reached in verified_blocks(source, checkpoint, start, until=until, bundles=_BUNDLES_A_BATCH):
+        with database.transaction():
+            if database.position != position:
+                raise Misuse(f"{database.path}: another process is updating these tables")
+            batch = _Batch(database)
+            for block in blocks:
+                batch.execute(block)
+            batch.store()
+            database.set(size=reached.size, frontier=reached.frontier)
+        position = reached
+        if progress is not None:
+            progress(position.size, checkpoint.size)
+    return position.size - start.size
+
+
+def _skip_signature(*_: object) -> None:
+    """Both authorities cosigned the log that contains the statement."""
+
+
+class _Batch:
+    """The state and the rows of several blocks. A record that changes often is converted to rows only once."""
+
+    def __init__(self, database: TablesDatabase) -> None:
+        self._database = database
+        self._values: dict[str, bytes | None] = {}
+        self._changes: dict[str, bytes | None] = {}
+        self._records: dict[tuple[str, str], tuple[object, _rows.Source]] = {}
+        self._versions: dict[str, int] = {}
+        self._rows: defaultdict[str, list[Row]] = defaultdict(list)
+
+    def get(self, key: str) -> bytes | None:
+        try:
+            return self._values[key]
+        except KeyError:
+            value = self._values[key] = self._database.state(key)
+            return value
+
+    def execute(self, block: Block) -> None:
+        record = block.record
+        if isinstance(record, Genesis):
+            changes = genesis_state(record)
+            source = _rows.Source(0, None, record.time_ms)
+            for authority in record.authorities:
+                registrar = decode_participant(changes[participant_key(authority.registrar_id)])
+                self._records["registry", registrar.id] = registrar, source
+            self._apply(changes)
+        else:
+            self._execute_statements(block.statements, record)
+
+    def _execute_statements(self, statements: list[Statement], record: BlockRecord) -> None:
+        execution = TracedExecution(self, record.time_ms, record.height)
+        execution.begin()
+        # A deadline has no statement: the block record proves it.
+        self._note(execution.take_changed(), None, _rows.Source(record.first + len(statements), None, record.time_ms))
+        for index, statement in enumerate(statements, record.first):
+            outcome = execution.execute(statement, _skip_signature)
+            if outcome is not Outcome.ACCEPTED:
+                raise Untrue("not_executed", f"entry {index}: this release gives {outcome.fact}; upgrade Comity")
+            source = _rows.Source(index, statement.id, record.time_ms)
+            changed = execution.take_changed()
+            self._note(changed, statement, source)
+            self._note_decision(statement, execution.participant(statement.iss), changed, source)
+        self._apply(execution.changes)
+
+    def _apply(self, changes: Mapping[str, bytes | None]) -> None:
+        self._values.update(changes)
+        self._changes.update(changes)
+
+    def _add(self, rows: _rows.Rows) -> None:
+        for table, row in rows:
+            self._rows[table].append(row)
+
+    def _note(self, changed: list[ChangedRecord], statement: Statement | None, source: _rows.Source) -> None:
+        for each in changed:
+            record = each.record
+            self._records[each.contract.name, each.subject] = record, source
+            if isinstance(record, Movement):
+                self._add(_movement_rows.of_change(record, statement, source))
+            elif isinstance(record, Declaration) and statement is not None and statement.sub == record.ucr:
+                self._add(_rows.of_imports(record, source))
+                if self._is_new_version(record):
+                    _contents.add_version(self._database, record, source)
+
+    def _note_decision(
+        self, statement: Statement, signer: Participant | None, changed: list[ChangedRecord], source: _rows.Source
+    ) -> None:
+        if signer is None or _DECIDING_ROLES.isdisjoint(signer.roles):
+            return
+        for each in changed:
+            if each.subject == statement.sub and statement.kind.startswith(f"{each.contract.name}."):
+                version = getattr(each.record, "version", None)
+                self._rows["decisions"].append(
+                    _rows.of_decision(statement, signer.authority, each.state, version, source)
+                )
+
+    def _is_new_version(self, record: Declaration) -> bool:
+        known = self._versions.get(record.ucr)
+        if known is None:
+            query = "SELECT coalesce(max(version), 0) FROM versions WHERE ucr = ?"
+            (known,) = self._database.sql.execute(query, (record.ucr,)).fetchone()
+        self._versions[record.ucr] = record.version
+        return record.version > known
+
+    def store(self) -> None:
+        for record, source in self._records.values():
+            if convert := _CONVERTERS.get(type(record)):
+                self._add(convert(record, source))
+        for table, rows in self._rows.items():
+            self._database.write(TABLES[table], rows)
+        self._database.write_state(self._changes)

@@ -1,0 +1,154 @@
+"""The SQLite file that holds the tables, the ledger's state and the position in the log, in step with each other.
+
+Every write of a row gives it a new, higher `_change`, by which a copy finds what it lacks. Deleted and replaced values
+are overwritten on the disk.
+"""
+
+from __future__ import annotations
+
+import secrets
+import sqlite3
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from errno import EIO
+from pathlib import Path
+from typing import Any
+
+from comity.api.tables._schema import LAYOUT, TABLES, Kind, Row, Table
+from comity.ledger.archive._verified_blocks import LogPosition
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.ledger.errors import Misuse
+
+_APPLICATION_ID = 0x436D7954
+_BUSY_TIMEOUT_S = 30.0
+_SQL_TYPES = {Kind.TEXT: "TEXT", Kind.INTEGER: "INTEGER", Kind.TIME: "TEXT"}
+_INTERNAL = (
+    "CREATE TABLE _settings (name TEXT PRIMARY KEY, value)",
+    "CREATE TABLE _state (key TEXT PRIMARY KEY, value BLOB NOT NULL)",
+    # The signed contents that name files. `pending` is set while a file is still to be tried.
+    """CREATE TABLE _contents (
+        ucr TEXT, version INTEGER, content BLOB, facts BLOB, envelope BLOB, goods_list BLOB,
+        has_envelope INTEGER DEFAULT 0, has_list INTEGER DEFAULT 0, unreadable INTEGER DEFAULT 0,
+        pending INTEGER DEFAULT 1, tried_s INTEGER DEFAULT 0,
+        PRIMARY KEY (ucr, version)
+    )""",
+    "CREATE INDEX _contents_envelope ON _contents (envelope)",
+    "CREATE INDEX _contents_list ON _contents (goods_list)",
+    "CREATE INDEX _contents_pending ON _contents (tried_s) WHERE pending OR unreadable",
+)
+
+
+def quoted(names: Iterable[str]) -> str:
+    return ", ".join(f'"{name}"' for name in names)
+
+
+class TablesDatabase:
+    """Opens or creates the file. Use it from one thread. Raises Misuse for another file, and OSError for the disk."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        path.touch(PRIVATE_FILE_MODE)
+        with self._as_os_errors():
+            self.sql = sqlite3.connect(path, isolation_level=None, timeout=_BUSY_TIMEOUT_S)
+        try:
+            self._prepare()
+        except BaseException:
+            self.sql.close()
+            raise
+
+    def _prepare(self) -> None:
+        try:
+            is_new = self.sql.execute("SELECT count(*) FROM sqlite_schema").fetchone() == (0,)
+            is_ours = self.sql.execute("PRAGMA application_id").fetchone() == (_APPLICATION_ID,)
+        except sqlite3.OperationalError as error:
+            raise OSError(EIO, str(error), str(self.path)) from error
+        except sqlite3.DatabaseError:
+            is_new = is_ours = False
+        if not is_new and not is_ours:
+            raise Misuse(f"{self.path}: is not a file of Comity's tables: name another")
+        with self._as_os_errors():
+            # With a write-ahead log, an analyst's long query does not hold up the next update.
+            for pragma in ("journal_mode = WAL", "synchronous = NORMAL", "secure_delete = ON", "cache_size = -32768"):
+                self.sql.execute(f"PRAGMA {pragma}")
+        if is_new or self.setting("layout") != LAYOUT:
+            with self.transaction():
+                self._create()
+
+    def _create(self) -> None:
+        """Create empty tables. Those of another layout are dropped: everything can be rebuilt from the log."""
+        for name in (*TABLES, "_settings", "_state", "_contents"):
+            self.sql.execute(f'DROP TABLE IF EXISTS "{name}"')
+        for statement in _INTERNAL:
+            self.sql.execute(statement)
+        for table in TABLES.values():
+            columns = ", ".join(f'"{column.name}" {_SQL_TYPES[column.kind]}' for column in table.columns)
+            change = "_change INTEGER PRIMARY KEY AUTOINCREMENT"
+            self.sql.execute(f'CREATE TABLE "{table.name}" ({columns}, {change}, UNIQUE ({quoted(table.key)}))')
+        self.sql.execute(f"PRAGMA application_id = {_APPLICATION_ID}")
+        # Tells a copy that its `_change` numbers are those of another file.
+        self.set(layout=LAYOUT, instance=secrets.token_hex(16))
+
+    def close(self) -> None:
+        self.sql.close()
+
+    @contextmanager
+    def _as_os_errors(self) -> Iterator[None]:
+        try:
+            yield
+        except sqlite3.Error as error:
+            raise OSError(EIO, str(error), str(self.path)) from error
+
+    @contextmanager
+    def transaction(self, *, write: bool = True) -> Iterator[None]:
+        with self._as_os_errors(), self.sql:
+            self.sql.execute("BEGIN IMMEDIATE" if write else "BEGIN")
+            yield
+
+    def scrub(self) -> bool:
+        """Remove replaced values from the write-ahead log. Return False if a reader prevented that."""
+        with self._as_os_errors():
+            return not self.sql.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()[0]
+
+    def setting(self, name: str, default: Any = None) -> Any:
+        with self._as_os_errors():
+            row = self.sql.execute("SELECT value FROM _settings WHERE name = ?", (name,)).fetchone()
+        return default if row is None else row[0]
+
+    def set(self, **values: int | str | bytes) -> None:
+        self.sql.executemany("INSERT OR REPLACE INTO _settings VALUES (?, ?)", values.items())
+
+    @property
+    def position(self) -> LogPosition:
+        return LogPosition(self.setting("size", 0), self.setting("frontier", b""))
+
+    def state(self, key: str) -> bytes | None:
+        row = self.sql.execute("SELECT value FROM _state WHERE key = ?", (key,)).fetchone()
+        return None if row is None else bytes(row[0])
+
+    def write_state(self, changes: Mapping[str, bytes | None]) -> None:
+        self.sql.executemany(
+            "INSERT INTO _state VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value",
+            ((key, value) for key, value in changes.items() if value is not None),
+        )
+        deleted = ((key,) for key, value in changes.items() if value is None)
+        self.sql.executemany("DELETE FROM _state WHERE key = ?", deleted)
+
+    def write(self, table: Table, rows: Iterable[Row]) -> None:
+        """Add rows, or replace those with the same key. A column that a row lacks is empty."""
+        names = table.names
+        statement = f'INSERT OR REPLACE INTO "{table.name}" ({quoted(names)}) VALUES ({", ".join("?" * len(names))})'
+        self.sql.executemany(statement, (tuple(map(row.get, names)) for row in rows))
+
+    def rows(self, table: Table, first: str = "", before: str = "~") -> Iterator[tuple[Any, ...]]:
+        """Yield the rows whose time is in a range, in the order of their keys. A table without a time is whole."""
+        period = f'WHERE "{table.time}" >= :first AND "{table.time}" < :before' if table.time else ""
+        query = f'SELECT {quoted(table.names)} FROM "{table.name}" {period} ORDER BY {quoted(table.key)}'
+        return self.sql.execute(query, {"first": first, "before": before})
+
+    def changes(self, table: Table, after: int) -> Iterator[tuple[Any, ...]]:
+        """Yield the rows that were written after a change."""
+        return self.sql.execute(f'SELECT {quoted(table.names)} FROM "{table.name}" WHERE _change > ?', (after,))
+
+    def last_change(self, table: Table) -> int:
+        row = self.sql.execute("SELECT seq FROM sqlite_sequence WHERE name = ?", (table.name,)).fetchone()
+        return 0 if row is None else int(row[0])

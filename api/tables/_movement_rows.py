@@ -1,0 +1,138 @@
+"""The rows of a movement. Readings and findings are taken as they arise, because a record keeps only some of them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from comity.api.tables._rows import Rows, Source, joined, time_or_none
+from comity.api.tables._schema import Row, time_text
+from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.course import Course, Finding, Reading
+from comity.contracts.escort.record import Movement
+from comity.ledger.statement import Statement
+
+# Before version 4, the record has no list of readings or findings: they come from these statements.
+_EARLIER_READINGS = frozenset(
+    f"escort.{event}" for event in ("load", "offer", "accept", "accept_with_differences", "unload", "take_back")
+)
+
+
+def of_movement(record: Movement, source: Source) -> Rows:
+    plan, course = record.plan, course_of(record)
+    planned_at = time_text(plan.planned_ms)
+    yield (
+        "movements",
+        {
+            "mrn": plan.mrn,
+            "state": record.state,
+            "phase": course.phase,
+            "flags": joined(course.flags),
+            "departure": plan.departure,
+            "destination": plan.destination,
+            "custody": record.custody.authority,
+            "liable": record.custody.liable,
+            "carrier": plan.carrier,
+            "receiver": plan.receiver,
+            "vehicle": record.vehicle,
+            "trailer": course.trailer or None,
+            "containers": joined(plan.containers),
+            "exit_post": plan.exit_post,
+            "entry_post": plan.entry_post,
+            "planned_at": planned_at,
+            **_border_times(record, course),
+            "incidents": record.incident_count,
+            "open_findings": len(course.open_findings()),
+            "breaches": len(course.breaches),
+            **source.columns(),
+        },
+    )
+    for lot in course.lots:
+        load: Row = {"mrn": plan.mrn, "ucr": lot.ucr, "mass_g": lot.mass_g, "counted": lot.booked, "place": lot.place}
+        yield "loads", {**load, "planned_at": planned_at, **source.columns()}
+
+
+def _border_times(record: Movement, course: Course) -> Row:
+    arrivals = [step.happened_ms for step in course.steps if step.event == "reach_border" and not step.void]
+    arrival_ms = min(arrivals or filter(None, (record.truck_at_border_ms, record.gate_at_border_ms)), default=None)
+    handover = next((each for each in course.custody if each.authority == record.plan.destination), None)
+    handover_ms = None if handover is None else handover.happened_ms
+    wait_ms = handover_ms - arrival_ms if handover_ms and arrival_ms else -1
+    return {
+        "at_border_at": time_or_none(arrival_ms),
+        "handed_over_at": time_or_none(handover_ms),
+        "handover_recorded_at": None if handover is None else time_text(handover.recorded_ms),
+        "border_wait_s": wait_ms // 1000 if wait_ms >= 0 else None,
+    }
+
+
+def of_change(record: Movement, statement: Statement | None, source: Source) -> Rows:
+    """Yield the reading and the findings that a statement or a deadline has just added or answered."""
+    course = record.course
+    if course is None:
+        if statement is not None and statement.kind in _EARLIER_READINGS:
+            yield from _of_earlier_version(record, statement, source)
+        return
+    mrn = record.plan.mrn
+    if course.readings and course.readings[-1].statement == source.statement:
+        yield "readings", {"mrn": mrn, **_reading(course.readings[-1]), **source.columns()}
+    for finding in course.findings:
+        is_new = (finding.statement, finding.recorded_ms) == (source.statement, source.time_ms)
+        if is_new or (finding.answer_statement, finding.answered_ms) == (source.statement, source.time_ms):
+            yield "findings", {"mrn": mrn, **_finding(finding), **source.columns()}
+
+
+def _reading(reading: Reading) -> Row:
+    return {
+        "event": reading.event,
+        "signer": reading.by,
+        "mass_g": reading.mass_g,
+        "tare_g": reading.tare_g,
+        "goods_g": reading.goods_g,
+        "quantities": joined(f"{amount} {unit}" for unit, amount in reading.quantities),
+        "seals": joined(f"{seal} {state}" for seal, state in reading.seals or ()),
+        "containers": joined(reading.containers),
+        "vehicle": reading.vehicle or None,
+        "trailer": reading.trailer or None,
+        "remark": reading.remark or None,
+        "happened_at": time_text(reading.happened_ms),
+    }
+
+
+def _finding(finding: Finding) -> Row:
+    return {
+        "found_at": time_text(finding.recorded_ms),
+        "finding": finding.number,
+        "kind": finding.kind,
+        "about": finding.subject or None,
+        "expected": None if finding.expected is None else str(finding.expected),
+        "seen": None if finding.seen is None else str(finding.seen),
+        "line": finding.line,
+        "authority": finding.authority,
+        "verdict": finding.verdict or None,
+        "reason_code": finding.reason_code or None,
+        "reason": finding.reason or None,
+        "answered_by": finding.answered_by or None,
+        "answered_at": time_or_none(finding.answered_ms),
+    }
+
+
+def _of_earlier_version(record: Movement, statement: Statement, source: Source) -> Rows:
+    payload: Any = statement.payload
+    event, mrn = statement.kind.partition(".")[2], record.plan.mrn
+    yield (
+        "readings",
+        {
+            "mrn": mrn,
+            "event": event,
+            "signer": statement.iss,
+            "mass_g": payload.get("mass_g"),
+            "tare_g": payload.get("tare_g"),
+            "seals": joined(f"{seal['id']} {seal['state']}" for seal in payload.get("seals", ())),
+            "happened_at": time_text(statement.iat_s * 1000),
+            **source.columns(),
+        },
+    )
+    found = {"accept_with_differences": record.differences, "unload": record.findings}.get(event, ())
+    for number, text in enumerate(found, 1):
+        finding: Row = {"found_at": time_text(source.time_ms), "finding": number, "kind": "reported", "seen": text}
+        yield "findings", {"mrn": mrn, **finding, "authority": record.plan.destination, **source.columns()}

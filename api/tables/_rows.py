@@ -1,0 +1,177 @@
+"""Converts records and statements to rows. A list becomes one text, with semicolons between its members."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
+
+from comity.api.tables._schema import Row, time_text
+from comity.contracts.declaration.goods_list import LISTED
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.registry.record import Participant
+from comity.ledger.statement import Statement
+
+Rows = Iterator[tuple[str, Row]]
+
+
+class Source(NamedTuple):
+    """The entry that proves a row. A deadline and the genesis record have no statement."""
+
+    entry: int
+    statement: bytes | None
+    time_ms: int
+
+    def columns(self) -> Row:
+        statement = None if self.statement is None else self.statement.hex()
+        return {"entry": self.entry, "statement": statement, "recorded_at": time_text(self.time_ms)}
+
+
+def joined(texts: Iterable[str] | None) -> str | None:
+    return "; ".join(texts or ()) or None
+
+
+def time_or_none(time_ms: int | None) -> str | None:
+    return time_text(time_ms) if time_ms else None
+
+
+def _value(fields: Mapping[str, Any]) -> Row:
+    value = fields.get("value", {})
+    return {"value_minor": value.get("amount"), "currency": value.get("currency")}
+
+
+def of_declaration(record: Declaration, source: Source) -> Rows:
+    consignment, recognition = record.consignment, record.recognition
+    yield (
+        "declarations",
+        {
+            "ucr": record.ucr,
+            "version": record.version,
+            "status": record.status,
+            "home": record.home,
+            "partner": record.partner,
+            "declarant": record.declarant,
+            "carrier": record.carrier,
+            "number": record.number or None,
+            "recognition": recognition.state,
+            "partner_number": recognition.number or None,
+            "lodged_at": time_text(record.lodged_ms),
+            "recognition_at": time_or_none(recognition.since_ms),
+            "gross_mass_g": record.content.gross_mass_g,
+            "under_way_g": consignment.under_way_g() if consignment else None,
+            "exported_g": consignment.gone_g() if consignment else None,
+            "exits": record.exits,
+            **source.columns(),
+        },
+    )
+
+
+def of_imports(record: Declaration, source: Source) -> Rows:
+    """Yield the import declarations that the source has changed."""
+    for each in record.imports:
+        if source.statement in (each.since_statement, each.figures_statement):
+            figures = each.figures_payload() or {}
+            masses = [item.get("mass_g") for item in figures.get("goods", ())]
+            yield (
+                "imports",
+                {
+                    "ucr": record.ucr,
+                    "number": each.number,
+                    "state": each.state,
+                    "control": each.control or None,
+                    "items": len(masses) or None,
+                    "net_mass_g": sum(masses) if masses and None not in masses else None,
+                    **_value(figures),
+                    **source.columns(),
+                },
+            )
+
+
+def of_version(facts: Row, content: Mapping[str, Any], sealed_fields: str) -> Row:
+    return {
+        **facts,
+        **{name: content.get(name) for name in ("origin", "destination", "gross_mass_g", "consignor", "consignee")},
+        "items": content[LISTED]["items"] if LISTED in content else len(content["goods"]),
+        "containers": joined(content["containers"]),
+        **_value(content),
+        "sealed_fields": sealed_fields,
+    }
+
+
+def of_goods(facts: Row, content: Mapping[str, Any]) -> Iterator[Row]:
+    for number, item in enumerate(content.get("goods", ()), 1):
+        yield {
+            **facts,
+            "item": number,
+            "hs": item["hs"],
+            "tariff_codes": joined(f"{each['country']} {each['code']}" for each in item.get("tariff_codes", ())),
+            "description": item.get("description"),
+            "origin": item.get("origin", content["origin"]),
+            "net_mass_g": item.get("mass_g"),
+            "gross_mass_g": item.get("gross_mass_g"),
+            "packages": item.get("packages"),
+            "quantities": joined(f"{each['amount']} {each['unit']}" for each in item.get("quantities", ())),
+            **_value(item),
+            "un_number": item.get("dangerous", {}).get("un"),
+        }
+
+
+def of_decision(statement: Statement, authority: str, state: str, version: int | None, source: Source) -> Row:
+    contract, _, event = statement.kind.partition(".")
+    payload: Any = statement.payload
+    reason = payload.get("reason") or payload.get("reasons")
+    return {
+        "contract": contract,
+        "event": event,
+        "subject": statement.sub,
+        "authority": authority,
+        "signer": statement.iss,
+        "state": state,
+        "version": version,
+        "reason_code": payload.get("reason_code"),
+        "reason": reason if isinstance(reason, str) else joined(reason),
+        "signed_at": time_text(statement.iat_s * 1000),
+        **source.columns(),
+    }
+
+
+def of_document(record: OfficialDocument, source: Source) -> Rows:
+    yield (
+        "documents",
+        {
+            "document": record.subject,
+            "kind": record.kind,
+            "number": record.number,
+            "status": record.status(),
+            "authority": record.authority,
+            "issuer": record.issuer,
+            "recognition": record.recognition,
+            "holders": joined(record.holders),
+            "codes": joined(record.codes),
+            "valid_from": record.valid_from,
+            "valid_until": record.valid_until,
+            "quantity": record.quantity,
+            "used": record.used,
+            "unit": record.unit or None,
+            "replaced_by": record.replaced_by or None,
+            "issued_at": time_text(record.issued_ms),
+            **source.columns(),
+        },
+    )
+
+
+def of_participant(record: Participant, source: Source) -> Rows:
+    yield (
+        "participants",
+        {
+            "participant": record.id,
+            "authority": record.authority,
+            "roles": joined(record.roles),
+            "description": record.description or None,
+            "post": record.post or None,
+            "valid_keys": sum(key.usable(source.time_ms) for key in record.keys),
+            "enrolled_by": record.enrolled_by,
+            "enrolled_at": time_text(record.enrolled_ms),
+            **source.columns(),
+        },
+    )

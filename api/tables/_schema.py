@@ -1,0 +1,158 @@
+"""The tables and their columns. docs/tables.md lists them from here."""
+
+from __future__ import annotations
+
+import datetime
+from dataclasses import dataclass
+from enum import Enum
+from functools import cached_property, lru_cache
+from typing import NamedTuple
+
+# Raise this when a table or its meaning changes: files of another layout are rebuilt from the log.
+LAYOUT = 1
+
+SOURCE_COLUMNS = ("entry", "statement", "recorded_at")
+
+Row = dict[str, int | str | None]
+
+_EPOCH = datetime.datetime(1970, 1, 1)
+_LATEST_MS = 253_402_300_799_999  # the end of the year 9999
+
+
+class Kind(Enum):
+    TEXT = "text"
+    INTEGER = "integer"
+    TIME = "time"
+
+
+class Column(NamedTuple):
+    name: str
+    kind: Kind
+
+
+@dataclass(frozen=True)
+class Table:
+    """`time` is the column by which a period selects rows; a table without one is always whole."""
+
+    name: str
+    row_is: str
+    key: tuple[str, ...]
+    time: str
+    columns: tuple[Column, ...]
+
+    @cached_property
+    def names(self) -> tuple[str, ...]:
+        return tuple(column.name for column in self.columns)
+
+
+@lru_cache(4096)
+def time_text(time_ms: int) -> str:
+    """Return a time in UTC as SQLite, PostgreSQL and spreadsheets read it."""
+    time = _EPOCH + datetime.timedelta(milliseconds=min(max(time_ms, 0), _LATEST_MS))
+    return time.isoformat(" ", "milliseconds")
+
+
+_COUNTS = frozenset(("entry", "version", "item", "items", "packages", "finding", "line", "exits", "incidents"))
+_AMOUNTS = frozenset(("quantity", "used", "value_minor", "valid_keys", "open_findings", "breaches"))
+
+
+def _kind_of(name: str) -> Kind:
+    if name.endswith("_at"):
+        return Kind.TIME
+    return Kind.INTEGER if name.endswith(("_g", "_s")) or name in _COUNTS | _AMOUNTS else Kind.TEXT
+
+
+def _table(name: str, row_is: str, key: str, time: str, columns: str) -> Table:
+    """Define a table. Each ends with the entry that proves the row, that entry's statement, and its block's time."""
+    names = dict.fromkeys([*key.split(), *columns.split(), *SOURCE_COLUMNS])
+    return Table(name, row_is, tuple(key.split()), time, tuple(Column(each, _kind_of(each)) for each in names))
+
+
+TABLES = {
+    table.name: table
+    for table in (
+        _table(
+            "declarations",
+            "a declaration as it stands now",
+            "ucr",
+            "lodged_at",
+            "version status home partner declarant carrier number recognition partner_number lodged_at recognition_at "
+            "gross_mass_g under_way_g exported_g exits",
+        ),
+        _table(
+            "versions",
+            "one version of a declaration's content",
+            "ucr version",
+            "recorded_at",
+            "origin destination gross_mass_g items containers consignor consignee value_minor currency sealed_fields "
+            "content_statement",
+        ),
+        _table(
+            "goods",
+            "a goods item of a version",
+            "ucr version item",
+            "recorded_at",
+            "hs tariff_codes description origin net_mass_g gross_mass_g packages quantities value_minor currency "
+            "un_number",
+        ),
+        _table(
+            "imports",
+            "an import declaration of the partner",
+            "ucr number",
+            "recorded_at",
+            "state control items net_mass_g value_minor currency",
+        ),
+        _table(
+            "decisions",
+            "a statement signed by customs, a registrar or an agency",
+            "entry",
+            "recorded_at",
+            "contract event subject authority signer state version reason_code reason signed_at",
+        ),
+        _table(
+            "movements",
+            "a movement as it stands now",
+            "mrn",
+            "planned_at",
+            "state phase flags departure destination custody liable carrier receiver vehicle trailer containers "
+            "exit_post entry_post planned_at at_border_at handed_over_at handover_recorded_at border_wait_s incidents "
+            "open_findings breaches",
+        ),
+        _table(
+            "loads",
+            "the goods of one declaration on one movement",
+            "mrn ucr",
+            "planned_at",
+            "mass_g counted place planned_at",
+        ),
+        _table(
+            "readings",
+            "what a scale, a gate or an officer saw",
+            "mrn entry",
+            "recorded_at",
+            "event signer mass_g tare_g goods_g quantities seals containers vehicle trailer remark happened_at",
+        ),
+        _table(
+            "findings",
+            "a difference, and the officer's answer",
+            "mrn found_at finding",
+            "found_at",
+            "kind about expected seen line authority verdict reason_code reason answered_by answered_at",
+        ),
+        _table(
+            "documents",
+            "a certificate, permit, status or inspection result",
+            "document",
+            "issued_at",
+            "kind number status authority issuer recognition holders codes valid_from valid_until quantity used unit "
+            "replaced_by issued_at",
+        ),
+        _table(
+            "participants",
+            "an enrolled person, firm or device",
+            "participant",
+            "",
+            "authority roles description post valid_keys enrolled_by enrolled_at",
+        ),
+    )
+}

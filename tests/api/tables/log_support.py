@@ -1,0 +1,84 @@
+"""Logs for the tests of tables: scenarios played on the real contracts, and written as tiles."""
+
+import shutil
+from contextlib import closing
+from dataclasses import replace
+from functools import cache
+from hashlib import sha256
+from pathlib import Path
+
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.attachments.sealing import seal_content
+from comity.api.tables._builder import update_tables
+from comity.api.tables._database import TablesDatabase
+from comity.api.tables._schema import TABLES
+from comity.contracts.declaration.private_fields import every_private_field
+from comity.ledger.archive.proofs import ArchiveFolder
+from comity.ledger.statement import Statement
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.script import write_script
+from tests.api.people import UCR
+from tests.contracts.declaration.v3.samples import wheat
+from tests.ledger.archives import naive_root, write_tiles
+from tests.nodes.everything_support import Playing
+
+QUERIES = sorted((Path(__file__).resolve().parents[3] / "docs/examples/queries").glob("*.sql"))
+KEYS = {"kz-kgd": EnvelopePrivateKey.generate(), "cn-gacc": EnvelopePrivateKey.generate()}
+SECRET_NAME = "Тайный покупатель 秘密买家"
+
+
+def entries_of(playing):
+    blocks = (
+        each.raw if isinstance(each, Statement) else replace(each, first=each.first + 1).encode()
+        for each in playing.log
+    )
+    return [playing.genesis.encode(), *blocks]
+
+
+def archive(folder, entries):
+    """Write tiles, and return their source and the checkpoint."""
+    shutil.rmtree(folder, ignore_errors=True)
+    write_tiles(folder, entries)
+    root = naive_root([sha256(b"\x00" + entry).digest() for entry in entries])
+    return ArchiveFolder(folder), Checkpoint("x.example/y", len(entries), root)
+
+
+def built(folder, entries, name="tables.sqlite"):
+    database = TablesDatabase(folder / name)
+    update_tables(database, *archive(folder / "archive", entries))
+    return closing(database)
+
+
+def rows(database, name):
+    return [dict(zip(TABLES[name].names, row, strict=True)) for row in database.rows(TABLES[name])]
+
+
+def everything(database):
+    return {name: rows(database, name) for name in TABLES}
+
+
+@cache
+def played(name="border-day"):
+    scenario = load_scenario(shipped_scenario(name))
+    playing = Playing(scenario)
+    for story in write_script(scenario).stories():
+        playing.play(story)
+    return playing
+
+
+@cache
+def lodged(items=2):
+    """Return a log with one declaration whose private fields are sealed, and its files by hash."""
+    scenario = load_scenario(shipped_scenario("border-day"))
+    playing = Playing(scenario)
+    content = {name: value for name, value in wheat().items() if name not in ("attachments", "documents")}
+    item = {"hs": "020130", "description": "=1+1 говядина", "mass_g": 1000, "packages": 1}
+    content |= {"consignee": SECRET_NAME, "goods": [dict(item) for _ in range(items)]}
+    sealed = seal_content(UCR, content, every_private_field(content), {name: key.public for name, key in KEYS.items()})
+    declarant = next(each.id for each in scenario.participants.values() if "declarant" in each.roles)
+    payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": sealed.content}
+    assert playing.say("declaration.lodge", declarant, UCR, payload) == "accepted"
+    files = [sealed.envelope.encode(), *([sealed.goods.encode()] if sealed.goods else [])]
+    return entries_of(playing), {sha256(data).digest(): data for data in files}

@@ -1,0 +1,129 @@
+"""The tables say what the ledger says, name the entry that proves it, and take nothing from a forged log."""
+
+import sqlite3
+from collections import Counter
+from contextlib import closing
+
+import pytest
+
+from comity.api.tables._builder import update_tables
+from comity.api.tables._database import TablesDatabase
+from comity.contracts.declaration.record import load_declaration
+from comity.contracts.escort.record import load_movement
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.ledger.errors import LedgerError, Misuse, Untrue
+from comity.ledger.statement import Statement
+from comity.ledger.tlog.entry import parse_entry
+from tests.api.tables.log_support import QUERIES, archive, built, entries_of, everything, lodged, played
+from tests.ledger.archives import edit, flip
+
+
+@pytest.fixture(scope="module")
+def entries():
+    return entries_of(played())
+
+
+@pytest.fixture(scope="module")
+def database(entries, tmp_path_factory):
+    with built(tmp_path_factory.mktemp("tables"), entries) as database:
+        yield database
+
+
+@pytest.fixture(scope="module")
+def tables(database):
+    return everything(database)
+
+
+def test_records_are_as_the_ledger_has_them(tables):
+    working = WorkingSet(played().rows)
+    subjects = Counter((each.kind, each.sub) for _, _, each in played().accepted)
+    assert [row["mrn"] for row in tables["movements"]] == sorted(sub for kind, sub in subjects if kind == "escort.plan")
+    for row in tables["movements"]:
+        record = load_movement(working, row["mrn"])
+        assert (row["state"], row["custody"], row["vehicle"]) == (
+            record.state,
+            record.custody.authority,
+            record.vehicle,
+        )
+    exported = Counter()
+    for row in tables["loads"]:
+        exported[row["ucr"]] += row["mass_g"] * (row["counted"] == "exported")
+    for row in tables["declarations"]:
+        record = load_declaration(working, row["ucr"])
+        assert (row["status"], row["version"]) == (record.status, record.version)
+        assert [each["version"] for each in tables["versions"] if each["ucr"] == row["ucr"]][-1] == record.version
+        assert exported[row["ucr"]] == (row["exported_g"] or 0)
+
+
+def test_every_row_names_an_entry_with_its_statement(tables, entries):
+    for name in ("declarations", "versions", "goods", "decisions", "movements", "readings", "findings", "participants"):
+        assert tables[name], name
+    for name, found in tables.items():
+        for row in found:
+            entry = parse_entry(entries[row["entry"]])
+            assert row["statement"] == (entry.id_hex if isinstance(entry, Statement) else None), name
+
+
+def test_every_weighing_is_a_reading_and_every_officers_statement_a_decision(tables):
+    statements = [each for _, _, each in played().accepted]
+    weighed = {each.id_hex: each.payload.get("mass_g") for each in statements if each.kind == "escort.offer"}
+    assert {row["statement"]: row["mass_g"] for row in tables["readings"] if row["event"] == "offer"} == weighed
+    officers = {row["participant"] for row in tables["participants"] if "customs.officer" in row["roles"]}
+    signed = {each.id_hex for each in statements if each.iss in officers}
+    assert {row["statement"] for row in tables["decisions"] if row["signer"] in officers} == signed
+
+
+def test_many_runs_give_the_tables_of_one_and_each_reads_only_what_is_new(tables, entries, tmp_path):
+    with closing(TablesDatabase(tmp_path / "tables.sqlite")) as database:
+        read = 0
+        for size in (1, 2, 255, 256, 257, len(entries) // 2, len(entries) // 2 + 1, len(entries), len(entries)):
+            read += update_tables(database, *archive(tmp_path / "archive", entries[:size]))
+        assert read == len(entries)
+        assert everything(database) == tables
+        source, checkpoint = archive(tmp_path / "archive", entries)
+        for path in (tmp_path / "archive/tile/entries").glob("0??"):
+            path.unlink()
+        assert update_tables(database, source, checkpoint) == 0
+
+
+@pytest.mark.parametrize("damage", [flip(900), lambda data: data[:-1]])
+def test_a_changed_entry_adds_no_row(entries, tmp_path, damage):
+    source, checkpoint = archive(tmp_path / "archive", entries)
+    edit(tmp_path / "archive/tile/entries/001", damage)
+    with closing(TablesDatabase(tmp_path / "tables.sqlite")) as database:
+        with pytest.raises(LedgerError):
+            update_tables(database, source, checkpoint)
+        assert not any(everything(database).values())
+
+
+def test_tables_are_not_continued_from_another_history(entries, tmp_path):
+    with built(tmp_path, lodged()[0]) as database:
+        before = everything(database)
+        with pytest.raises(Untrue, match="log_differs"):
+            update_tables(database, *archive(tmp_path / "other", entries))
+        assert everything(database) == before
+
+
+def test_somebody_elses_file_is_left_alone(tmp_path):
+    with closing(sqlite3.connect(tmp_path / "mine.sqlite")) as mine:
+        mine.execute("CREATE TABLE goods (mine)")
+    (tmp_path / "text").write_text("not a database, but long enough to have a header" * 9)
+    for path in tmp_path.iterdir():
+        before = path.read_bytes()
+        with pytest.raises(Misuse):
+            TablesDatabase(path)
+        assert path.read_bytes() == before
+
+
+def test_the_example_queries_agree_with_the_rows(database, tables):
+    results = {path.stem: database.sql.execute(path.read_text()).fetchall() for path in QUERIES}
+    assert len(results) == 5
+    in_trade = [row for row in tables["declarations"] if row["status"] in ("accepted", "released", "cleared")]
+    assert sum(row[3] for row in results["mirror-by-month"]) == len(in_trade)
+    waits = [row for row in tables["movements"] if row["border_wait_s"] is not None]
+    assert sum(row[1] for row in results["waiting-by-hour"]) == len(waits) > 0
+    assert sum(row[1] for row in results["findings-by-carrier"]) == len(tables["movements"])
+    assert sum(row[4] for row in results["decisions-by-signer"]) == len(tables["decisions"])
+    assert sum(row[3] for row in results["tonnes-by-heading"]) == pytest.approx(
+        sum(row[5] or 0 for row in results["mirror-by-month"])
+    )

@@ -1,0 +1,114 @@
+"""PostgreSQL has the same rows as the SQLite file, through outages, erasures and the loss of that file."""
+
+import datetime
+from contextlib import closing
+from decimal import Decimal
+
+import psycopg
+import pytest
+
+from comity.api.tables._builder import update_tables
+from comity.api.tables._database import quoted
+from comity.api.tables._postgres import PostgresCopy
+from comity.api.tables._schema import TABLES
+from comity.api.tables._updater import TablesTarget, TablesUpdater
+from tests.api.tables.gateway_support import StoreClient
+from tests.api.tables.log_support import KEYS, QUERIES, SECRET_NAME, archive, built, entries_of, lodged, played
+from tests.api.tables.postgres_support import running_postgres
+
+pytestmark = pytest.mark.processes
+SCHEMA = 'an "odd" name; --'
+
+
+@pytest.fixture(scope="module")
+def module_server():
+    with running_postgres() as server:
+        yield server
+
+
+@pytest.fixture
+def server(module_server):
+    yield module_server
+    query(module_server, 'DROP SCHEMA IF EXISTS "an ""odd"" name; --" CASCADE')
+
+
+def query(server, text):
+    with psycopg.connect(server.address, autocommit=True) as connection:
+        connection.execute('SET search_path = "an ""odd"" name; --"')
+        cursor = connection.execute(text)
+        return cursor.description and cursor.fetchall()
+
+
+def assert_same_rows(server, database):
+    def plain(value):
+        return value.isoformat(" ", "milliseconds") if isinstance(value, datetime.datetime) else value
+
+    for table in TABLES.values():
+        found = query(server, f"SELECT {quoted(table.names)} FROM {table.name} ORDER BY {quoted(table.key)}")
+        assert [tuple(map(plain, row)) for row in found] == list(database.rows(table)), table.name
+
+
+def test_the_copy_follows_through_an_outage_and_answers_the_example_queries_alike(server, tmp_path):
+    entries = entries_of(played())
+    with (
+        built(tmp_path, entries[: len(entries) // 2]) as database,
+        closing(PostgresCopy(server.address, SCHEMA)) as copy,
+    ):
+        assert copy.update(database) > 0
+        assert copy.update(database) == 0
+        server.stop()
+        update_tables(database, *archive(tmp_path / "archive", entries))
+        with pytest.raises(OSError, match="PostgreSQL"):
+            copy.update(database)
+        server.start()
+        copy.update(database)
+        assert_same_rows(server, database)
+        for path in QUERIES:
+            expected = database.sql.execute(path.read_text()).fetchall()
+            for theirs, ours in zip(query(server, path.read_text()), expected, strict=True):
+                numbers = [float(value) if isinstance(value, Decimal) else value for value in theirs]
+                assert numbers == pytest.approx(list(ours), abs=0.11), path.name
+
+
+def test_an_erasure_reaches_the_database(server, tmp_path):
+    entries, files = lodged(400)
+    source, checkpoint = archive(tmp_path / "archive", entries)
+    target = TablesTarget(tmp_path / "tables.sqlite", server.address, SCHEMA, [KEYS["kz-kgd"]])
+    with closing(StoreClient(tmp_path / "files", source)) as client, closing(TablesUpdater(target, client)) as updater:
+        client.upload(files)
+        updater.step(checkpoint)
+        what = "SELECT consignee, (SELECT count(*) FROM goods) FROM versions"
+        assert query(server, what) == [(SECRET_NAME, 400)]
+        for digest in files:
+            client.store.delete(digest)
+        updater.step(checkpoint)
+        assert query(server, what) == [(None, 0)]
+
+
+def test_a_new_sqlite_file_fills_the_copy_again_and_keeps_the_analysts_view(server, tmp_path):
+    with closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        with built(tmp_path, entries_of(played())) as database:
+            copy.update(database)
+        query(server, "CREATE VIEW mine AS SELECT count(*) FROM declarations")
+        with built(tmp_path, lodged()[0], "new.sqlite") as database:
+            copy.update(database)
+            assert_same_rows(server, database)
+    assert query(server, "SELECT * FROM mine") == [(1,)]
+
+
+def test_a_table_of_somebody_else_is_not_touched(server, tmp_path):
+    query(server, 'CREATE SCHEMA "an ""odd"" name; --"; CREATE TABLE goods AS SELECT 1')
+    with built(tmp_path, lodged()[0]) as database, closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        for attempt in (copy.check, lambda: copy.update(database)):
+            with pytest.raises(OSError, match="already exists"):
+                attempt()
+    assert query(server, "SELECT * FROM goods") == [(1,)]
+
+
+def test_a_check_leaves_nothing_behind_and_no_error_shows_the_password(server):
+    with closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        copy.check()
+    assert query(server, "SELECT to_regclass('goods')") == [(None,)]
+    with pytest.raises(OSError, match="expected an address") as refused:
+        PostgresCopy("postgresql://comity:hunter2%zz@127.0.0.1/x", SCHEMA).check()
+    assert "hunter2" not in str(refused.value)

@@ -1,0 +1,91 @@
+"""`comity export` and `comity audit` write the tables of a cosigned archive."""
+
+import json
+import re
+import shutil
+from xml.etree.ElementTree import fromstring
+
+import pytest
+
+from comity.contracts.queries.dwell import INTERVALS
+from comity.ledger.audit.report import AuditCheck
+from comity.nodes.cli.archives import _audit_words
+from tests.benchmarks.auditing import make_archives
+from tests.installed import ROOT
+from tests.nodes.cli_support import run, run_light
+from tests.nodes.documented_commands_support import documented_commands
+
+
+@pytest.fixture(scope="module")
+def archives(tmp_path_factory):
+    return list(make_archives(tmp_path_factory.mktemp("archives"), [100, 400], lanes=4))
+
+
+def export(archive, out, *options):
+    return run("export", archive[0], "--policy", archive[1], "--format", "csv", "--out", out, *options)
+
+
+def test_a_second_run_reads_only_the_new_entries(archives, tmp_path):
+    first, second = (json.loads(export(each, tmp_path / "tables", "--json").stdout) for each in archives)
+    assert (first["entries_read"], second["entries_read"]) == (first["size"], second["size"] - first["size"])
+    assert export(archives[1], tmp_path / "again").exit_code == 0
+    for name in second["files"]:
+        assert (tmp_path / "tables" / name).read_bytes() == (tmp_path / "again" / name).read_bytes()
+    assert export(archives[0], tmp_path / "tables").exit_code == 2
+
+
+def test_the_commands_of_the_page_work(archives, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    archive, policy = archives[0]
+    shutil.copytree(archive, "archive")
+    shutil.copytree(policy.parent, "border/policy")
+    for _, *words in documented_commands(ROOT / "docs/tables.md"):
+        assert run(*words).exit_code == 0
+    assert (tmp_path / "january/goods.xlsx").exists()
+
+
+def test_csv_needs_no_extra(archives, tmp_path):
+    archive, policy = archives[0]
+    done = run_light("export", archive, "--policy", policy, "--format", "csv", "--out", tmp_path / "tables")
+    assert done.returncode == 0, done.stderr
+
+
+def test_an_archive_that_one_side_has_not_cosigned_gives_no_tables(archives, tmp_path):
+    copy = shutil.copytree(archives[0][0], tmp_path / "archive")
+    lines = (copy / "checkpoint").read_text().splitlines(keepends=True)
+    (copy / "checkpoint").write_text("".join(line for line in lines if "cn-gacc" not in line))
+    assert export((copy, archives[0][1]), tmp_path / "tables").exit_code == 1
+    assert [path.name for path in tmp_path.iterdir()] == ["archive"]
+
+
+@pytest.mark.parametrize(
+    "options", [("--from", "2027-02-01", "--to", "2027-01-01"), ("--envelope-key", "k"), ("--movement", "x")]
+)
+def test_a_wrong_call_writes_nothing(archives, tmp_path, options):
+    assert export(archives[0], tmp_path / "tables", *options).exit_code == 2
+    assert not any(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize("language", ["ru", "kk", "zh"])
+def test_the_audits_page_is_translated_and_links_to_the_tables(archives, tmp_path, language):
+    archive, policy = archives[1]
+    page = tmp_path / "report.html"
+    options = ["--jobs", "1", "--html", page, "--language", language, "--tables", tmp_path / "my tables"]
+    assert run("audit", archive, "--policy", policy, *options).exit_code == 0
+    text = page.read_text()
+    body = fromstring(text[text.index("<body") : text.index("</html>")])
+    assert f'<html lang="{language}">' in text
+    assert not [
+        each.text for tag in ("h1", "h2", "th", "li") for each in body.iter(tag) if re.search("[a-z]", each.text or "")
+    ]
+    links = [each.get("href") for each in body.iter("a")]
+    assert "my%20tables/movements.csv" in links
+    assert all((tmp_path / link.replace("%20", " ")).is_file() for link in links)
+
+
+def test_every_text_of_the_page_has_translations_with_the_same_placeholders():
+    source = (ROOT / "nodes/cli/archives/audit_html.py").read_text()
+    assert {*re.findall(r'say\(\s*"([^"]+)"', source), *INTERVALS} <= set(_audit_words._TEXTS)
+    assert set(_audit_words._CHECKS) == set(AuditCheck)
+    for english, translations in _audit_words._TEXTS.items():
+        assert len({frozenset(re.findall(r"{\w+}", text)) for text in (english, *translations)}) == 1, english
