@@ -107,6 +107,7 @@ def drive(port: int, trucks: int, seconds: int) -> float:
     client.loop_start()
     vehicles = [SyntheticVehicle("ACME", str(number), "road") for number in range(trucks)]
     orders = [make_mrn(number + 1) for number in range(trucks)]
+    began_ms = time.time_ns() // 1_000_000
     began_s, sent, late_s = time.monotonic(), None, 0.0
     for number in range(seconds * trucks):
         due_s = began_s + number / trucks
@@ -114,7 +115,9 @@ def drive(port: int, trucks: int, seconds: int) -> float:
         if late_s < 0:
             time.sleep(-late_s)
         second, which = divmod(number, trucks)
-        state = vehicles[which].state(time.time_ns() // 1_000_000, second * 8.0, 0.0, order=orders[which])
+        # Dated by the schedule: reports that bunch up after a stall would share a time slot, and be thinned out.
+        at_ms = began_ms + number * 1000 // trucks
+        state = vehicles[which].state(at_ms, second * 8.0, 0.0, order=orders[which])
         sent = client.publish(*state, qos=1)
     if sent is not None:
         sent.wait_for_publish(PATIENCE_S)
