@@ -63,7 +63,7 @@ def load_lane_config(path: str | Path) -> LaneConfig:
         data,
         participant,
         key,
-        _rules(table, weighbridge),
+        replace(_rules(table, weighbridge), reads_trailers=any(each.of_trailer for each in readings)),
         readings,
         _barrier(table.table("barrier"), broker),
         None if listen is None else (listen.host, listen.port),
@@ -106,7 +106,9 @@ def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[R
         field = item.text("field") if "field" in item else ""
         country, *more = _countries(item) if "country" in item else ("",)
         silent_s = item.number("silent_s", 1, 86_400) if "silent_s" in item else 0
-        readings[name] = ReaderConfig(name, item.choice("kind", KINDS), field, country, tuple(more), silent_s)
+        of_trailer = "trailer" in item and item.truth("trailer")
+        kind = item.choice("kind", KINDS)
+        readings[name] = ReaderConfig(name, kind, field, country, tuple(more), silent_s, of_trailer)
         if "topic" in item:
             topic = item.text("topic")
             if broker is None or topic in topics or set("+#") & set(topic):

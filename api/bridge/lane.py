@@ -3,6 +3,7 @@
 Guarantees:
 
 - The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
+- It stays shut while a finding blocks the movement, also during a later outage.
 - If the ledger is unreachable, the vehicle's crossing pass decides. The lane logs the vehicles that it let through,
   signs its readings and sends them later. If the ledger then refuses them, an officer is alerted.
 - A vehicle that still waits after `patience_s`, for whatever reason, is on the console with all its readings.
@@ -18,10 +19,11 @@ import asyncio
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final, Protocol
 
+from comity.api.bridge._blocked import BlockedMovements
 from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, LaneAlert, LaneAlerter, with_timeout
 from comity.api.bridge.barrier import Barrier, BarrierFailed
 from comity.api.bridge.offline_passages import ALERT_DURATION_MS, OfflinePassageLog
@@ -31,11 +33,13 @@ from comity.api.bridge.passage import (
     EXPECTING_STATES,
     LaneReadings,
     MovementStatus,
+    further_readings,
     has_passed_lane,
     missing_readings,
     next_event,
     payload,
     reads_seals,
+    repeats_misreading,
     waits_for_truck,
 )
 from comity.api.bridge.pictures import PhotoStore
@@ -68,6 +72,8 @@ SAME_VEHICLE_S: Final = 120.0
 SEALS_SETTLE_S: Final = 3.0
 # Signing, finality and the proof may take this long together, however short `patience_s` is.
 _STALLED_S: Final = 30.0
+_NEWEST_ESCORT: Final = 4
+_WITH_TRAILER: Final = ("load", "offer", "accept")
 _UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
 
 
@@ -83,6 +89,8 @@ class LaneRules:
     unseen_s: float = 600.0
     # True if the vehicle stays on the weighbridge until the barrier opens; False if it drives on to the barrier.
     weighed_until_open: bool = True
+    # Whether a device reads trailers' plates, so that the lane waits for one if the movement has a trailer.
+    reads_trailers: bool = False
 
 
 class Signer(Protocol):
@@ -121,6 +129,9 @@ class Lane:
         self._file = folder / "passage.json"
         self._pictures = PhotoStore(folder / "photos", say, clock_ms)
         self._let_through = OfflinePassageLog(folder / "let-through.jsonl", clock_ms())
+        self._blocked = BlockedMovements(folder / "blocked.json")
+        # The last known version of the contract `escort`, which decides the fields that a reading may have.
+        self._escort_version = 0
         kept = self._load_passage()
         self._presence = VehicleTracker(kept, say, unseen_s=rules.unseen_s, weighed_until_open=rules.weighed_until_open)
         # If the restored vehicle was last seen long ago, that time: it must be seen again after it.
@@ -172,11 +183,17 @@ class Lane:
         """Sign one event from the readings. Raises PayloadError, OSError or KeyUnavailable."""
         if seen.photo_sha256 is not None:
             self._pictures.name(seen.photo_sha256)
-        self._device.sign(f"escort.{event}", mrn, payload(event, seen, self._rules.seal_class))
+        fields = payload(event, seen, self._rules.seal_class) | further_readings(event, seen, self._escort_version)
+        self._device.sign(f"escort.{event}", mrn, fields)
 
-    def weighed(self, mass_g: int) -> None:
-        """Record a stable mass from the weighbridge; 0 means that it is empty. Raises OSError."""
-        if self._presence.weighed(mass_g, self._clock_ms()):
+    def weighed(self, mass_g: int, tare_g: int | None = None) -> None:
+        """Record a stable mass from the weighbridge (0 if empty), and the tare that it includes. Raises OSError."""
+        has_changed = self._presence.weighed(mass_g, self._clock_ms())
+        passage = self._presence.passage
+        is_on_scale = passage is not None and not passage.opened_ms and not passage.went_on
+        if passage is not None and is_on_scale and passage.seen.mass_g == mass_g and passage.seen.tare_g != tare_g:
+            passage.seen, has_changed = replace(passage.seen, tare_g=tare_g), True
+        if has_changed:
             self._save_passage()
             self._changed.set()
 
@@ -319,6 +336,7 @@ class Lane:
                 for refusal in sent.refusals:
                     self._take_refusal(refusal, passage)
                 unsent = sent.last_error
+            await self._learn_version(passage.seen)
             found = await with_timeout(self._movement_status(passage))
             self._last_offline_ms = 0
         except _UNAVAILABLE as error:
@@ -334,6 +352,9 @@ class Lane:
             return None  # the vehicle left during the request
         if found is None:
             return Halt("no_movement", passage.seen.vehicle)
+        self._blocked.record(found.mrn, ", ".join(found.findings))
+        if found.findings:
+            return Halt("finding", ", ".join(found.findings))
         if not has_passed_lane(self._rules.signs, found):
             return self._sign_next(passage, found, unsent)
         try:
@@ -356,6 +377,10 @@ class Lane:
             waits = waits_for_truck(self._rules.signs, standing)
             return Halt("truck_silent" if waits else "other_state", standing.state)
         lacks = missing_readings(event, passage.seen, standing)
+        if self._rules.reads_trailers and standing.trailer and not passage.seen.trailer and event in _WITH_TRAILER:
+            lacks.append(f"trailer {standing.trailer}")
+        if event in _WITH_TRAILER and repeats_misreading(passage.seen, standing):
+            lacks.append("a new reading")
         if lacks:
             return Halt("incomplete", missing=tuple(lacks))
         if event == "accept" and passage.refused in DIFFERENCES:
@@ -371,6 +396,12 @@ class Lane:
         self._accounted_ms = self._clock_ms()
         self._changed.set()  # send it at once
         return None
+
+    async def _learn_version(self, seen: LaneReadings) -> None:
+        """Ask for the contract's version if a newer one would take more of the readings. Raises ClientError."""
+        if further_readings("offer", seen, self._escort_version) != further_readings("offer", seen, _NEWEST_ESCORT):
+            contracts = (await with_timeout(self._link.governance()))["contracts"]
+            self._escort_version = next(each["version"] for each in contracts if each["name"] == "escort")
 
     async def _movement_status(self, passage: Passage) -> MovementStatus | None:
         """Return the status of the vehicle's movement according to the gateway, whether final or not."""
@@ -397,14 +428,18 @@ class Lane:
         return MovementStatus.of_view((await self._link.movement(movement))["record"])
 
     async def _movement_of(self, vehicle: str) -> str:
-        """Return the MRN of the vehicle's newest movement that waits for an event of this lane, or ""."""
+        """Return the MRN of the vehicle's newest movement that waits for this lane, else a held one, or ""."""
         states = {state for event in self._rules.signs for state in EXPECTING_STATES[event]} | {e.DISPUTED}
+        held = ""
         async for found in self._link.find(vehicle, kind="vehicle"):
-            if found["contract"] == "escort" and found["state"] in states:
+            if found["contract"] == "escort" and found["state"] in (*states, e.HELD):
                 record = (await self._link.movement(found["subject"]))["record"]
-                if record["vehicle"] == vehicle:  # the search also finds movements that have changed vehicle
+                if record["vehicle"] != vehicle:  # the search also finds movements that have changed vehicle
+                    continue
+                if found["state"] != e.HELD:
                     return str(record["mrn"])
-        return ""
+                held = held or str(record["mrn"])
+        return held
 
     async def _open(self, passage: Passage) -> Halt | None:
         if self._presence.passage is not passage:
@@ -450,6 +485,8 @@ class Lane:
             return Halt("bad_pass", faults)
         facts = found.facts
         standing = MovementStatus(facts["mrn"], facts["state"], tuple(facts["seals"]), tuple(facts["containers"]))
+        if findings := self._blocked.findings(standing.mrn):
+            return Halt("finding", findings)
         has_passed = passage.movement == standing.mrn and has_passed_lane(self._rules.signs, standing)
         if next_event(self._rules.signs, standing) is None and not has_passed:
             return Halt("other_state", standing.state)

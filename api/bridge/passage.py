@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from comity.contracts.escort import record as e
+from comity.contracts.escort.course import MISREAD
+from comity.contracts.escort.v3.payloads import MAX_TARE_G
 
 INTACT: Final = "intact"
 # The events that a gate may sign, each with the states in which the movement expects it.
@@ -51,15 +53,20 @@ class LaneReadings:
     seals: Mapping[str, str] = field(default_factory=dict)
     mass_g: int | None = None
     photo_sha256: bytes | None = None
+    # The tare that was set on the weighbridge, if `mass_g` includes it.
+    tare_g: int | None = None
+    trailer: str = ""
 
     def there(self) -> list[str]:
         """Describe the readings in words, for an officer."""
         seals = [number if state == INTACT else f"{number} {state}" for number, state in self.seals.items()]
         return [
             *([f"vehicle {self.vehicle}"] if self.vehicle else []),
+            *([f"trailer {self.trailer}"] if self.trailer else []),
             *([f"containers {', '.join(self.containers)}"] if self.containers else []),
             *([f"seals {', '.join(seals)}"] if seals else []),
             *([f"mass {self.mass_g / 1e6:.2f} t"] if self.mass_g is not None else []),
+            *([f"tare {self.tare_g / 1e6:.2f} t"] if self.tare_g is not None else []),
             *(["photo"] if self.photo_sha256 is not None else []),
         ]
 
@@ -75,6 +82,11 @@ class MovementStatus:
     gate_at_border: bool = False
     # The state before the movement became overdue.
     came_from: str = ""
+    # The kinds of the open findings, which block the vehicle until an officer answers them.
+    findings: tuple[str, ...] = ()
+    trailer: str = ""
+    # The latest reading, if an officer has answered that it was misread.
+    misread: LaneReadings | None = None
 
     @classmethod
     def of_view(cls, view: Mapping[str, Any]) -> MovementStatus:
@@ -82,7 +94,28 @@ class MovementStatus:
         seals = tuple(each["id"] for each in view["seals"] if each["state"] == INTACT)
         at_border = view["at_border"]["gate_ms"] is not None
         came_from = view["came_from"] or ""
-        return cls(view["mrn"], view["state"], seals, tuple(view["containers"]), at_border, came_from)
+        # A gateway of an earlier release has no findings, trailers or list of readings.
+        findings = tuple(dict.fromkeys(each["kind"] for each in view.get("finding_details", ()) if each["open"]))
+        course = (findings, view.get("trailer") or "", _misread(view))
+        return cls(view["mrn"], view["state"], seals, tuple(view["containers"]), at_border, came_from, *course)
+
+
+def _misread(view: Mapping[str, Any]) -> LaneReadings | None:
+    rejected = {each["statement"] for each in view.get("finding_details", ()) if each["verdict"] == MISREAD}
+    if not rejected or not view["readings"] or view["readings"][-1]["statement"] not in rejected:
+        return None
+    last = view["readings"][-1]
+    seals = {each["id"]: each["state"] for each in last["seals"] or ()}
+    return LaneReadings(seals=seals, mass_g=last["mass_g"], tare_g=last["tare_g"], trailer=last["trailer"] or "")
+
+
+def repeats_misreading(seen: LaneReadings, standing: MovementStatus) -> bool:
+    """Return whether signing these readings would only reopen a finding that an officer has called a misreading."""
+    wrong = standing.misread
+    if wrong is None:
+        return False
+    is_same_load = (wrong.seals, wrong.mass_g) == (seen.seals, seen.mass_g)
+    return is_same_load and wrong.tare_g in (None, seen.tare_g) and wrong.trailer in ("", seen.trailer)
 
 
 def _waits_for(event: str, standing: MovementStatus) -> bool:
@@ -105,7 +138,9 @@ def waits_for_truck(signs: tuple[str, ...], standing: MovementStatus) -> bool:
 
 
 def has_passed_lane(signs: tuple[str, ...], standing: MovementStatus) -> bool:
-    """Return whether the movement has completed the last event of this lane."""
+    """Return whether the movement has completed the last event of this lane, and nothing blocks it."""
+    if standing.findings or standing.state in (e.HELD, e.DISPUTED):
+        return False
     if signs[-1] == "reach_border":
         return standing.gate_at_border
     return standing.state in _STATES_AFTER[signs[-1]]
@@ -148,3 +183,16 @@ def payload(event: str, seen: LaneReadings, seal_class: str) -> dict[str, Any]:
         case "offer" | "accept" | "accept_with_differences":
             return {"seals": read, **mass, **photo}
     return photo
+
+
+def further_readings(event: str, seen: LaneReadings, escort_version: int) -> dict[str, Any]:
+    """Return the payload fields for tare and trailer, as far as they were read and this version accepts them."""
+    if event not in ("load", "offer", "accept", DIFFERS):
+        return {}
+    fields: dict[str, Any] = {}
+    takes_tare = escort_version >= (3 if event == "load" else 4)
+    if takes_tare and seen.tare_g is not None and 0 < seen.tare_g <= MAX_TARE_G:
+        fields["tare_g"] = seen.tare_g
+    if escort_version >= 4 and seen.trailer not in ("", seen.vehicle):  # a rigid truck has its own plate at the rear
+        fields["trailer"] = seen.trailer
+    return fields

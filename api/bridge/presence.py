@@ -65,6 +65,8 @@ class Passage:
             "opened_ms": self.opened_ms,
             "seen_ms": self.seen_ms,
             "went_on": self.went_on,
+            "tare_g": seen.tare_g,
+            "trailer": seen.trailer,
         }
         return json.dumps(document).encode()
 
@@ -79,6 +81,8 @@ class Passage:
             document["seals"],
             document["mass_g"],
             None if photo is None else bytes.fromhex(photo),
+            document.get("tare_g"),
+            document.get("trailer", ""),
         )
         return cls(
             document["began_ms"],

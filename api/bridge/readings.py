@@ -45,6 +45,8 @@ class ReaderConfig:
     country: str = ""
     more_countries: tuple[str, ...] = ()
     silent_s: float = 0.0
+    # Whether the plates that it reads are those of trailers.
+    of_trailer: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,9 +77,7 @@ def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
                 parse_pass(crossing_pass)
                 return DeviceReading(LaneReadings(), crossing_pass=crossing_pass)
             case "vehicle":
-                return DeviceReading(
-                    LaneReadings(vehicle=_vehicle(value_at(parse_json_object(payload), reading.field), reading))
-                )
+                return DeviceReading(_plate(value_at(parse_json_object(payload), reading.field), reading))
             case "containers":
                 texts = _texts(value_at(parse_json_object(payload), reading.field))
                 found, remark = _identified(parse_container, texts)
@@ -102,7 +102,7 @@ def _of_capture(reading: ReaderConfig, capture: Capture | None) -> DeviceReading
     if capture is None:
         return DeviceReading(LaneReadings())
     parts = Salvage()
-    seen = LaneReadings(vehicle=parts.read(_vehicle, capture.plate, reading) or "")
+    seen = parts.read(_plate, capture.plate, reading) or LaneReadings()
     for photo in capture.photos:
         if (sha256 := parts.read(_photo_sha256, photo)) is not None:
             return DeviceReading(replace(seen, photo_sha256=sha256), photo, remark=parts.remark)
@@ -118,6 +118,8 @@ def merge_readings(before: LaneReadings, more: LaneReadings) -> LaneReadings:
         seals={**before.seals, **more.seals},
         mass_g=before.mass_g if more.mass_g is None else more.mass_g,
         photo_sha256=more.photo_sha256 or before.photo_sha256,
+        tare_g=before.tare_g if more.mass_g is None else more.tare_g,
+        trailer=more.trailer or before.trailer,
     )
 
 
@@ -131,6 +133,11 @@ def value_at(value: Any, field: str) -> Any:
         else:
             raise Unreadable(f"{field}: field is missing")
     return value
+
+
+def _plate(value: Any, reading: ReaderConfig) -> LaneReadings:
+    plate = _vehicle(value, reading)
+    return LaneReadings(trailer=plate) if reading.of_trailer else LaneReadings(vehicle=plate)
 
 
 def _vehicle(value: Any, reading: ReaderConfig) -> str:

@@ -128,9 +128,9 @@ class _Steadiness:
 class Weighbridge:
     """Reads a weighbridge continuously.
 
-    `weighed` is called with each new stable mass, or 0 when the scale is empty; `tare_g` is then the tare that is set
-    on the scale, if it reports one. `say` logs connection changes, `health` records faults for the officers, and
-    `unwatched` is called when the connection is lost.
+    `weighed` is called with each new stable mass, or 0 when the scale is empty; `tare_g` is then the tare that a gross
+    mass includes, if the scale reports one. `say` logs connection changes, `health` records faults for the officers,
+    and `unwatched` is called when the connection is lost.
     """
 
     def __init__(
@@ -206,10 +206,10 @@ class Weighbridge:
             mass_g = self._steadiness.settled_g(mass_g, time.monotonic())
         elif not weighing.stable:
             mass_g = None
-        if mass_g != self._last_g:
-            self._last_g = mass_g
+        tare_g = (weighing.tare_g or None) if self._source.value == "Gross" else None
+        if (mass_g, tare_g) != (self._last_g, self.tare_g):
+            self._last_g, self.tare_g = mass_g, tare_g
             if mass_g is not None:  # after movement, an equal mass may be another vehicle
-                self.tare_g = weighing.tare_g or None
                 self._weighed(mass_g)
 
     def _count_unusable(self, kind: str, what: str, *, quiet: bool = False) -> None:

@@ -152,7 +152,13 @@ async def _run(
         if listener is not None:
             listener.start()
         if config.weighbridge is not None:
-            weighbridge = Weighbridge(config.weighbridge, lane.weighed, output.trouble, lane.unwatched, health)
+            weighbridge = Weighbridge(
+                config.weighbridge,
+                lambda mass_g: lane.weighed(mass_g, weighbridge.tare_g),
+                output.trouble,
+                lane.unwatched,
+                health,
+            )
             background.append(asyncio.create_task(weighbridge.run()))
         try:
             await asyncio.gather(*tasks)

@@ -19,6 +19,7 @@ from comity.api.client.onboard import OnboardDevice
 from comity.api.gateway.access import Viewers, principal_of
 from comity.contracts.escort.record import active_terminal_authorities, movement_authors, movement_members
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.queries.governed_settings import contracts_view
 from comity.contracts.views import movement_view
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement
@@ -99,6 +100,10 @@ class Link:
         await self._answers()
         self._there_to_see()
         return {"record": movement_view(self.ledger.movement(mrn)), "size": self.ledger.height}
+
+    async def governance(self) -> dict[str, Any]:
+        await self._answers()
+        return {"contracts": contracts_view(self.ledger.state.records)}
 
     async def status_proof(self, collection: str, name: str) -> bytes:
         self._there_to_see()
