@@ -178,9 +178,9 @@ class AsyncClient:
         """
         return await self._run(self._driver.status_proof(collection, name))
 
-    async def crossing_pass(self, mrn: str) -> bytes:
-        """Return a movement's crossing pass, which a gate can verify offline."""
-        return await self._run(self._driver.crossing_pass(mrn))
+    async def crossing_pass(self, mrn: str, *, form: int = 1) -> bytes:
+        """Return a movement's crossing pass, which a gate can verify offline. Form 2 also names trusted traders."""
+        return await self._run(self._driver.crossing_pass(mrn, form))
 
     async def declaration(self, ucr: str) -> dict[str, Any]:
         """Return a declaration's current record. `status_proof("declarations", ucr)` proves it."""

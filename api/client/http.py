@@ -246,9 +246,9 @@ class Client:
         """
         return self._run(self._driver.status_proof(collection, name))
 
-    def crossing_pass(self, mrn: str) -> bytes:
-        """Return a movement's crossing pass, which a gate can verify offline."""
-        return self._run(self._driver.crossing_pass(mrn))
+    def crossing_pass(self, mrn: str, *, form: int = 1) -> bytes:
+        """Return a movement's crossing pass, which a gate can verify offline. Form 2 also names trusted traders."""
+        return self._run(self._driver.crossing_pass(mrn, form))
 
     def declaration(self, ucr: str) -> dict[str, Any]:
         """Return a declaration's current record. `status_proof("declarations", ucr)` proves it."""

@@ -200,8 +200,9 @@ class RequestDriver:
         path = f"/v1/movements/{exchange.segment(mrn)}/certificate{query}"
         return self._file(path, mrn, client_answers.check_certificate_subject)
 
-    def crossing_pass(self, mrn: str) -> Conversation[bytes]:
-        return self._file(f"/v1/movements/{exchange.segment(mrn)}/pass", mrn, client_answers.check_pass_subject)
+    def crossing_pass(self, mrn: str, form: int = 1) -> Conversation[bytes]:
+        path = f"/v1/movements/{exchange.segment(mrn)}/pass" + ("" if form == 1 else f"?form={form:d}")
+        return self._file(path, mrn, client_answers.check_pass_subject)
 
     def receipt(self, statement_id: str, authority: str) -> Conversation[bytes]:
         path = exchange.receipt_path(statement_id, authority)

@@ -306,9 +306,9 @@ class Gateway:
             raise Problem("state_not_final", retry_after_ms=STATE_RETRY_AFTER_MS)
         return reply.proof
 
-    async def crossing_pass(self, mrn: str) -> bytes:
+    async def crossing_pass(self, mrn: str, form: int = 1) -> bytes:
         """Return a crossing pass for a movement. The caller must check access first."""
-        reply = await self.pool.crossing_pass(mrn)
+        reply = await self.pool.crossing_pass(mrn, form)
         if not reply.crossing_pass:
             raise self._signing_problem(reply.refused, reply.detail, reply.missing_authorities)
         return reply.crossing_pass

@@ -222,10 +222,12 @@ class StatusProofReply(_message.Message):
     def __init__(self, size: _Optional[int] = ..., proof: _Optional[bytes] = ..., present: _Optional[bool] = ...) -> None: ...
 
 class PassQuery(_message.Message):
-    __slots__ = ("mrn",)
+    __slots__ = ("mrn", "form")
     MRN_FIELD_NUMBER: _ClassVar[int]
+    FORM_FIELD_NUMBER: _ClassVar[int]
     mrn: str
-    def __init__(self, mrn: _Optional[str] = ...) -> None: ...
+    form: int
+    def __init__(self, mrn: _Optional[str] = ..., form: _Optional[int] = ...) -> None: ...
 
 class PassReply(_message.Message):
     __slots__ = ("crossing_pass", "refused", "detail", "missing_authorities")

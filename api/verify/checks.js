@@ -387,7 +387,7 @@ function parsePass(data) {
   if (!(payload instanceof Uint8Array) || !Array.isArray(signed) || signed.length < 1 || signed.length > 16) throw new Malformed("pass must have a payload and 1 to 16 signatures");
   const facts = decode(payload, MAX_BYTES.pass);
   const some = facts instanceof Map && facts.has("dangerous") ? 1 : 0; // optional field
-  if (!(facts instanceof Map) || facts.size !== PASS_FIELDS.length + some || PASS_FIELDS.some((name) => !facts.has(name))) throw new Malformed("facts of a pass have other fields");
+  if (!(facts instanceof Map) || facts.size !== PASS_FIELDS.length + some + facts.has("trusted") || PASS_FIELDS.some((name) => !facts.has(name))) throw new Malformed("facts of a pass have other fields");
   const values = Object.fromEntries(facts);
   for (const name of ["as_of_s", "until_s"]) if (typeof values[name] !== "number") throw new Malformed(`${name} must be a number`);
   if (values.until_s <= values.as_of_s || values.until_s > values.as_of_s + LONGEST_PASS_S) throw new Malformed("pass counts for no time, or for longer than any does");
@@ -395,7 +395,9 @@ function parsePass(data) {
   for (const name of ["containers", "seals"]) if (!Array.isArray(values[name]) || values[name].some((each) => typeof each !== "string")) throw new Malformed(`${name} must be texts`);
   if (!Array.isArray(values.truck_keys) || values.truck_keys.some((each) => !(each instanceof Uint8Array))) throw new Malformed("truck_keys must be thumbprints");
   if (!Array.isArray(values.declarations) || values.declarations.some((each) => !Array.isArray(each) || each.length !== 6)) throw new Malformed("declarations must be arrays of six");
-  const { dangerous } = values;
+  const { dangerous, trusted = [] } = values;
+  const ucrs = values.declarations.map(([ucr]) => ucr);
+  if (!Array.isArray(trusted) || JSON.stringify(trusted.map(String)) !== JSON.stringify(ucrs.filter((ucr) => trusted.includes(ucr)))) throw new Malformed("trusted must name declarations of the pass, in their order");
   const named = (each) => Array.isArray(each) && each.length === 3 && each.every((part) => typeof part === "string" && part.length <= 4) && /^[0-9]{4}$/.test(each[0]);
   if (some && (!Array.isArray(dangerous) || !dangerous.length || dangerous.length > 99 || !dangerous.every(named))) throw new Malformed("dangerous must name UN numbers, classes and packing groups");
   const signatures = signed.map((each) => {
@@ -454,6 +456,7 @@ async function pass(checks, data, context, report) {
   const goods = (facts.dangerous ?? []).map(([number, ...more]) => `UN ${number}${more.some(Boolean) ? ` (${more.filter(Boolean).join(", ")})` : ""}`);
   const seen = { vehicle: facts.vehicle, containers: some(facts.containers), seals: some(facts.seals) };
   report.summary = goods.length ? said("says.dangerous", { goods, ...seen }) : said("says.compare", seen);
+  if (facts.declarations.length && facts.trusted?.length === facts.declarations.length) report.summary = said("says.trusted", { says: report.summary });
 }
 
 // For a pass, the command line prints the ledger's raw state names.

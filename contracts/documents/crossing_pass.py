@@ -94,6 +94,9 @@ _NAMES = (
     "vehicle",
 )
 _DANGEROUS = "dangerous"
+# Only in form 2, which must be asked for: released gates refuse a pass with a key that they do not know.
+_TRUSTED = "trusted"
+NEWEST_FORM = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,6 +146,17 @@ class PassFacts:
     declarations: tuple[PassDeclaration, ...]
     # UN number, class and packing group of the dangerous goods, each once. Omitted from the encoding if empty.
     dangerous: tuple[tuple[str, str, str], ...] = ()
+    # The UCRs whose declarant is a trusted trader that both sides recognise. None in form 1, which does not say.
+    trusted: tuple[str, ...] | None = None
+
+    @property
+    def form(self) -> int:
+        return 1 if self.trusted is None else 2
+
+    @property
+    def is_trusted(self) -> bool:
+        """Whether the pass says that all its goods are those of trusted traders."""
+        return bool(self.trusted) and self.trusted == tuple(each.ucr for each in self.declarations)
 
     def encode(self) -> bytes:
         """Return the payload of a pass."""
@@ -153,6 +167,8 @@ class PassFacts:
         ]
         if self.dangerous:
             values[_DANGEROUS] = [list(each) for each in self.dangerous]
+        if self.trusted is not None:
+            values[_TRUSTED] = self.trusted
         return cbor.encode({name: list(v) if type(v) is tuple else v for name, v in values.items()})
 
 
@@ -253,8 +269,8 @@ def _parse_signer(value: cbor.Value) -> tuple[bytes, bytes]:
 def parse_facts(payload: bytes) -> PassFacts:
     """Parse the payload of a pass. Raises Malformed unless it is canonical."""
     values = cbor.decode(payload, max_bytes=MAX_PASS_BYTES)
-    if type(values) is not dict or values.keys() - {_DANGEROUS} != set(_NAMES):
-        raise _bad(f"facts of a pass must be a map of exactly {', '.join(_NAMES)}, and {_DANGEROUS} if there is any")
+    if type(values) is not dict or values.keys() - {_DANGEROUS, _TRUSTED} != set(_NAMES):
+        raise _bad(f"facts of a pass must be a map of {', '.join(_NAMES)}, and optionally {_DANGEROUS}, {_TRUSTED}")
     as_of_s = _number(values, "as_of_s", MAX_TIME_S)
     until_s = _number(values, "until_s", MAX_TIME_S)
     if not as_of_s < until_s <= as_of_s + 60 * MAX_PASS_MINUTES:
@@ -262,6 +278,10 @@ def parse_facts(payload: bytes) -> PassFacts:
     origin = _text(values, "origin")
     if not is_key_name(origin):
         raise _bad(f"origin must be usable as a key name: got {origin[:80]!r}")
+    declarations = tuple(_declaration(each) for each in _array(values, "declarations", MAX_DECLARATIONS))
+    trusted = _identifiers(parse_ucr, values, _TRUSTED, MAX_DECLARATIONS) if _TRUSTED in values else None
+    if trusted and trusted != tuple(each.ucr for each in declarations if each.ucr in trusted):
+        raise _bad(f"{_TRUSTED} must name declarations of the pass, in their order")
     return PassFacts(
         origin=origin,
         size=_number(values, "size", MAX_TREE_SIZE),
@@ -280,7 +300,8 @@ def parse_facts(payload: bytes) -> PassFacts:
         vehicle=_identifier(parse_vehicle, values, "vehicle"),
         containers=_identifiers(parse_container, values, "containers", MAX_CONTAINERS),
         seals=_identifiers(parse_seal, values, "seals", MAX_SEALS),
-        declarations=tuple(_declaration(each) for each in _array(values, "declarations", MAX_DECLARATIONS)),
+        declarations=declarations,
+        trusted=trusted,
         dangerous=_dangers(values) if _DANGEROUS in values else (),
     )
 

@@ -10,17 +10,20 @@ from collections.abc import Callable
 
 from comity.contracts.declaration.record import RECOGNISED, declaration_key, decode_declaration
 from comity.contracts.documents.crossing_pass import MAX_DANGERS, MAX_TRUCK_KEYS, PassDeclaration, PassFacts
-from comity.contracts.escort.record import decode_movement, movement_key
+from comity.contracts.escort.record import Plan, decode_movement, movement_key
 from comity.contracts.kernel.parameters import parameter_value
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.trusted import trusted_status
+from comity.contracts.queries.work import TrackedState
 from comity.contracts.registry.record import decode_participant, participant_key
 
 
 def pass_facts(
-    get: Callable[[str], bytes | None], mrn: str, *, origin: str, size: int, root: bytes, as_of_s: int
+    get: Callable[[str], bytes | None], mrn: str, *, origin: str, size: int, root: bytes, as_of_s: int, form: int = 1
 ) -> PassFacts | None:
     """Return the pass facts of a movement, or None if there is no such movement.
 
-    `get` reads the state as of the checkpoint of this size and root.
+    `get` reads the state as of the checkpoint of this size and root. Form 2 adds the trusted-trader status.
     """
     raw = get(movement_key(mrn))
     if raw is None:
@@ -47,6 +50,7 @@ def pass_facts(
         seals=movement.seals_in_force(),
         declarations=tuple(_passed(get, ucr, version) for ucr, version in plan.declarations),
         dangerous=_dangerous(get, plan.declarations),
+        trusted=_trusted(get, plan, as_of_s * 1000) if form >= 2 else None,
     )
 
 
@@ -82,3 +86,15 @@ def _passed(get: Callable[[str], bytes | None], ucr: str, planned: int) -> PassD
         # Corrected since planning: the movement continues under the planned version, which the recognition covers.
         return PassDeclaration(ucr, planned, planned, record.status, RECOGNISED, planned)
     return PassDeclaration(ucr, planned, record.version, record.status, recognition.state, recognition.version)
+
+
+def _trusted(get: Callable[[str], bytes | None], plan: Plan, time_ms: int) -> tuple[str, ...]:
+    """Return the UCRs whose declarant is a trusted trader between the two sides."""
+    working = WorkingSet(TrackedState(get))
+    found = []
+    for ucr, _ in plan.declarations:
+        raw = get(declaration_key(ucr))
+        declarant = "" if raw is None else decode_declaration(raw).declarant
+        if trusted_status(working, declarant, (plan.departure, plan.destination), time_ms):
+            found.append(ucr)
+    return tuple(found)

@@ -528,6 +528,7 @@ def pass_view(crossing: CrossingPass) -> dict[str, Any]:
             }
             for each in facts.declarations
         ],
+        **({} if facts.trusted is None else {"trusted": list(facts.trusted)}),
         "signers": [kid.hex() for kid, _ in crossing.signatures],
         "may_pass": not crossing_pass.objections(facts),
     }
@@ -538,7 +539,8 @@ def _pass_summary(crossing: CrossingPass) -> str:
     seals = ", ".join(facts.seals) or "none"
     containers = ", ".join(facts.containers) or "none"
     compared = f"compare: vehicle {facts.vehicle}; containers {containers}; seals {seals}"
-    return f"DANGEROUS GOODS: {dangers_text(facts)}; {compared}" if facts.dangerous else compared
+    said = f"DANGEROUS GOODS: {dangers_text(facts)}; {compared}" if facts.dangerous else compared
+    return f"{said}; TRUSTED TRADER" if facts.is_trusted else said
 
 
 def dangers_text(facts: PassFacts) -> str:

@@ -95,7 +95,8 @@ def phase_of(state: str) -> str:
 
 def rows_of(record: Any, declarant_of: DeclarantOf, working: WorkingSet | None = None) -> tuple[Row, ...]:
     """Return a record's list rows in no particular order. `working` has the other records that listings may read."""
-    contract = contract_of_type(type(record))
+    record_type: type = type(record)
+    contract = contract_of_type(record_type)
     if contract is None:
         return ()
     if isinstance(record, Movement):
@@ -214,5 +215,6 @@ def row_inputs(record: Any) -> Any:
 
     A movement changes with every position report, but its rows rarely do.
     """
-    getter = _inputs_getter(type(record))
+    record_type: type = type(record)
+    getter = _inputs_getter(record_type)
     return None if getter is None else getter(record)

@@ -208,12 +208,12 @@ class AttestationService:
 
     # --- passes ------------------------------------------------------------------------------------------------------
 
-    async def crossing_pass(self, mrn: str) -> CrossingPass:
+    async def crossing_pass(self, mrn: str, form: int = 1) -> CrossingPass:
         """Return a crossing pass for a movement, signed by enough validators. Raises AttestationRefused,
         NotEnoughSigners, FinalStateUnavailable.
         """
         for round_ in range(ROUNDS_MAX):
-            facts = await self._facts(mrn)
+            facts = await self._facts(mrn, form)
             query = peer_pb2.AttestationQuery(pass_facts=facts.encode())
             voters = self._context.voters()
             try:
@@ -221,6 +221,8 @@ class AttestationService:
                     query, partial(self._sign_pass, facts), partial(_check_pass, facts.encode()), {}
                 )
             except AttestationRefused as error:
+                if error.code == "bad_pass" and form > 1:  # the peers run a release that knows only form 1
+                    return await self.crossing_pass(mrn)
                 # The peers' state or ours has advanced: retry with the current facts.
                 if error.code not in ("other_facts", "not_final") or round_ == ROUNDS_MAX - 1:
                     raise
@@ -231,7 +233,7 @@ class AttestationService:
             )
         raise AttestationRefused("other_facts", "the movement changes faster than a pass can be signed")
 
-    async def _facts(self, mrn: str) -> PassFacts:
+    async def _facts(self, mrn: str, form: int) -> PassFacts:
         final = await self._final_state.latest()
         facts = pass_facts(
             final.state.get,
@@ -240,6 +242,7 @@ class AttestationService:
             size=final.size,
             root=final.root,
             as_of_s=self._clock.now_ms() // 1000,
+            form=form,
         )
         if facts is None:
             raise AttestationRefused("not_found", f"there is no movement {mrn}")
@@ -286,7 +289,13 @@ class AttestationService:
         if facts.origin != self._origin or self._chain.root_at(facts.size) != facts.root:
             raise AttestationRefused("other_root", f"our tree of {facts.size} entries has another root")
         ours = pass_facts(
-            final.state.get, facts.mrn, origin=facts.origin, size=facts.size, root=facts.root, as_of_s=facts.as_of_s
+            final.state.get,
+            facts.mrn,
+            origin=facts.origin,
+            size=facts.size,
+            root=facts.root,
+            as_of_s=facts.as_of_s,
+            form=facts.form,
         )
         if ours != facts:
             raise AttestationRefused(

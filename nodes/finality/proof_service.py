@@ -116,10 +116,10 @@ class ProofService:
         proof = final.prove(key)
         return validator_pb2.StatusProofReply(size=final.size, proof=proof.encode(), present=proof.value is not None)
 
-    async def crossing_pass(self, mrn: str) -> validator_pb2.PassReply:
+    async def crossing_pass(self, mrn: str, form: int = 1) -> validator_pb2.PassReply:
         """Return a crossing pass for a movement, or the reason why none can be issued."""
         try:
-            crossing = await self._attesting.crossing_pass(mrn)
+            crossing = await self._attesting.crossing_pass(mrn, form)
         except NotEnoughSigners as error:
             return validator_pb2.PassReply(detail=str(error), missing_authorities=error.missing)
         except FinalStateUnavailable as error:

@@ -253,7 +253,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
     async def GetPass(self, request: validator_pb2.PassQuery, context: Any) -> validator_pb2.PassReply:
         await self._admit(context)
         await refuse_unless_mrn(request.mrn, context)
-        return await self._proving.crossing_pass(request.mrn)
+        return await self._proving.crossing_pass(request.mrn, request.form or 1)
 
     async def GetFurther(self, request: validator_pb2.FurtherQuery, context: Any) -> validator_pb2.FurtherReply:
         await self._admit(context)

@@ -22,6 +22,7 @@ from comity.api.gateway.routes.subjects import (
     check_sees_movement,
     check_sees_participant,
 )
+from comity.contracts.documents.crossing_pass import NEWEST_FORM
 
 PASS_TYPE = "application/vnd.comity.pass+cose"
 
@@ -164,6 +165,15 @@ async def get_pass(
     mrn: MrnInPath,
     gateway: GatewayDep,
     caller: CallerDep,
+    form: Annotated[
+        int,
+        Query(
+            ge=1,
+            le=NEWEST_FORM,
+            description="The newest form that the gate can read. Form 2 names the goods of trusted traders; gates of "
+            "release 0.2 and earlier refuse it. You get form 1 while a signing validator runs such a release.",
+        ),
+    ] = 1,
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
-    return Response(await gateway.crossing_pass(mrn), media_type=PASS_TYPE, headers=NO_STORE)
+    return Response(await gateway.crossing_pass(mrn, form), media_type=PASS_TYPE, headers=NO_STORE)

@@ -333,9 +333,9 @@ class ValidatorPool:
             "GetStatusProof", wire.StatusProofQuery(key=key), wire.StatusProofReply, _age_of_status
         )
 
-    async def crossing_pass(self, mrn: str) -> wire.PassReply:
+    async def crossing_pass(self, mrn: str, form: int = 1) -> wire.PassReply:
         """Return a crossing pass, from a state at least as new as the last known final checkpoint."""
-        return await self._query("GetPass", wire.PassQuery(mrn=mrn), wire.PassReply, _age_of_pass)
+        return await self._query("GetPass", wire.PassQuery(mrn=mrn, form=form), wire.PassReply, _age_of_pass)
 
     async def records_reply(self, keys: Iterable[str], *, linearizable: bool = False) -> wire.RecordsReply:
         query = wire.RecordsQuery(keys=list(keys), linearizable=linearizable)

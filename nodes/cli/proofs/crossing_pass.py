@@ -62,8 +62,21 @@ def crossing_pass() -> None:
 @click.option(
     "--qr", type=click.Path(path_type=Path, dir_okay=False), help="File to write its QR code to: .svg or .png."
 )
+@click.option(
+    "--form",
+    type=click.IntRange(1, 2),
+    default=1,
+    show_default=True,
+    help="2 also names the goods of trusted traders. Gates of release 0.2 and earlier read only form 1.",
+)
 def fetch(
-    mrn: str, gateway: str, key: KeyLocation | None, participant_id: str | None, out: Path, qr: Path | None
+    mrn: str,
+    gateway: str,
+    key: KeyLocation | None,
+    participant_id: str | None,
+    out: Path,
+    qr: Path | None,
+    form: int = 1,
 ) -> None:
     """Fetch a pass, in which both authorities confirm for a few minutes that the movement may continue.
 
@@ -78,7 +91,7 @@ def fetch(
     if qr is not None:
         _check_qr_output(qr)
     with open_client(gateway, participant_id, key) as client:
-        data = client.crossing_pass(movement)
+        data = client.crossing_pass(movement, form=form)
     write_new(out, data, PRIVATE_FILE_MODE)
     click.echo(f"{out}: {len(data)} bytes; verify with: {command('pass', 'verify', out, '--policy', 'POLICY')}")
     if qr is not None:
@@ -125,6 +138,7 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
         for each in view["declarations"]:
             click.echo(
                 f"  declaration {each['ucr']} version {each['version']}: {each['status']}, {each['recognition']}"
+                + (", of a trusted trader" if each["ucr"] in view.get("trusted", ()) else "")
             )
         click.echo(f"  as of {time_text(view['as_of_s'])}, valid until {time_text(view['until_s'])}")
     if qr is not None:
