@@ -1,8 +1,8 @@
 """Collects the ledger entries about one subject, with their block times, for exporting documents.
 
 The entries come from a gateway, or offline from an archive. For an archive, this module verifies that the checkpoint is
-final under the policy and that the entries match it. It does not check statement signatures or execution; `comity
-audit` does.
+final under the policy and that the entries match it. It does not check statement signatures; `comity audit` does.
+The archive is executed only if a movement's course is needed.
 """
 
 from __future__ import annotations
@@ -11,6 +11,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+from comity.contracts.escort.course import Course
+from comity.contracts.escort.record import decode_movement, movement_key
+from comity.contracts.queries._courses import introduces_courses
+from comity.contracts.state_from_archive import ArchivedState
+from comity.ledger.archive.entries import read_entries
 from comity.ledger.archive.export import CHECKPOINT
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.merkle import TILE_WIDTH, Frontier, leaf_hash
@@ -50,6 +55,7 @@ class History:
     time_ms: int
     authorities: tuple[Authority, ...]
     entries: tuple[RecordedStatement, ...]
+    course: Course | None = None  # of a movement, from `escort` 4: what its statements did
 
     def authority_of(self, participant_id: str) -> str:
         """Return the authority that owns a participant's namespace (its name or country), or "" if none does."""
@@ -78,19 +84,21 @@ def read_archive(
     time_ms = 0
     waiting: list[tuple[int, Statement]] = []
     found: list[RecordedStatement] = []
+    has_courses = False
     for number in range(-(-checkpoint.size // TILE_WIDTH)):
         width = tile_width(ENTRIES, number, checkpoint.size)
         for raw in decode_entry_bundle(_read(directory / entries_path(number, width)), width):
             index = tree.size
             tree.append(leaf_hash(raw))
             entry = parse_entry(raw)
+            has_courses |= introduces_courses(entry)
             if isinstance(entry, Genesis):
                 genesis = entry
             elif isinstance(entry, BlockRecord):
                 time_ms = entry.time_ms
                 found += [RecordedStatement(at, entry.time_ms, statement) for at, statement in waiting]
                 waiting.clear()
-            elif entry.sub == subject:
+            elif entry.sub == subject or _rules_on(entry, subject):
                 waiting.append((index, entry))
         if len(found) + len(waiting) > MAX_HISTORY_ENTRIES:
             raise Malformed("too_many", f"expected at most {MAX_HISTORY_ENTRIES} entries about {subject}")
@@ -98,7 +106,23 @@ def read_archive(
             progress(tree.size, checkpoint.size)
     if tree.root() != checkpoint.root or genesis is None:
         raise Untrue("archive_differs", f"the entries of {directory} are not those of its checkpoint")
-    return History(checkpoint.origin, checkpoint.size, time_ms, authorities_of(genesis), tuple(found))
+    course = None
+    if has_courses and any(each.statement.kind == "escort.plan" for each in found):
+        with ArchivedState() as state:
+            state.read(read_entries(directory, checkpoint), checkpoint.size)
+            course = decode_movement(state.get(movement_key(subject)) or b"").course
+    signed = ruling_statements(course)
+    entries = tuple(each for each in found if each.statement.sub == subject or each.statement.id in signed)
+    return History(checkpoint.origin, checkpoint.size, time_ms, authorities_of(genesis), entries, course)
+
+
+def _rules_on(statement: Statement, mrn: str) -> bool:
+    return statement.kind == "escort.rule" and mrn.encode() in statement.raw
+
+
+def ruling_statements(course: Course | None) -> list[bytes]:
+    """Return the ids of the statements of a movement's joint rulings. One on a list has another subject."""
+    return [signature[2] for ruling in (course.rulings if course else ()) for signature in ruling.signatures]
 
 
 def _read(path: Path) -> bytes:

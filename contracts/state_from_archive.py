@@ -33,6 +33,7 @@ class ArchivedState:
         self._replay = ContractReplay()
         self._observe = observe
         self.last_time_ms = 0  # of the last block, or of the genesis
+        self.height = 0
         self.size = 0  # number of entries in the executed blocks
 
     def __enter__(self) -> ArchivedState:
@@ -74,6 +75,7 @@ class ArchivedState:
         if self._state.root != record.state_root:
             cause = next((name for code, name in outcomes if code), "a state root that differs from its block record")
             raise Untrue("not_executed", f"block {record.height}: re-execution gives {cause}")
+        self.last_time_ms, self.height = record.time_ms, record.height
         if self._observe is not None:
             for at, statement in enumerate(statements, index - len(statements)):
                 self._observe(at, statement)
@@ -81,6 +83,10 @@ class ArchivedState:
     def get(self, key: str) -> bytes | None:
         """Return the encoded record at `key`, or None."""
         return self._state.get(key)
+
+    def prove(self, key: str) -> tuple[str, bytes | None, bytes]:
+        """Return a key with its value, or None, and the encoded state proof of that."""
+        return key, self._state.get(key), self._state.prove(key).encode()
 
     def records(self, contract: str) -> Iterator[Any]:
         """Yield every record of a contract."""

@@ -1,20 +1,27 @@
 """Builds crossing certificates, either offline from an archive or from entries that a gateway has fetched.
 
 Guarantees: everybody gets the same certificate for the same checkpoint, except that one built from an archive lacks the
-movement's record and state proof. All entries of an archive are checked against the checkpoint's root, so no entry
-about the movement is missed. Each certificate is verified before it is handed out.
+record of a movement before `escort` 4. For later ones the archive is executed, because the history is in the record.
+All entries of an archive are checked against the checkpoint's root, so no entry about the movement is missed.
+Each certificate is verified before it is handed out.
 
 `api.gateway.routes.certificates` decides who may have a certificate.
 """
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 
-from comity.contracts.documents.certificate import Abridgement, make_certificate
+from comity.contracts.declaration.record import declaration_key
+from comity.contracts.documents._course_history import document_row_keys, documents_of
+from comity.contracts.documents.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
 from comity.contracts.documents.certificate_check import check_certificate
-from comity.contracts.documents.certificate_selection import Selected, StatementSelector
+from comity.contracts.documents.certificate_selection import CourseSelector, Selected, StatementSelector
+from comity.contracts.escort.record import Movement, decode_movement, movement_key
+from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.queries._courses import may_introduce_courses
+from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.archive.export import CHECKPOINT, MAX_BUNDLE_BYTES
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash
@@ -28,6 +35,8 @@ from comity.ledger.tlog.tiles import ENTRIES, decode_entry_bundle, entries_path,
 
 PLAN = "escort.plan"
 _STATEMENT_START = 0xD2
+# The room in a certificate for the records of declarations and documents. Further ones are left out.
+_STATES_BYTES = 1024 * 1024
 Progress = Callable[[int, int], None]
 
 
@@ -42,6 +51,25 @@ def declarations_of(statements: Iterable[Statement], mrn: str) -> tuple[str, ...
         if statement.kind == PLAN and statement.sub == mrn and isinstance(named, list):
             return tuple(ucr for ucr in named if isinstance(ucr, str))
     raise NoSuchMovement(f"nothing on the ledger plans movement {mrn}")
+
+
+def related_keys(movement: Movement, rows: Mapping[str, bytes | None]) -> list[str]:
+    """Return the state keys of a movement's declarations, lists of documents, and documents. `rows` has those lists."""
+    mrn = movement.plan.mrn
+    keys = [*document_row_keys(mrn), *map(declaration_key, movement.came_with())]
+    keys += [OfficialDocument.key(use.document) for use in documents_of(mrn, rows)]
+    return list(dict.fromkeys(keys))[:MAX_CERTIFICATE_STATES]
+
+
+def states_that_fit(states: Iterable[ProvenState]) -> tuple[ProvenState, ...]:
+    """Return as many of the states as a certificate has room for, preferring the first, sorted by key."""
+    kept, room_bytes = [], _STATES_BYTES
+    for state in states:
+        size_bytes = len(state[1] or b"") + len(state[2])
+        if size_bytes <= room_bytes:
+            kept.append(state)
+            room_bytes -= size_bytes
+    return tuple(sorted(kept))
 
 
 # --- from an archive -------------------------------------------------------------------------------------------------
@@ -61,8 +89,10 @@ def certificate_of_archive(
     tree = Frontier()
     genesis = b""
     plans: list[Statement] = []
+    has_courses, last = False, b""
     for raw in _archive_entries(directory, size, lambda done: progress and progress(done, 2 * size)):
-        genesis = genesis or raw
+        genesis, last = genesis or raw, raw
+        has_courses = has_courses or may_introduce_courses(tree.size, raw)
         statement = None if plans else _statement_naming(raw, (mrn.encode(),))
         if statement is not None and (statement.kind, statement.sub) == (PLAN, mrn):
             plans.append(statement)
@@ -71,19 +101,39 @@ def certificate_of_archive(
         raise Untrue("archive_differs", f"the entries of {directory} are not those of its checkpoint")
     planned = declarations_of(plans, mrn)
     ucrs = planned if declarations else ()
-    selector = StatementSelector(mrn, ucrs, Genesis.decode(genesis), size)
+    record, states = _execute(directory, size, mrn, declarations) if has_courses else (None, None)
+    if record is None or states is None:
+        selector, subjects = StatementSelector(mrn, ucrs, Genesis.decode(genesis), size), (mrn, *ucrs)
+    else:
+        selector = CourseSelector(decode_movement(record[0]), states, Genesis.decode(genesis), size)
+        subjects = selector.subjects
     reading = _archive_entries(directory, size, lambda done: progress and progress(size + done, 2 * size))
-    _feed(selector, reading, tuple(subject.encode() for subject in (mrn, *ucrs)))
+    _feed(selector, reading, tuple(subject.encode() for subject in subjects))
     selection = selector.select()
     entries = {0: genesis, **{each.index: each.statement.raw for each in selection.statements}}
     entries |= dict(each.block for each in selection.statements if each.block is not None)
+    if record is not None:
+        entries[size - 1] = last
 
     def read_tile(level: int, index: int, width: int) -> bytes:
         return _read(directory / tile_path(level, index, tile_width(level, index, size)), TILE_WIDTH * HASH_BYTES)
 
     return require_valid_certificate(
-        policy, make_certificate(mrn, note, size, entries, read_tile, None, selection.abridgement)
+        policy, make_certificate(mrn, note, size, entries, read_tile, record, selection.abridgement, states)
     )
+
+
+def _execute(
+    directory: Path, size: int, mrn: str, related: bool
+) -> tuple[tuple[bytes, bytes], tuple[ProvenState, ...]] | tuple[None, None]:
+    """Execute an archive. Return the movement's proven record and the related states, unless it has no course."""
+    with ArchivedState() as state:
+        state.read(_archive_entries(directory, size, lambda _: None), size)
+        _, raw, proof = state.prove(movement_key(mrn))
+        if raw is None or (movement := decode_movement(raw)).course is None:
+            return None, None
+        keys = related_keys(movement, {key: state.get(key) for key in document_row_keys(mrn)}) if related else []
+        return (raw, proof), states_that_fit(map(state.prove, keys))
 
 
 def _archive_entries(directory: Path, size: int, done: Callable[[int], object]) -> Iterator[bytes]:
@@ -140,6 +190,7 @@ async def certificate_of_entries(
     tile: Tile,
     record: tuple[bytes, bytes] | None = None,
     abridgement: Abridgement | None = None,
+    states: tuple[ProvenState, ...] | None = None,
 ) -> bytes:
     """Build a certificate from collected entries, fetching the tiles that their inclusion proof needs."""
     tiles: dict[tuple[int, int, int], bytes] = {}
@@ -150,5 +201,5 @@ async def certificate_of_entries(
             raise Malformed("bad_tile", f"{path} is not there")
         tiles[level, index, width] = data
     return make_certificate(
-        mrn, note, size, entries, lambda level, index, width: tiles[level, index, width], record, abridgement
+        mrn, note, size, entries, lambda level, index, width: tiles[level, index, width], record, abridgement, states
     )

@@ -6,6 +6,7 @@ The texts come from the verification page (`api/verify/words.js`). The English o
 from __future__ import annotations
 
 from comity.api.certificates.translations import translate, utc, word
+from comity.contracts.documents._course_history import CourseHistory
 from comity.contracts.documents.certificate_check import CertificateReport
 from comity.ledger.errors import Misuse
 from comity.ledger.time_format import time_text
@@ -87,8 +88,11 @@ def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
     lines = omissions(report, language)
     lines += [translate(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
     if report.record is None:
-        lines.append(translate(language, "check.not.last"))
-    lines.append(translate(language, "check.not.record"))
+        lines += [translate(language, "check.not.last"), translate(language, "check.not.version")]
+    if not isinstance(report.story, CourseHistory):
+        lines.append(translate(language, "check.not.record"))
+    elif report.story.documents is None:
+        lines.append(translate(language, "check.not.documents"))
     if without:
         lines.append(translate(language, "check.not.declarations", names=", ".join(without)))
     if report.quorum is not None and report.quorum.may_be_backdated:

@@ -35,9 +35,9 @@ class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
         super().__init__()
         self._languages = languages
         passages = story.custody
-        begins = passages[0].since.block_time_ms
+        begins = passages[0].since.time_ms
         self._ends = max(story.told[-1].block_time_ms, begins + 1)
-        self._starts = [begins, *(each.since.block_time_ms for each in passages[1:])]
+        self._starts = [begins, *(each.since.time_ms for each in passages[1:])]
         pairs = zip(self._starts, [*self._starts[1:], self._ends], strict=True)
         self._spans = [max(1, stop - start) for start, stop in pairs]
         least = min(self.LEAST, WIDTH / len(passages))

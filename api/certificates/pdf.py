@@ -24,7 +24,6 @@ from reportlab.lib.pagesizes import A4
 from reportlab.lib.units import mm
 from reportlab.platypus import (
     BaseDocTemplate,
-    CondPageBreak,
     Flowable,
     Frame,
     KeepTogether,
@@ -34,6 +33,15 @@ from reportlab.platypus import (
     Table,
 )
 
+from comity.api.certificates._course_sections import course_sections, is_delayed
+from comity.api.certificates._tables import (
+    _BREAK_BEFORE_HEADING,
+    _CELL_PADDING,
+    _NO_PADDING,
+    _pairs,
+    _title,
+    _UnsplitRowTable,
+)
 from comity.api.certificates.check_summary import check_findings, not_checked, signers
 from comity.api.certificates.graphics import (
     AUTHORITY_COLORS,
@@ -80,6 +88,7 @@ from comity.api.certificates.typography import (
 from comity.api.certificates.typography import BOLD as BOLD  # released here
 from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
+from comity.contracts.documents._course_history import CourseHistory
 from comity.contracts.documents.certificate import Certificate
 from comity.contracts.documents.certificate_check import CertificateReport, check_certificate
 from comity.contracts.documents.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
@@ -99,17 +108,11 @@ COMMITTED = translate("en", "paper.committed")
 # Key prefixes of the document's own texts, whose characters the Chinese font subset must include.
 _OWN_WORDS = (
     *("paper.", "event.", "incident", "field.", "value.", "unit.", "role.", "receiver", "seal", "post."),
-    *("movement", "declaration", "recognition.state.", "check."),
+    *("movement", "declaration", "recognition.state.", "check.", "course.", "finding.", "verdict.", "reason."),
 )
 
 
-class _UnsplitRowTable(Table):  # type: ignore[misc]
-    """A table that splits a row across pages only if the row is taller than a page."""
-
-    def split(self, width: float, height: float) -> list[Flowable]:
-        self.splitInRow = max(self._rowHeights) > HEIGHT
-        parts: list[Flowable] = super().split(width, height)
-        return parts
+_SHOWN_FIELDS = {"consignor", "consignee"}
 
 
 def qr_code_text(certificate: Certificate, raw: bytes, report: CertificateReport) -> str:
@@ -142,6 +145,8 @@ def certificate_pdf(
     shown = _disclosed(report.certificate, disclosures)
     told = [statement.payload for _, statement in report.certificate.statements]
     opened = [opening.value for openings in shown.values() for opening in openings]
+    if isinstance(report.story, CourseHistory):
+        opened += [course_sections(report.story, each) for each in languages]
     out = BytesIO()
     places = [LANGUAGES.index(each) for each in languages]
     own = [said[place] for key, said in WORDS.items() if key.startswith(_OWN_WORDS) for place in places]
@@ -244,7 +249,7 @@ class _Document:
         )
         frame = Frame(MARGIN, FOOT, WIDTH, HEIGHT, 0, 0, 0, 0)
         document.addPageTemplates([PageTemplate("page", [frame], onPage=self._foot)])
-        parts: list[Flowable] = [*self._head(), *self._custody()]
+        parts: list[Flowable] = [*self._head(), *self._custody(), *self._course()]
         parts += [*self._declarations(), *self._timeline(), *self._seals(), *self._incidents(), *self._checked()]
         document.build(parts)
 
@@ -304,6 +309,8 @@ class _Document:
         return [*notice, Spacer(0, GAP)]
 
     def _state_color(self) -> Color:
+        if isinstance(self._story, CourseHistory) and self._story.course.breaches:
+            return BAD
         return GOOD if self._story.discharged is not None else INK
 
     def _summary(self) -> Table:
@@ -322,7 +329,7 @@ class _Document:
             ),
         ]
         if story.discharged is not None:
-            rows.append((t("movement.state.discharged"), f"{utc(story.discharged.block_time_ms)} UTC", "", ""))
+            rows.append((t("movement.state.discharged"), f"{utc(story.discharged.time_ms)} UTC", "", ""))
         cells = [
             [
                 make_paragraph(a, 7.5, color=FAINT),
@@ -358,6 +365,18 @@ class _Document:
             + translate(language, "paper.since", index=each.since.index, event=event_title(each.since, language))
             for each in self._story.custody
         )
+
+    def _course(self) -> list[Flowable]:
+        if not isinstance(self._story, CourseHistory):
+            return []
+        parts: list[Flowable] = []
+        for sections in zip(*(course_sections(self._story, each) for each in self._languages), strict=True):
+            titles, tables = zip(*sections, strict=True)
+            rows = [
+                (row[0][0], " / ".join(dict.fromkeys(text for _, text in row))) for row in zip(*tables, strict=True)
+            ]
+            parts += [_BREAK_BEFORE_HEADING, _title(" / ".join(titles)), _pairs(rows, 36 * mm), Spacer(0, GAP)]
+        return parts
 
     def _declarations(self) -> list[Flowable]:
         parts: list[Flowable] = []
@@ -419,7 +438,7 @@ class _Document:
         if parted is not None:
             label = (
                 t("field.taken_off")
-                if parted.event == "resume"
+                if parted.event != "unload"
                 else self._in_all_languages(partial(event_title, parted))
             )
             rows.insert(3, (label, f"{utc(parted.block_time_ms)} UTC"))
@@ -483,6 +502,10 @@ class _Document:
         parts = zip(*(event_details(told, language) for language in self._languages), strict=True)
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
         what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
+        if is_delayed(told.time_ms, told.block_time_ms):
+            what.append(make_paragraph(self._t("course.happened_at", time=f"{utc(told.time_ms)} UTC"), 8))
+        if told.void:
+            what.append(make_paragraph(self._t("course.void"), 8, color=BAD))
         if detail:
             what.append(make_paragraph(detail, 7.5, color=FAINT))
         times = [
@@ -590,33 +613,6 @@ class _Document:
             ),
         ]
         return parts
-
-
-# Moves a heading to the next page if it would be alone at the bottom of this one.
-_BREAK_BEFORE_HEADING = CondPageBreak(40 * mm)
-_NO_PADDING = [(f"{side}PADDING", (0, 0), (-1, -1), 0) for side in ("LEFT", "RIGHT", "TOP", "BOTTOM")]
-_CELL_PADDING = [
-    ("LEFTPADDING", (0, 0), (-1, -1), 4),
-    ("RIGHTPADDING", (0, 0), (-1, -1), 3),
-    ("TOPPADDING", (0, 0), (-1, -1), 2.5),
-    ("BOTTOMPADDING", (0, 0), (-1, -1), 2.5),
-]
-_SHOWN_FIELDS = {"consignor", "consignee"}
-
-
-def _title(text: str) -> Paragraph:
-    style = style_of(10.5, bold=True)
-    style.spaceAfter = 1.5 * mm
-    return Paragraph(escape_markup(text), style)
-
-
-def _pairs(rows: Sequence[tuple[str, str]], first: float = 26 * mm, size: float = 8) -> Table:
-    table = _UnsplitRowTable(
-        [[make_paragraph(name, 7.5, color=FAINT), make_paragraph(value, size)] for name, value in rows],
-        colWidths=[first, WIDTH - first],
-    )
-    table.setStyle([("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING])
-    return table
 
 
 def _plain(value: Any) -> str:

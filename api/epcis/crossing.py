@@ -1,7 +1,7 @@
 """Replays the entries of a movement to track its plan, vehicle, containers, seals in force, custody and liability.
 
 Nothing is validated again, since the contracts have accepted these statements. Only what the EPCIS events need is
-tracked.
+tracked. From `escort` 4, custody and amendments come from the course in the movement's record.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ class MovementTracker:
 
     def __init__(self, history: History) -> None:
         self._history = history
+        self.course = history.course
         self._decisions: dict[str, str] = {}
         self._vehicle_changed = False
         self._reported = ""  # the vehicle that the last incident names
@@ -45,6 +46,25 @@ class MovementTracker:
 
     def take(self, event: str, recorded: RecordedStatement, payload: dict[str, Any]) -> None:
         """Apply one entry to the state."""
+        course = self.course
+        custody = self.custody, self.liable
+        self._follow(event, recorded, payload)
+        if course is None:
+            return
+        periods = (each for each in course.custody if each.statement == recorded.statement.id)
+        self.custody, self.liable = next(((each.authority, each.liable) for each in periods), custody)
+        for amendment in course.amendments:
+            if amendment.statement == recorded.statement.id:
+                self._amend({name: new for name, _, new in amendment.changes})
+
+    def _amend(self, changes: dict[str, Any]) -> None:
+        self.vehicle = changes.get("vehicle", self.vehicle)
+        self.containers = changes.get("containers", self.containers)
+        self.declarations = changes.get("declarations", self.declarations)
+        self.seals = {seal: self.seals.get(seal, "") for seal in changes.get("seals", self.seals)}
+        self.plan = self.plan | {name: changes[name] for name in ("exit_post", "entry_post") if name in changes}
+
+    def _follow(self, event: str, recorded: RecordedStatement, payload: dict[str, Any]) -> None:
         if event == "undo":
             # The contract accepted the undo, so it refers to the last decision. Reports since then are not decisions.
             for name, value in self._snapshots.get(payload["statement"], {}).items():

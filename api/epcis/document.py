@@ -43,6 +43,14 @@ MILLIMETRE_A_SECOND = "C16"  # UN/ECE Recommendation 20
 GRAM = "GRM"
 
 Event = dict[str, Any]
+# The business step and disposition for each result of a joint ruling.
+_RULED = {
+    "departing": ("inspecting", "in_transit"),
+    "handed_over": ("accepting", "in_transit"),
+    "delivered": ("receiving", "available"),
+    "returned": ("void_shipping", "returned"),
+    "lost": ("void_shipping", "unavailable"),
+}
 
 
 def movement_events(mrn: str, history: History) -> list[Event]:
@@ -94,6 +102,10 @@ class _EventBuilder:
         self._crossing = crossing
         self._recorded = recorded
         self._payload = payload
+        course, own = crossing.course, recorded.statement.id
+        self._steps = [each for each in (course.steps if course else ()) if each.statement == own]
+        self._findings = [each for each in (course.findings if course else ()) if each.statement == own]
+        self._breaches = [each for each in (course.breaches if course else ()) if each.statement == own]
 
     def events(
         self, name: str, before: tuple[str, str, str, tuple[str, ...]], seals: Mapping[str, str]
@@ -120,7 +132,7 @@ class _EventBuilder:
             yield from self._sealed(self._common(row, "removing", "container_open"), seals, DELETE)
         if name in ("unload", "send_back") and self._new_seals():
             yield from self._sealed(self._common(row, "installing", "container_closed"), self._new_seals(), _ON.action)
-        if name == "resume":
+        if name in ("resume", "amend"):
             yield from self._changed(row, vehicle, containers)
 
     def _is_partial_unloading(self) -> bool:
@@ -140,6 +152,10 @@ class _EventBuilder:
     def _step(self, name: str, row: EventMapping) -> tuple[str, str]:
         """Return the business step and disposition, which for some events depend on the payload."""
         payload = self._payload
+        if self._findings or self._breaches:
+            return "inspecting" if row.step == "accepting" else row.step, "non_conformant"
+        if name == "rule" and self._steps:
+            return _RULED[payload["result"]]
         if name == "unload" and not payload["as_declared"]:
             return row.step, "non_conformant"
         if name == "control" and payload.get("result") == "findings":
@@ -161,6 +177,8 @@ class _EventBuilder:
         fix = payload.get("fix")
         batch = payload.get("batch")
         at_ms = fix["at_ms"] if fix else batch["until_ms"] if batch else statement.iat_s * 1000
+        if statement.kind == "escort.rule" and self._steps:
+            at_ms = self._steps[-1].happened_ms
         event: Event = {
             "type": row.event_type,
             "eventTime": names.time(at_ms),
@@ -191,7 +209,9 @@ class _EventBuilder:
             "unsealed": payload.get("unsealed", ""),
             "onward": " ".join(payload.get("onward", {}).values()),
             "seals": [f"{seal['id']} {seal['state']}" for seal in payload.get("seals", ()) if "state" in seal],
-            "findings": list(payload.get("findings", ())),
+            "findings": [each.text() for each in self._findings] or list(map(str, payload.get("findings", ()))),
+            "breaches": [f"{each.kind} {each.subject}".strip() for each in self._breaches],
+            "void": names.time(self._steps[0].void) if self._steps and all(each.void for each in self._steps) else "",
         }
         event.update({f"{names.PREFIX}:{name}": value for name, value in extension.items() if value not in ("", [])})
         return event

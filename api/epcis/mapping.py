@@ -100,5 +100,15 @@ ROWS: dict[str, EventMapping] = {
     "seen": EventMapping(OBJECT, OBSERVE, "inspecting", "in_progress", FIX, "what a gate or an officer saw"),
     "undo": EventMapping(OBJECT, OBSERVE, "other", "in_progress", NOWHERE, "the previous decision is undone"),
     "give_up": EventMapping(OBJECT, OBSERVE, "void_shipping", "unavailable", NOWHERE, "after long inactivity"),
+    "read": EventMapping(OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "mass and seals as read"),
+    "answer": EventMapping(OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "the numbers of the findings"),
+    "amend": EventMapping(
+        OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "and the seals and containers that changed"
+    ),
+    "consent": EventMapping(OBJECT, OBSERVE, "accepting", "in_progress", NOWHERE, "possession passes to the signer"),
+    "rule": EventMapping(
+        OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "the second signature has the ruled result and time"
+    ),
+    "note": EventMapping(OBJECT, OBSERVE, "other", "in_progress"),
 }
 OTHER = EventMapping(OBJECT, OBSERVE, "other", "in_progress")

@@ -164,8 +164,9 @@ class PassageTime(Model):
     post: str
     mrn: str
     statement: str
-    ended_ms: int
+    ended_ms: int = Field(description="When it happened.")
     took_ms: int
+    recorded_ms: int = Field(description="When the ledger recorded that.")
 
 
 class PassageTimes(Model):

@@ -206,20 +206,34 @@ class ReceiptsReply(_message.Message):
     def __init__(self, found: _Optional[bool] = ..., final: _Optional[bool] = ..., statement: _Optional[bytes] = ..., document: _Optional[bytes] = ..., refused: _Optional[str] = ..., detail: _Optional[str] = ..., missing_authorities: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class StatusProofQuery(_message.Message):
-    __slots__ = ("key",)
+    __slots__ = ("key", "more_keys")
     KEY_FIELD_NUMBER: _ClassVar[int]
+    MORE_KEYS_FIELD_NUMBER: _ClassVar[int]
     key: str
-    def __init__(self, key: _Optional[str] = ...) -> None: ...
+    more_keys: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, key: _Optional[str] = ..., more_keys: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class StatusProofReply(_message.Message):
-    __slots__ = ("size", "proof", "present")
+    __slots__ = ("size", "proof", "present", "more")
     SIZE_FIELD_NUMBER: _ClassVar[int]
     PROOF_FIELD_NUMBER: _ClassVar[int]
     PRESENT_FIELD_NUMBER: _ClassVar[int]
+    MORE_FIELD_NUMBER: _ClassVar[int]
     size: int
     proof: bytes
     present: bool
-    def __init__(self, size: _Optional[int] = ..., proof: _Optional[bytes] = ..., present: _Optional[bool] = ...) -> None: ...
+    more: _containers.RepeatedCompositeFieldContainer[ProvenState]
+    def __init__(self, size: _Optional[int] = ..., proof: _Optional[bytes] = ..., present: _Optional[bool] = ..., more: _Optional[_Iterable[_Union[ProvenState, _Mapping]]] = ...) -> None: ...
+
+class ProvenState(_message.Message):
+    __slots__ = ("key", "value", "proof")
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    PROOF_FIELD_NUMBER: _ClassVar[int]
+    key: str
+    value: bytes
+    proof: bytes
+    def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ..., proof: _Optional[bytes] = ...) -> None: ...
 
 class PassQuery(_message.Message):
     __slots__ = ("mrn", "form")
@@ -506,18 +520,20 @@ class PassagesQuery(_message.Message):
     def __init__(self, within: _Optional[_Union[DwellQuery, _Mapping]] = ..., side: _Optional[str] = ..., interval: _Optional[str] = ..., skip: _Optional[int] = ..., limit: _Optional[int] = ...) -> None: ...
 
 class PassageFound(_message.Message):
-    __slots__ = ("post", "mrn", "statement", "ended_ms", "took_ms")
+    __slots__ = ("post", "mrn", "statement", "ended_ms", "took_ms", "recorded_ms")
     POST_FIELD_NUMBER: _ClassVar[int]
     MRN_FIELD_NUMBER: _ClassVar[int]
     STATEMENT_FIELD_NUMBER: _ClassVar[int]
     ENDED_MS_FIELD_NUMBER: _ClassVar[int]
     TOOK_MS_FIELD_NUMBER: _ClassVar[int]
+    RECORDED_MS_FIELD_NUMBER: _ClassVar[int]
     post: str
     mrn: str
     statement: bytes
     ended_ms: int
     took_ms: int
-    def __init__(self, post: _Optional[str] = ..., mrn: _Optional[str] = ..., statement: _Optional[bytes] = ..., ended_ms: _Optional[int] = ..., took_ms: _Optional[int] = ...) -> None: ...
+    recorded_ms: int
+    def __init__(self, post: _Optional[str] = ..., mrn: _Optional[str] = ..., statement: _Optional[bytes] = ..., ended_ms: _Optional[int] = ..., took_ms: _Optional[int] = ..., recorded_ms: _Optional[int] = ...) -> None: ...
 
 class PassagesReply(_message.Message):
     __slots__ = ("passages", "count", "first_day", "last_day", "size", "complete", "covered", "final_size")

@@ -6,6 +6,7 @@
 // files; tests compare the two.
 
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
+import { checkStatements, describe, readCourse, supportingDocuments, withWarnings } from "./course.js";
 import { checkUnaltered, decimal, fromBase64, kidOf, NoEd25519, parseCheckpoint, parseNote, verifyEd25519, witnessed } from "./notes.js";
 import { authorityOf, hasKey, isStatement, Order, parseBlock, parseGenesis, parseStatement, readRecord } from "./records.js";
 import { MAX_RECEIPT_BYTES, MAX_TRANSPARENT_BYTES, openHeaderOf, parseReceipt, receiptsIn, verifyReceipts, withoutOpenHeader } from "./receipts.js";
@@ -102,7 +103,7 @@ export function kindOf(data) {
   const text = beginning(data);
   if (text.startsWith("c2sp.org/tlog-proof@")) return "tlog-proof";
   if (startsWith(data, tagged(7, "comity.status.v1"))) return "status-proof";
-  if (startsWith(data, tagged(6, "comity.crossing.v1")) || startsWith(data, tagged(7, "comity.crossing.v2"))) return "crossing";
+  if (startsWith(data, tagged(6, "comity.crossing.v1")) || startsWith(data, tagged(7, "comity.crossing.v2")) || startsWith(data, tagged(8, "comity.crossing.v3"))) return "crossing";
   if (startsWith(data, Uint8Array.of(0xd8, 0x62, 0x84)) || scannedText(data) !== null) return "pass";
   if (startsWith(data, Uint8Array.of(0xd2, 0x84))) return { receipts: "transparent-statement", proof: "receipt" }[openHeaderOf(data)] ?? "statement";
   if (data[0] >= 0xa3 && data[0] <= 0xa5 && new TextDecoder("latin1").decode(data.subarray(0, 8192)).includes("dtypercomity.evidence.v1")) return "evidence";
@@ -509,10 +510,15 @@ async function crossing(checks, data, context, report) {
     return [null, said(named ? "genesis" : "genesis.replaced", { names })];
   });
   const times = await checks.make("blocks", async () => blockTimes(certificate, checkpoint));
+  if (certificate.states !== null) {
+    await storyOfRecord(checks, certificate, checkpoint, times, report);
+    if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, null, report);
+    return;
+  }
   if (times === null) checks.notReached("story", "a certificate with valid block records");
   const told = times === null ? null : await checks.make("story", async () => storyOf(certificate, times, report));
   if (certificate.record !== null) await movementRecord(checks, certificate, checkpoint, told, report);
-  else report.notChecked.push(WITHOUT_RECORD);
+  else report.notChecked.push(WITHOUT_RECORD, said("not.version"));
   report.notChecked.push(NOT_IN_THE_RECORD);
   if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, told?.until ?? null, report);
 }
@@ -539,7 +545,7 @@ function parseAbridgement(value, statements) {
 
 async function parseCrossing(data) {
   const parts = decode(data, MAX_BYTES.crossing);
-  if (!Array.isArray(parts) || parts.length !== (parts[0] === "comity.crossing.v2" ? 7 : 6)) throw new Malformed("certificate must be an array of six, or of seven if it is abridged");
+  if (!Array.isArray(parts) || parts.length !== ({ "comity.crossing.v2": 7, "comity.crossing.v3": 8 }[parts[0]] ?? 6)) throw new Malformed("certificate has another number of parts than its format");
   const [, mrn, note, hashes, pairs, record] = parts;
   if (typeof mrn !== "string" || !isMrn(mrn) || !(note instanceof Uint8Array)) throw new Malformed("certificate has no movement or no checkpoint");
   if (!Array.isArray(pairs) || !pairs.length || pairs.length > 2048) throw new Malformed("expected 1 to 2048 entries");
@@ -559,8 +565,52 @@ async function parseCrossing(data) {
   const good = record === null || (Array.isArray(record) && record.length === 2 && record.every((part) => part instanceof Uint8Array));
   if (!good) throw new Malformed("expected null or [record, proof]");
   const statements = entries.filter(({ statement }) => statement);
-  const abridgement = parts.length === 7 ? parseAbridgement(parts[6], statements) : null;
-  return { mrn, note, hashes: hashesOf(hashes), entries, record, genesis: entries[0].genesis, statements, abridgement };
+  const states = parts.length === 8 ? parseStates(parts[7]) : null;
+  const abridgement = parts.length === 6 || (states !== null && parts[6] === null) ? null : parseAbridgement(parts[6], statements);
+  if (states !== null && (record === null || abridgement?.partial || abridgement?.listed.size)) throw new Malformed("comity.crossing.v3 must have the movement's record, and no replay");
+  return { mrn, note, hashes: hashesOf(hashes), entries, record, genesis: entries[0].genesis, statements, abridgement, states };
+}
+
+function parseStates(rows) {
+  const isRow = (row) => Array.isArray(row) && row.length === 3 && typeof row[0] === "string" && PRINTABLE.test(row[0]) && (row[1] === null || row[1] instanceof Uint8Array) && row[2] instanceof Uint8Array;
+  if (!Array.isArray(rows) || rows.length > 256 || !rows.every((row, at) => isRow(row) && (at === 0 || rows[at - 1][0] < row[0]))) throw new Malformed("expected states as [key, value, proof], sorted by key");
+  return rows;
+}
+
+// Run the `story` and `record` checks on a certificate whose history is in the movement's record.
+async function storyOfRecord(checks, certificate, checkpoint, times, report) {
+  if (checks.made.some(({ verdict }) => verdict !== "holds")) {
+    checks.notReached("story", "the movement's record");
+    return checks.notReached("record", "all earlier checks to pass");
+  }
+  const last = certificate.entries.at(-1);
+  const key = `escort/${certificate.mrn}`;
+  let course;
+  try {
+    if (!last.block || BigInt(last.index) !== checkpoint.size - 1n) throw new Untrue("the block record that closes the log is not in the certificate");
+    for (const [name, value, proof] of [[key, ...certificate.record], ...certificate.states]) await verifyStateProof(last.block.state_root, name, value, parseStateProof(decode(proof, 16_384)));
+    course = readCourse(certificate.record[0]);
+    if (course === null) throw new Untrue("the record has no history");
+  } catch (error) {
+    if (!(error instanceof Malformed || error instanceof Untrue)) throw error;
+    checks.notReached("story", "the movement's record");
+    return checks.fails("record", error);
+  }
+  const { custody, liable, ...record } = readRecord(key, certificate.record[0]);
+  const state = term("movement.state", record.state);
+  await checks.make("story", async () => {
+    checkStatements(certificate, course);
+    const at = (time_ms) => time(Math.floor(Number(time_ms) / 1000));
+    for (const { index, statement } of certificate.statements) report.told.push({ at: at(times.get(index)), what: describe(course, hex(statement.id), eventOf(statement.kind), at), by: statement.issuer, index });
+    return [null, said("story", { state, custody, liable })];
+  });
+  const states = new Map(certificate.states);
+  report.documents = supportingDocuments(certificate.mrn, states);
+  if (report.documents === null) report.notChecked.push(said("not.documents"));
+  const untold = course.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
+  if (untold.length) report.notChecked.push(said("not.declarations", { names: untold }));
+  report.summary = withWarnings(course, said("says.movement", { mrn: certificate.mrn, state, custody, liable }));
+  return checks.holds("record", said("record", { state, index: last.index }));
 }
 
 function blockTimes(certificate, checkpoint) {
@@ -597,6 +647,7 @@ function storyOf(certificate, times, report) {
 const sealsIn = (seals) => [...seals].map(([id, state]) => `${id} ${state}`).sort().join(", ");
 
 function story(certificate, times, report) {
+  if (certificate.genesis.escortVersion > 3) throw new Untrue("this ledger's movements are told by their records: get a newer certificate");
   const order = new Order();
   const custody = [];
   const declared = [];

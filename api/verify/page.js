@@ -187,6 +187,7 @@ function written(shown, name, found, matches) {
   }
   shown.append(checks);
   if (found.told.length) shown.append(list(own.told, found.told.map((each) => t("check.told", each))));
+  if (found.documents?.length) shown.append(list(t("course.documents"), found.documents.map((each) => t("course.one", { each }))));
   if (found.notChecked.length) shown.append(list(own.notChecked, found.notChecked.map((each) => each.in(language)), true));
 }
 

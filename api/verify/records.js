@@ -49,7 +49,8 @@ export function parseGenesis(raw) {
     if (typeof name !== "string" || typeof country !== "string" || !(logKey instanceof Uint8Array)) throw new Malformed("genesis record names no authority where it has to");
     return { name, country, logKey };
   });
-  return { origin: genesis.get("origin"), authorities };
+  const contracts = genesis.get("contracts");
+  return { origin: genesis.get("origin"), authorities, escortVersion: (contracts instanceof Map && contracts.get("escort")) || 1 };
 }
 
 export function authorityOf(genesis, participant) {
@@ -60,7 +61,7 @@ export function authorityOf(genesis, participant) {
 // --- state records: only the fields that a gate needs
 
 export function readRecord(key, value) {
-  const record = decode(value, 256 * 1024);
+  const record = decode(value, 1024 * 1024);
   const [tag] = Array.isArray(record) ? record : [];
   if (tag === "movement.v1") {
     const [, plan, custody, sealed, , , , progress] = record;
@@ -80,7 +81,7 @@ export function readRecord(key, value) {
 export const hasKey = (keys, time_ms) => keys.some(([, , , from, until, state]) => state === "active" && time_ms >= from && (until === null || time_ms < until));
 
 // --- replay of a movement's statements against its contract's transition table
-// (contracts/documents/crossing_history.py)
+// (contracts/documents/crossing_history.py), for `escort` 1 to 3
 
 export class Order {
   state = "-";

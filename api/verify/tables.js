@@ -101,106 +101,6 @@ export const ROWS = {
     "offered",
     "held"
   ],
-  "closed control": [
-    "closed"
-  ],
-  "closed note": [
-    "closed"
-  ],
-  "closed position": [
-    "closed"
-  ],
-  "closed read": [
-    "closed"
-  ],
-  "closed rule": [
-    "closed",
-    "departing",
-    "received",
-    "ended"
-  ],
-  "closed seen": [
-    "closed"
-  ],
-  "closed undo": [
-    "planned",
-    "departing",
-    "offered",
-    "received",
-    "returning",
-    "ended"
-  ],
-  "departing abort": [
-    "ended"
-  ],
-  "departing amend": [
-    "departing"
-  ],
-  "departing answer": [
-    "departing"
-  ],
-  "departing consent": [
-    "departing"
-  ],
-  "departing control": [
-    "departing"
-  ],
-  "departing give_up": [
-    "ended",
-    "closed"
-  ],
-  "departing incident": [
-    "departing",
-    "ended"
-  ],
-  "departing load": [
-    "departing"
-  ],
-  "departing note": [
-    "departing"
-  ],
-  "departing offer": [
-    "offered"
-  ],
-  "departing position": [
-    "departing"
-  ],
-  "departing reach_border": [
-    "departing"
-  ],
-  "departing read": [
-    "departing"
-  ],
-  "departing reroute": [
-    "departing"
-  ],
-  "departing resolve_overdue": [
-    "departing",
-    "ended"
-  ],
-  "departing resume": [
-    "departing"
-  ],
-  "departing rule": [
-    "departing",
-    "received",
-    "ended",
-    "closed"
-  ],
-  "departing seen": [
-    "departing"
-  ],
-  "departing turn_back": [
-    "ended"
-  ],
-  "departing undo": [
-    "planned",
-    "departing",
-    "offered",
-    "received",
-    "returning",
-    "ended"
-  ],
   "discharged position": [
     "discharged"
   ],
@@ -271,60 +171,6 @@ export const ROWS = {
     "disputed",
     "offered",
     "held"
-  ],
-  "ended amend": [
-    "ended"
-  ],
-  "ended answer": [
-    "ended"
-  ],
-  "ended consent": [
-    "ended"
-  ],
-  "ended control": [
-    "ended"
-  ],
-  "ended discharge": [
-    "closed"
-  ],
-  "ended discrepancy": [
-    "ended"
-  ],
-  "ended give_up": [
-    "ended",
-    "closed"
-  ],
-  "ended note": [
-    "ended"
-  ],
-  "ended position": [
-    "ended"
-  ],
-  "ended read": [
-    "ended"
-  ],
-  "ended recover": [
-    "ended"
-  ],
-  "ended rule": [
-    "ended",
-    "departing",
-    "received",
-    "closed"
-  ],
-  "ended seen": [
-    "ended"
-  ],
-  "ended send_back": [
-    "returning"
-  ],
-  "ended undo": [
-    "planned",
-    "departing",
-    "offered",
-    "received",
-    "returning",
-    "ended"
   ],
   "handed_over arrive": [
     "arrived",
@@ -428,48 +274,20 @@ export const ROWS = {
     "planned",
     "loaded"
   ],
-  "offered abort": [
-    "ended"
-  ],
   "offered accept": [
     "handed_over",
-    "discharged",
-    "offered",
-    "received",
-    "closed"
+    "discharged"
   ],
   "offered accept_with_differences": [
-    "disputed",
-    "offered"
-  ],
-  "offered amend": [
-    "offered",
-    "departing"
-  ],
-  "offered answer": [
-    "offered"
-  ],
-  "offered consent": [
-    "offered"
+    "disputed"
   ],
   "offered control": [
     "offered"
   ],
-  "offered give_up": [
-    "ended",
-    "closed"
-  ],
   "offered incident": [
     "offered",
     "held",
-    "aborted",
-    "ended"
-  ],
-  "offered note": [
-    "offered"
-  ],
-  "offered offer": [
-    "offered"
+    "aborted"
   ],
   "offered position": [
     "offered"
@@ -477,45 +295,16 @@ export const ROWS = {
   "offered reach_border": [
     "offered"
   ],
-  "offered read": [
-    "offered"
-  ],
   "offered refuse_handover": [
-    "at_border",
-    "departing"
-  ],
-  "offered resolve": [
-    "offered",
-    "received",
-    "ended",
-    "closed"
-  ],
-  "offered resume": [
-    "offered",
-    "departing"
-  ],
-  "offered rule": [
-    "offered",
-    "departing",
-    "received",
-    "ended",
-    "closed"
+    "at_border"
   ],
   "offered seen": [
     "offered"
   ],
-  "offered turn_back": [
-    "ended"
-  ],
   "offered undo": [
     "offered",
     "at_border",
-    "held",
-    "planned",
-    "departing",
-    "received",
-    "returning",
-    "ended"
+    "held"
   ],
   "overdue arrive": [
     "arrived",
@@ -554,140 +343,26 @@ export const ROWS = {
   "overdue undo": [
     "overdue"
   ],
-  "planned amend": [
-    "planned"
-  ],
-  "planned answer": [
-    "planned"
-  ],
-  "planned consent": [
-    "planned"
-  ],
-  "planned control": [
-    "planned"
-  ],
   "planned give_up": [
-    "refused",
-    "ended",
-    "closed"
+    "refused"
   ],
   "planned load": [
-    "loaded",
-    "planned"
-  ],
-  "planned note": [
-    "planned"
-  ],
-  "planned read": [
-    "planned"
+    "loaded"
   ],
   "planned refuse_start": [
-    "refused",
-    "closed"
+    "refused"
   ],
   "planned reroute": [
-    "planned"
-  ],
-  "planned rule": [
-    "planned",
-    "departing",
-    "received",
-    "ended",
-    "closed"
-  ],
-  "planned seal": [
     "planned"
   ],
   "planned seen": [
     "planned"
   ],
   "planned start": [
-    "started",
-    "departing"
+    "started"
   ],
   "planned undo": [
-    "planned",
-    "departing",
-    "offered",
-    "received",
-    "returning",
-    "ended"
-  ],
-  "received abort": [
-    "ended"
-  ],
-  "received amend": [
-    "received"
-  ],
-  "received answer": [
-    "received"
-  ],
-  "received arrive": [
-    "received",
-    "closed"
-  ],
-  "received consent": [
-    "received"
-  ],
-  "received control": [
-    "received"
-  ],
-  "received forward": [
-    "received",
-    "ended",
-    "closed"
-  ],
-  "received give_up": [
-    "ended",
-    "closed"
-  ],
-  "received incident": [
-    "received",
-    "ended"
-  ],
-  "received note": [
-    "received"
-  ],
-  "received position": [
-    "received"
-  ],
-  "received reach_border": [
-    "received"
-  ],
-  "received read": [
-    "received"
-  ],
-  "received resolve_overdue": [
-    "received",
-    "ended"
-  ],
-  "received resume": [
-    "received"
-  ],
-  "received rule": [
-    "received",
-    "departing",
-    "ended",
-    "closed"
-  ],
-  "received seen": [
-    "received"
-  ],
-  "received send_back": [
-    "returning"
-  ],
-  "received undo": [
-    "planned",
-    "departing",
-    "offered",
-    "received",
-    "returning",
-    "ended"
-  ],
-  "received unload": [
-    "received",
-    "ended",
-    "closed"
+    "planned"
   ],
   "recovery discharge": [
     "discharged"
@@ -726,62 +401,6 @@ export const ROWS = {
     "disputed",
     "sent_back",
     "returned"
-  ],
-  "returning abort": [
-    "ended"
-  ],
-  "returning amend": [
-    "returning"
-  ],
-  "returning answer": [
-    "returning"
-  ],
-  "returning consent": [
-    "returning"
-  ],
-  "returning control": [
-    "returning"
-  ],
-  "returning give_up": [
-    "ended",
-    "closed"
-  ],
-  "returning incident": [
-    "returning",
-    "ended"
-  ],
-  "returning note": [
-    "returning"
-  ],
-  "returning position": [
-    "returning"
-  ],
-  "returning read": [
-    "returning"
-  ],
-  "returning resume": [
-    "returning"
-  ],
-  "returning rule": [
-    "returning",
-    "departing",
-    "received",
-    "ended",
-    "closed"
-  ],
-  "returning seen": [
-    "returning"
-  ],
-  "returning take_back": [
-    "ended"
-  ],
-  "returning undo": [
-    "planned",
-    "departing",
-    "offered",
-    "received",
-    "returning",
-    "ended"
   ],
   "sealed control": [
     "sealed"
@@ -972,6 +591,210 @@ export const MOVEMENT_PROGRESS = [
   "guarantee_free_ms"
 ];
 
+export const COURSE = [
+  "phase",
+  "milestone",
+  "moved_ms",
+  "flags",
+  "reason_code",
+  "late_since_ms",
+  "trailer",
+  "vehicle_left",
+  "manifest",
+  "nominees",
+  "assumed_tare_g",
+  "weighed_by",
+  "count_is_final",
+  "finding_count",
+  "undo",
+  "custody",
+  "lots",
+  "measures",
+  "steps",
+  "readings",
+  "findings",
+  "amendments",
+  "proposals",
+  "rulings",
+  "breaches",
+  "notes",
+  "encoded"
+];
+
+export const COURSE_ENTRIES = {
+  "custody": [
+    "authority",
+    "liable",
+    "statement",
+    "happened_ms",
+    "recorded_ms"
+  ],
+  "steps": [
+    "event",
+    "what",
+    "state",
+    "by",
+    "statement",
+    "happened_ms",
+    "recorded_ms",
+    "void"
+  ],
+  "readings": [
+    "event",
+    "mass_g",
+    "tare_g",
+    "goods_g",
+    "quantities",
+    "seals",
+    "containers",
+    "vehicle",
+    "trailer",
+    "remark",
+    "authority",
+    "by",
+    "statement",
+    "happened_ms",
+    "recorded_ms"
+  ],
+  "findings": [
+    "number",
+    "kind",
+    "subject",
+    "expected",
+    "seen",
+    "line",
+    "authority",
+    "by",
+    "statement",
+    "happened_ms",
+    "recorded_ms",
+    "verdict",
+    "reason_code",
+    "reason",
+    "answered_by",
+    "answer_statement",
+    "answered_ms"
+  ],
+  "amendments": [
+    "changes",
+    "reason_code",
+    "reason",
+    "by",
+    "statement",
+    "happened_ms",
+    "recorded_ms"
+  ],
+  "rulings": [
+    "result",
+    "goods_g",
+    "paper_sha256",
+    "signed_on",
+    "signatures",
+    "happened_ms",
+    "recorded_ms"
+  ],
+  "breaches": [
+    "kind",
+    "subject",
+    "statement",
+    "happened_ms",
+    "recorded_ms"
+  ],
+  "notes": [
+    "kind",
+    "result",
+    "status",
+    "settles",
+    "sha256",
+    "record",
+    "ledger",
+    "line",
+    "text",
+    "authority",
+    "by",
+    "statement",
+    "recorded_ms"
+  ]
+};
+
+export const EXTENSION = [
+  "empty",
+  "manned",
+  "priority",
+  "guarantee",
+  "unsealed",
+  "not_weighed",
+  "tare_g",
+  "shares",
+  "mass_reason",
+  "late_s",
+  "stood_in",
+  "odd_fixes",
+  "controls",
+  "control_count",
+  "sightings",
+  "sighting_count",
+  "containers_left",
+  "onward",
+  "handed_over",
+  "former_posts",
+  "parted",
+  "found",
+  "counted_ms",
+  "corrections",
+  "correction_count",
+  "containers_g",
+  "gates",
+  "taken_back",
+  "not_back"
+];
+
+export const DOCUMENT = [
+  "subject",
+  "state",
+  "since_ms",
+  "by",
+  "statement",
+  "reason",
+  "due_s",
+  "flagged",
+  "number",
+  "authority",
+  "partner",
+  "issuer",
+  "issued_ms",
+  "issued_statement",
+  "applies_to",
+  "unit",
+  "valid_from",
+  "valid_until",
+  "valid_from_ms",
+  "valid_until_ms",
+  "holders",
+  "ucr",
+  "mrn",
+  "codes",
+  "quantity",
+  "content",
+  "attachments",
+  "version",
+  "replaces",
+  "replaced_by",
+  "replacements",
+  "recognition",
+  "recognition_by",
+  "recognition_ms",
+  "recognition_statement",
+  "recognition_reason",
+  "recognised_until_ms",
+  "waived",
+  "used",
+  "under_way",
+  "finished",
+  "acknowledged",
+  "notes"
+];
+
 export const EVENTS = {
   "declaration.attach": "Files attached",
   "declaration.declare_import": "Import declaration recorded",
@@ -1032,5 +855,12 @@ export const EVENTS = {
   "escort.control": "Control",
   "escort.seen": "Seen",
   "escort.undo": "Decision taken back",
-  "escort.give_up": "Given up after a long silence"
+  "escort.give_up": "Given up after a long silence",
+  "escort.read": "Reading recorded",
+  "escort.answer": "Finding answered",
+  "escort.amend": "Movement amended",
+  "escort.consent": "Liability accepted",
+  "escort.rule": "Joint ruling signed",
+  "declaration.note": "Note added to the declaration",
+  "escort.note": "Note added"
 };

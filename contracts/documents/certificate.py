@@ -13,6 +13,11 @@ If the statements do not fit, the certificate is abridged (`contracts.documents.
     listed      = [index, ...]                     ascending; statements in the file that are not replayed
     partial     = true if the replayed statements do not reach the movement's latest state
 
+From `escort` 4 the history is in the movement's record, so the record is required and nothing is replayed:
+
+    certificate = ["comity.crossing.v3", mrn, checkpoint, hashes, entries, record, null or [omitted, [], false], states]
+    states      = [[key, value or null, state proof], ...]    sorted; the records of its declarations and documents
+
 All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records show when each
 statement was written to the ledger. The cosignatures show when each side signed all of it.
 
@@ -36,6 +41,7 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import LedgerError, Malformed, Misuse
 from comity.ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TileReader, leaf_hash
+from comity.ledger.state.statemap import MAX_STATE_VALUE_BYTES
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 from comity.ledger.tlog.multiproof import multiproof
@@ -47,18 +53,23 @@ TAG = "comity.crossing.v1"
 START = b"\x86" + encode(TAG)
 ABRIDGED_TAG = "comity.crossing.v2"
 ABRIDGED_START = b"\x87" + encode(ABRIDGED_TAG)
+COURSE_TAG = "comity.crossing.v3"
+COURSE_START = b"\x88" + encode(COURSE_TAG)
 MEDIA_TYPE = "application/vnd.comity.crossing+cbor"
 SUFFIX = ".crossing"
 MAX_CERTIFICATE_BYTES = 4 * 1024 * 1024
 MAX_CERTIFICATE_ENTRIES = 2048
 MAX_CERTIFICATE_RECORD_BYTES = 256 * 1024
 MAX_OMITTED_ROWS = 1024
+MAX_CERTIFICATE_STATES = 256
 _MAX_NAME_CHARS = 64
 _KIND = re.compile(r"(escort|declaration)\.[a-z_]+")
 _MAX_OMITTED = 2**53 - 1  # the largest integer that a browser reads exactly
 _CODE = "bad_certificate"
 
 Entry = Genesis | Statement | BlockRecord
+# A state key, its value or None, and the state proof.
+ProvenState = tuple[str, bytes | None, bytes]
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +96,7 @@ class Certificate:
     record: tuple[bytes, bytes] | None
     entries: tuple[tuple[int, Entry], ...]
     abridgement: Abridgement | None = None
+    states: tuple[ProvenState, ...] | None = None  # None before format 3
 
     @property
     def genesis(self) -> Genesis:
@@ -108,10 +120,11 @@ class Certificate:
         """Encode the certificate as a file."""
         hashes = b"".join(self.hashes)
         fields = (self.mrn, self.checkpoint_note, hashes, self.raw_entries, self.record)
-        if self.abridgement is None:
-            return encode((TAG, *fields))
         abridged = self.abridgement
-        return encode((ABRIDGED_TAG, *fields, (abridged.omitted, abridged.listed, abridged.is_partial)))
+        omissions = None if abridged is None else (abridged.omitted, abridged.listed, abridged.is_partial)
+        if self.states is not None:
+            return encode((COURSE_TAG, *fields, omissions, self.states))
+        return encode((TAG, *fields) if omissions is None else (ABRIDGED_TAG, *fields, omissions))
 
 
 def belongs_in_certificate(statement: Statement, mrn: str, declarations: Iterable[str]) -> bool:
@@ -130,12 +143,13 @@ def make_certificate(
     read_tile: TileReader,
     record: tuple[bytes, bytes] | None = None,
     abridgement: Abridgement | None = None,
+    states: tuple[ProvenState, ...] | None = None,
 ) -> bytes:
     """Encode a certificate for these entries of a log of `size` entries. Raises Misuse if they break the format."""
     indexes = sorted(entries)
     hashes = multiproof(indexes, size, read_tile)
     raw_entries = tuple((index, entries[index]) for index in indexes)
-    raw = Certificate(mrn, checkpoint_note, tuple(hashes), raw_entries, record, (), abridgement).encode()
+    raw = Certificate(mrn, checkpoint_note, tuple(hashes), raw_entries, record, (), abridgement, states).encode()
     try:
         parse_certificate(raw)
     except Malformed as error:
@@ -146,7 +160,7 @@ def make_certificate(
 def parse_certificate(raw: bytes) -> Certificate:
     """Parse a crossing certificate, without verifying it. Raises Malformed unless it is canonical."""
     value = decode(raw, max_bytes=MAX_CERTIFICATE_BYTES)
-    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START)):
+    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, COURSE_START)):
         raise Malformed(_CODE, f"expected [{TAG}, mrn, checkpoint, hashes, entries, record]")
     _, mrn, note, hashes, entries, record, *abridgement = value
     if not isinstance(mrn, str):
@@ -161,15 +175,39 @@ def parse_certificate(raw: bytes) -> Certificate:
         raise Malformed(_CODE, f"expected the hashes as bytes, {HASH_BYTES} each")
     raw_entries = _raw_entries(entries)
     parsed = _parsed(raw_entries)
+    if raw.startswith(COURSE_START):
+        omissions = None if abridgement[0] is None else _abridgement(abridgement[0], parsed)
+        if record is None or (omissions is not None and (omissions.listed or omissions.is_partial)):
+            raise Malformed(_CODE, f"{COURSE_TAG} must have the movement's record, and no replay")
+        proven, states = _record(record, MAX_STATE_VALUE_BYTES), _states(abridgement[1])
+    else:
+        omissions = _abridgement(abridgement[0], parsed) if abridgement else None
+        proven, states = _record(record, MAX_CERTIFICATE_RECORD_BYTES), None
     return Certificate(
         mrn,
         note,
         tuple(hashes[at : at + HASH_BYTES] for at in range(0, len(hashes), HASH_BYTES)),
         raw_entries,
-        _record(record),
+        proven,
         parsed,
-        _abridgement(abridgement[0], parsed) if abridgement else None,
+        omissions,
+        states,
     )
+
+
+def _states(value: object) -> tuple[ProvenState, ...]:
+    if not isinstance(value, list) or len(value) > MAX_CERTIFICATE_STATES:
+        raise Malformed(_CODE, f"expected at most {MAX_CERTIFICATE_STATES} states")
+    states: list[ProvenState] = []
+    for row in value:
+        match row:
+            case [str(key), bytes() | None as state, bytes(proof)] if key.isascii() and (
+                not states or key > states[-1][0]
+            ):
+                states.append((key, state, proof))
+            case _:
+                raise Malformed(_CODE, "expected states as [key, value, proof], sorted by key")
+    return tuple(states)
 
 
 def _abridgement(value: object, entries: Sequence[tuple[int, Entry]]) -> Abridgement:
@@ -225,13 +263,11 @@ def _parsed(raw_entries: Sequence[tuple[int, bytes]]) -> tuple[tuple[int, Entry]
     return tuple(entries)
 
 
-def _record(value: object) -> tuple[bytes, bytes] | None:
+def _record(value: object, max_bytes: int) -> tuple[bytes, bytes] | None:
     if value is None:
         return None
     if isinstance(value, list) and len(value) == 2:
         record, proof = value
-        if isinstance(record, bytes) and isinstance(proof, bytes) and len(record) <= MAX_CERTIFICATE_RECORD_BYTES:
+        if isinstance(record, bytes) and isinstance(proof, bytes) and len(record) <= max_bytes:
             return record, proof
-    raise Malformed(
-        _CODE, f"expected null or [record, proof], a record of at most {MAX_CERTIFICATE_RECORD_BYTES} bytes"
-    )
+    raise Malformed(_CODE, f"expected null or [record, proof], a record of at most {max_bytes} bytes")

@@ -11,6 +11,9 @@
     9 record         the movement's own record, proven under the last block's state root, agrees
                      (if the certificate has it)
 
+From `escort` 4, the story is read from the record. Check 9 proves it and the other records, and check 8 that the
+certificate has every statement that the record names, and no foreign one.
+
 Guarantees: every check that can run is run. If an earlier failure prevents a check, the result says so. Invalid input
 never raises an exception. A trusted policy is all that is needed: no network, server or registry.
 
@@ -22,8 +25,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from comity.contracts.documents._course_history import CourseHistory
 from comity.contracts.documents.certificate import Abridgement, Certificate, belongs_in_certificate, parse_certificate
-from comity.contracts.documents.crossing_history import CrossingHistory, replay_history
+from comity.contracts.documents.crossing_history import (
+    LAST_REPLAYED_VERSION,
+    CrossingHistory,
+    HistoryEvent,
+    replay_history,
+)
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.errors import LedgerError, Malformed, Untrue
@@ -48,6 +57,11 @@ _NOT_CHECKED_WITHOUT_RECORD = (
     "events without a change of state were left out, such as an incident that caused no hold, or a time "
     "limit that has passed since the last statement: this certificate has no proof of the movement's record"
 )
+_VERSION_NOT_CHECKED = (
+    "whether the ledger had moved to escort 4, under which a reading with a difference stops the truck: without the "
+    "record, the statements are read by the rules of version 3"
+)
+_DOCUMENTS_NOT_CHECKED = "supporting documents: this certificate does not list them"
 _NOT_IN_THE_RECORD = (
     "whether events that the movement's record does not keep were left out: later changes to its "
     "declarations (suspension, withdrawal, control, request: ask for their status proofs), a time limit that "
@@ -111,7 +125,10 @@ class CertificateReport:
             if without
             else ()
         )
-        unproven = (_NOT_CHECKED_WITHOUT_RECORD,) if self.record is None else ()
+        if isinstance(self.story, CourseHistory):
+            unlisted = (_DOCUMENTS_NOT_CHECKED,) if self.story.documents is None else ()
+            return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *undeclared)
+        unproven = (_NOT_CHECKED_WITHOUT_RECORD, _VERSION_NOT_CHECKED) if self.record is None else ()
         return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unproven, _NOT_IN_THE_RECORD, *undeclared)
 
     @property
@@ -121,7 +138,7 @@ class CertificateReport:
             return ""
         story, record, until = self.story, self.record, self.replayed_until
         last = story.custody[-1]
-        vehicle, authority, liable, since_ms = story.vehicle, last.authority, last.liable, last.since.block_time_ms
+        vehicle, authority, liable, since_ms = story.vehicle, last.authority, last.liable, last.since.time_ms
         if record is not None and until is not None:
             vehicle, (authority, liable, since_ms, _) = record.vehicle, record.custody.fields()
         said = (
@@ -132,6 +149,11 @@ class CertificateReport:
             said = f"as of entry {until}, not of the checkpoint: {said}"
         elif record is None:
             said += "; that nothing came after it is not proven"
+        if isinstance(story, CourseHistory):
+            if story.course.open_findings():
+                said += f"; open findings: {len(story.course.open_findings())}"
+            if story.course.breaches:
+                said = f"BREACH recorded: {said}"
         if self.abridgement is not None:
             said = f"ABRIDGED, {self.abridgement.count()} statements omitted: {said}"
         return said
@@ -149,8 +171,11 @@ def check_certificate(policy_bytes: bytes, raw: bytes) -> CertificateReport:
     _inclusion(report, certificate)
     _genesis(report, policy, certificate)
     times = _blocks(report, certificate)
-    _story(report, certificate, times)
-    _record(report, certificate)
+    if certificate is not None and certificate.states is not None:
+        _story_of_record(report, certificate, times)
+    else:
+        _story(report, certificate, times)
+        _record(report, certificate)
     return report
 
 
@@ -294,6 +319,8 @@ def _story(report: CertificateReport, certificate: Certificate | None, times: di
         return
     genesis = certificate.genesis
     try:
+        if genesis.contracts.get("escort", 1) > LAST_REPLAYED_VERSION:
+            raise Untrue("story_breaks", "this ledger's movements are told by their records: get a newer certificate")
         story = replay_history(
             certificate.mrn,
             (
@@ -331,9 +358,50 @@ def _record(report: CertificateReport, certificate: Certificate | None) -> None:
     except LedgerError as error:
         report.add(9, "record", Verdict.FAILS, str(error))
         return
+    _accept_record(report, record, checkpoint)
+
+
+def _accept_record(report: CertificateReport, record: Movement, checkpoint: Checkpoint) -> None:
     report.record = record
     detail = f"{record.state.replace('_', ' ')} as of entry {checkpoint.size - 1}, incidents: {record.incident_count}"
     report.add(9, "record", Verdict.HOLDS, detail)
+
+
+def _story_of_record(report: CertificateReport, certificate: Certificate, times: dict[int, int] | None) -> None:
+    """Run checks 8 and 9 on a certificate whose history is in the movement's record."""
+    checkpoint = report.checkpoint
+    if checkpoint is None or times is None or any(check.verdict is not Verdict.HOLDS for check in report.checks):
+        report.add(8, "story", Verdict.NOT_REACHED, "needs the movement's record")
+        report.add(9, "record", Verdict.NOT_REACHED, "needs all earlier checks to pass")
+        return
+    try:
+        record = _proven_record(certificate, checkpoint)
+        last = certificate.block_records[-1][1]
+        for key, value, proof in certificate.states or ():
+            verify_state_proof(last.state_root, key, value, proof)
+        if record.course is None:
+            raise Untrue("record_differs", "the record has no history")
+    except LedgerError as error:
+        report.add(8, "story", Verdict.NOT_REACHED, "needs the movement's record")
+        report.add(9, "record", Verdict.FAILS, str(error))
+        return
+    events = (
+        HistoryEvent(index, times[index], statement, authority_of(certificate.genesis, statement.iss))
+        for index, statement in certificate.statements
+    )
+    try:
+        story = CourseHistory(record, {key: value for key, value, _ in certificate.states or ()}, events, last.time_ms)
+        if certificate.abridgement is None and (missing := story.missing_statements()):
+            raise Untrue(
+                "story_breaks", f"statement {missing[0].hex()}, which the record names, is not in the certificate"
+            )
+    except (LedgerError, UnreadableRecord) as error:
+        report.add(8, "story", Verdict.FAILS, str(error))
+    else:
+        report.story = story
+        detail = f"{record.state.replace('_', ' ')} since {time_text_ms(record.since_ms)}, custody "
+        report.add(8, "story", Verdict.HOLDS, f"{detail}{record.custody.authority}, liable {record.custody.liable}")
+    _accept_record(report, record, checkpoint)
 
 
 def _proven_record(certificate: Certificate, checkpoint: Checkpoint) -> Movement:

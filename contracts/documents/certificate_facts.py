@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from comity.contracts.documents._course_history import CourseHistory, SupportingDocument
 from comity.contracts.documents.certificate_check import CertificateReport
 from comity.contracts.documents.crossing_history import (
     CrossingHistory,
@@ -16,9 +17,28 @@ from comity.contracts.documents.crossing_history import (
     SealHistory,
 )
 from comity.contracts.escort.incidents import INCIDENTS
+from comity.contracts.escort.views import movement_view
 
 Facts = dict[str, Any]
-_PARTED = {"resume": "taken off", "unload": "unloaded"}
+# The keys of a movement's view that a certificate repeats, by their name in the certificate.
+_OF_THE_COURSE = {
+    "findings": "finding_details",
+    **{
+        name: name
+        for name in (
+            "phase",
+            "flags",
+            "trailer",
+            "lots",
+            "steps",
+            "readings",
+            "amendments",
+            "rulings",
+            "breaches",
+            "notes",
+        )
+    },
+}
 
 
 def certificate_facts(report: CertificateReport) -> Facts:
@@ -35,6 +55,8 @@ def certificate_facts(report: CertificateReport) -> Facts:
         }
     if report.story is not None:
         facts |= _story(report.story) | {"state": report.state}
+    if isinstance(report.story, CourseHistory):
+        facts |= _course(report.story)
     if report.abridgement is not None:
         facts["abridged"] = {
             "omitted": [
@@ -45,6 +67,22 @@ def certificate_facts(report: CertificateReport) -> Facts:
             # If set, custody, seals, vehicle and declarations are as of this entry.
             "replayed_until": report.replayed_until,
         }
+    return facts
+
+
+def _course(story: CourseHistory) -> Facts:
+    view = movement_view(story.record)
+    documents = None if story.documents is None else [_document(each, story.time_ms) for each in story.documents]
+    return {**{name: view[key] for name, key in _OF_THE_COURSE.items()}, "documents": documents}
+
+
+def _document(document: SupportingDocument, time_ms: int) -> Facts:
+    """Return a supporting document. Its status is that at the checkpoint, and None if the certificate lacks it."""
+    use, record = document.use, document.record
+    facts: Facts = {"id": use.document, "ucr": use.ucr or None, "amount": use.amount or None, "status": None}
+    if record is not None:
+        facts |= {name: getattr(record, name) for name in ("kind", "number", "unit", "issuer", "valid_until", "waived")}
+        facts |= {"status": record.standing(time_ms), "recognised_by": record.recognition_by or None}
     return facts
 
 
@@ -68,7 +106,13 @@ def _story(story: CrossingHistory) -> Facts:
         "declarations": [_declaration(each, story.parted.get(each.ucr)) for each in story.carried().values()],
         "declarations_not_told": list(story.not_told()),
         "told": [
-            {"kind": told.statement.kind, "subject": told.statement.sub, "state": told.state, **_when(told)}
+            {
+                "kind": told.statement.kind,
+                "subject": told.statement.sub,
+                "state": told.state,
+                "void": told.void,
+                **_when(told),
+            }
             for told in story.told
         ],
     }
@@ -79,6 +123,7 @@ def _when(told: HistoryEvent) -> Facts:
         "entry": told.index,
         "statement": told.statement.id_hex,
         "block_time_ms": told.block_time_ms,
+        "happened_ms": told.time_ms,
         "signed_at_s": told.statement.iat_s,
         "by": told.statement.iss,
         "authority": told.authority or None,
@@ -127,5 +172,7 @@ def _declaration(declaration: DeclarationHistory, parted: HistoryEvent | None) -
         "declarant": declaration.declarant,
         "committed_to": sorted(each["name"] for each in declaration.content.get("commitments", ())),
         # Set if its goods left the movement before the others.
-        "parted": None if parted is None else {"how": _PARTED[parted.event], **_when(parted)},
+        "parted": None
+        if parted is None
+        else {"how": "unloaded" if parted.event == "unload" else "taken off", **_when(parted)},
     }

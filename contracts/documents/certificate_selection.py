@@ -16,14 +16,17 @@ certificate says so. The selection depends on the statements alone. Memory does 
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Collection, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 
+from comity.contracts.declaration.record import decode_declaration
+from comity.contracts.documents._course_history import named_statements
 from comity.contracts.documents.certificate import (
     MAX_CERTIFICATE_BYTES,
     MAX_CERTIFICATE_ENTRIES,
     MAX_CERTIFICATE_RECORD_BYTES,
     Abridgement,
+    ProvenState,
     belongs_in_certificate,
 )
 from comity.contracts.documents.certificate_check import authority_of, differences
@@ -140,6 +143,7 @@ class StatementSelector:
         self._overhead_bytes = _BLOCK_RECORD_BYTES + 2 * _HASH_BYTES * log_size.bit_length()
         self._all: list[Selected] | None = []
         self._all_bytes = 0
+        self._room_bytes = MAX_CERTIFICATE_BYTES - _RESERVED_BYTES
         self._counts: Counter[tuple[str, str]] = Counter()
         self._samples: dict[tuple[str, str, str, str], _Samples] = {}
         self._story: CrossingHistory | None = CrossingHistory(
@@ -150,7 +154,7 @@ class StatementSelector:
 
     def add(self, index: int, statement: Statement) -> Selected | None:
         """Consider the next statement of the log. Return None if it has no place in this certificate."""
-        if not belongs_in_certificate(statement, self._mrn, self._ucrs):
+        if not self._belongs(statement):
             return None
         selected = Selected(index, statement)
         if statement.kind == _PLAN:
@@ -182,6 +186,9 @@ class StatementSelector:
             if stopped_at is None or subjects == {self._mrn}:
                 return self._abridged(replayed, stopped_at is not None or not self._paths[self._mrn].is_complete)
             subjects.remove(stopped_at if stopped_at != self._mrn else self._largest(subjects - {self._mrn}))
+
+    def _belongs(self, statement: Statement) -> bool:
+        return belongs_in_certificate(statement, self._mrn, self._ucrs)
 
     def _follow(self, story: CrossingHistory, selected: Selected) -> None:
         subject = selected.statement.sub
@@ -246,7 +253,44 @@ class StatementSelector:
     def _cost(self, selected: Selected) -> int:
         return len(selected.statement.raw) + self._overhead_bytes
 
-    @staticmethod
-    def _fits(count: int, size_bytes: int, percent: int = 100) -> bool:
-        room_bytes = MAX_CERTIFICATE_BYTES - _RESERVED_BYTES
+    def _fits(self, count: int, size_bytes: int, percent: int = 100) -> bool:
+        room_bytes = self._room_bytes
         return 100 * count <= percent * MAX_CERTIFICATE_STATEMENTS and 100 * size_bytes <= percent * room_bytes
+
+
+class CourseSelector(StatementSelector):
+    """Selects the statements for a movement whose record has its history. Those that the records name come first."""
+
+    def __init__(self, record: Movement, states: Sequence[ProvenState], genesis: Genesis, log_size: int) -> None:
+        declarations = [decode_declaration(raw) for key, raw, _ in states if raw and key.startswith("declaration/")]
+        super().__init__(record.plan.mrn, [each.ucr for each in declarations], genesis, log_size)
+        self._story = None
+        self._room_bytes -= len(record.encode()) + sum(len(raw or b"") + len(proof) for _, raw, proof in states)
+        needed = (record.plan.planned_statement, record.custody.since_statement)
+        contents = filter(None, (each.content_statement for each in declarations))
+        self._named: dict[bytes, Selected | None] = dict.fromkeys((*needed, *contents, *named_statements(record)))
+
+    @property
+    def subjects(self) -> tuple[str, ...]:
+        return (self._mrn, *self._ucrs)
+
+    def add(self, index: int, statement: Statement) -> Selected | None:
+        selected = super().add(index, statement)
+        if statement.id in self._named:
+            self._named[statement.id] = selected
+        return selected
+
+    def select(self, record: Movement | None = None) -> Selection:
+        if self._all is not None:
+            return Selection(tuple(self._all), None)
+        named: list[Selected] = []
+        size_bytes = 0
+        for each in filter(None, self._named.values()):
+            if self._fits(len(named) + 1, size_bytes + self._cost(each)):
+                named.append(each)
+                size_bytes += self._cost(each)
+        selection = self._abridged(named, is_partial=False)
+        return replace(selection, abridgement=selection.abridgement and replace(selection.abridgement, listed=()))
+
+    def _belongs(self, statement: Statement) -> bool:
+        return statement.id in self._named or super()._belongs(statement)

@@ -1,5 +1,7 @@
 """Reconstructs the history of a crossing by replaying its statements on the contracts' state machines.
 
+Movements are replayed only for `escort` 1 to 3. From version 4 the record has the history (`_course_history`).
+
 The history gives the movement's state after each statement, who had custody when, which seals were attached and what
 happened to them, which incidents occurred, and what the declarations said and how they were decided.
 
@@ -36,13 +38,14 @@ DECLARATION = "declaration"
 # The most frequent statement. It changes nothing that a certificate reports.
 POSITION = "escort.position"
 _CODE = "story_breaks"
+LAST_REPLAYED_VERSION = 3  # of `escort`
 
 
 def _transitions(contract: str, machine: int) -> dict[tuple[str, str], tuple[str, ...]]:
     """Map (state, event) to the possible next states, across all versions of a contract."""
     rows: dict[tuple[str, str], tuple[str, ...]] = {}
-    for (name, _), declared in sorted(CONTRACTS.items()):
-        if name == contract:
+    for (name, version), declared in sorted(CONTRACTS.items()):
+        if name == contract and (name != ESCORT or version <= LAST_REPLAYED_VERSION):
             for key, transition in declared.machines[machine].transitions.items():
                 rows[key] = tuple(dict.fromkeys((*rows.get(key, ()), *transition.to)))
     return rows
@@ -68,6 +71,13 @@ class HistoryEvent:
     authority: str  # the authority whose namespace the signer is in; empty if there is none
     state: str = ""  # the state of its subject afterwards
     lapsed: str = ""  # the state that an expired time limit had caused before this statement, if any
+    happened_ms: int | None = None  # when it took place, if the record says so; `block_time_ms` is when it was recorded
+    void: bool = False  # it was undone, or replaced by a joint ruling
+
+    @property
+    def time_ms(self) -> int:
+        """When it happened, or else when it was recorded."""
+        return self.block_time_ms if self.happened_ms is None else self.happened_ms
 
     @property
     def event(self) -> str:

@@ -13,7 +13,17 @@ from collections import OrderedDict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from comity.contracts.queries.dwell import DAY_MS, INTERVALS, TRACKED_KINDS, Measurement, PassageState, advance_state
+from comity.contracts.queries._courses import introduces_courses
+from comity.contracts.queries.dwell import (
+    BORDER_NOT_WAIVED,
+    BORDER_WAIVED,
+    DAY_MS,
+    INTERVALS,
+    TRACKED_KINDS,
+    Measurement,
+    PassageState,
+    advance_state,
+)
 from comity.ledger.audit.chunks import CheckedBundle
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis
@@ -75,6 +85,8 @@ class AuditStatistics:
     forgotten: int = 0
     first_ms: int = 0
     last_ms: int = 0
+    # If true, the durations are not valid until `replace_times` has given those of an executed log.
+    needs_execution: bool = False
     _pending: list[Statement] = field(default_factory=list)
     _passages: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
     _contracts: set[str] = field(default_factory=set)
@@ -83,6 +95,7 @@ class AuditStatistics:
     def observe(self, chunk: CheckedBundle, skip: int) -> None:
         """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""
         for parsed in chunk.entries[skip:]:
+            self.needs_execution |= introduces_courses(parsed[0] if isinstance(parsed, tuple) else parsed)
             if isinstance(parsed, tuple):
                 if len(self._pending) < MAX_BLOCK_STATEMENTS:
                     self._pending.append(parsed[0])
@@ -133,6 +146,15 @@ class AuditStatistics:
         """Count each interval once, even if it is measured for both sides."""
         for interval, took_ms, ended_ms in {(each.interval, each.took_ms, each.ended_ms) for each in measured}:
             self.times[interval].setdefault(self._day(ended_ms), DurationHistogram()).add(took_ms, times)
+
+    def replace_times(self, measured: Iterable[Measurement]) -> None:
+        """Count these intervals instead, as far as they ended in the period that was observed."""
+        self.times, self.forgotten = {name: {} for name in INTERVALS}, 0
+        for each in measured:
+            if each.side == INTERVALS[each.interval].sides[0] and each.ended_ms >= self.first_ms:
+                self._count((each,), 1)
+        if not self.times[BORDER_WAIVED]:
+            self.times[BORDER_NOT_WAIVED] = {}
 
     def all_times(self, interval: str) -> DurationHistogram:
         """Return an interval's histogram over all days."""

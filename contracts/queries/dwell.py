@@ -3,6 +3,9 @@
 The functions are pure and use only integers, so both authorities and any auditor get byte-identical figures.
 `INTERVALS` defines the start and end of each interval; `docs/dwell-times.md` explains them.
 
+From `escort` 4 the intervals are derived from the steps in a movement's record (`_course_dwell`). Earlier versions
+record no steps, so their statements are followed here.
+
 A `Passage` is the tracking state of a movement in progress. `advance_passage` takes its next accepted statement, and
 returns the new passage and the intervals that ended. An interval that never ends is not counted, nor is one ended by a
 decision that was later reverted: a `PassageState` also records what the last decision changed, and `advance_state`
@@ -19,18 +22,20 @@ import json
 import struct
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any, NamedTuple
 
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS
 from comity.contracts.kernel.identifiers import IdentifierError, parse_place
+from comity.contracts.queries._courses import may_introduce_courses
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 
 DEPARTURE = "departure"
 DESTINATION = "destination"
+BORDER_WAIVED, BORDER_NOT_WAIVED = "border_waived", "border_not_waived"
 DAY_MS = 86_400_000
 MAX_DAYS = 92
 DEFAULT_DAYS = 7
@@ -81,6 +86,9 @@ INTERVALS: dict[str, Interval] = {
     ),
     "approach": Interval((DESTINATION,), "the handover", "`arrive`"),
     "unloading": Interval((DESTINATION,), "`arrive`", "`unload`"),
+    "waiver": Interval((DESTINATION,), "the first of the two `reach_border`", "`document.waive`; 0 if that came first"),
+    BORDER_WAIVED: Interval((DESTINATION,), "as `border`", "as `border`, for a truck with a waived inspection"),
+    BORDER_NOT_WAIVED: Interval((DESTINATION,), "as `border`", "as `border`, for the other trucks"),
 }
 _ENDING = frozenset(
     f"escort.{event}"
@@ -154,6 +162,7 @@ class Measurement:
     interval: str
     ended_ms: int
     took_ms: int
+    mrn: str = field(default="", compare=False)  # set if it was derived from a movement's record
 
 
 class _Step:
@@ -376,6 +385,8 @@ class DwellLogReader:
     measured: list[Measurement]
     last_time_ms: int = 0  # of the last block, or of the genesis
     size: int = 0  # number of entries in the blocks that were read
+    # If true after `read`, the result is not valid: use `_course_dwell.read_executing` with a new reader.
+    needs_execution: bool = False
 
     def read(self, entries: Iterable[bytes], size: int) -> None:
         """Read the complete blocks within the first `size` entries. Raises Malformed for an invalid entry.
@@ -388,6 +399,7 @@ class DwellLogReader:
         for index, raw in enumerate(entries):
             if index >= size:
                 continue
+            self.needs_execution = self.needs_execution or may_introduce_courses(index, raw)
             if raw[:1] == _STATEMENT_TAG:
                 if _ESCORT in raw:
                     block.append(parse_statement(raw))
@@ -399,7 +411,11 @@ class DwellLogReader:
             for statement in block:
                 wrong.update(self._apply(courses, statement))
             block.clear()
-        if wrong:
+        self.remove(wrong.elements())
+
+    def remove(self, reverted: Iterable[Measurement]) -> None:
+        """Remove one occurrence of each of these measurements."""
+        if wrong := Counter(reverted):
             self.measured[:] = _without(self.measured, wrong)
 
     def _apply(self, courses: dict[str, PassageState], statement: Statement) -> tuple[Measurement, ...]:
@@ -471,6 +487,8 @@ def figures(measured: Iterable[Measurement], utc_offset_min: int = 0) -> list[Dw
     order = {name: number for number, name in enumerate(INTERVALS)}
     found = []
     for post, side, interval in sorted(took, key=lambda key: (key[0], key[1], order[key[2]])):
+        if interval == BORDER_NOT_WAIVED and (post, side, BORDER_WAIVED) not in took:
+            continue  # nothing to compare with
         days = took[post, side, interval]
         everything = sorted(each for day in days.values() for each in day)
         for day, values in ((None, everything), *((day, sorted(days[day])) for day in sorted(days))):

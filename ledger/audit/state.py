@@ -5,7 +5,7 @@ can restart after a crash. So recently used values and pages stay in memory and 
 temporary file, and are read back when needed.
 
 `get` returns what the last `apply` wrote under the key. `root` is the root of a `StateMap` with the same contents. The
-state does not outlive the process, and cannot produce proofs.
+state does not outlive the process.
 """
 
 from __future__ import annotations
@@ -19,8 +19,8 @@ from hashlib import sha256
 from typing import BinaryIO, Generic, TypeVar, cast
 
 from comity.ledger.errors import UnknownDurableState
-from comity.ledger.state.statemap import EMPTY_SLOT, Page, PageBatch, Slot, check_sizes
-from comity.ledger.state.stateproof import EMPTY
+from comity.ledger.state.statemap import EMPTY_SLOT, Page, PageBatch, Slot, _descend, check_sizes
+from comity.ledger.state.stateproof import EMPTY, StateProof, state_path
 from comity.ledger.store.interface import StoreUnavailable
 
 # In-memory limits: about 10 MB of values and 20 MB of pages at typical sizes.
@@ -260,6 +260,15 @@ class AuditState:
         self._top = batch.set(self._top, leaves)
         self._pages.put(batch.pages)
         self._values.put(values)
+
+    def prove(self, key: str) -> StateProof:
+        """Return the proof of a key's value or absence. Proving an absence may read all records."""
+        path = state_path(key)
+        siblings, slot = _descend(self._page, b"", path, self._top)
+        if slot.leaf_path is None or slot.leaf_path == path:
+            return StateProof(siblings)
+        other = next(value for name, value in self.records() if sha256(name).digest() == slot.leaf_path)
+        return StateProof(siblings, (slot.leaf_path, sha256(other).digest()))
 
     def records(self) -> Iterator[tuple[bytes, bytes]]:
         """Yield every key and value, in the order of the map. Do not call `apply` during the iteration."""

@@ -309,19 +309,7 @@ class StateMap:
         raise UnknownDurableState(f"the state map changed faster than a proof of {key!r} could be read")
 
     def _prove(self, path: bytes, key: str, slot: Slot) -> tuple[StateProof, bytes | None]:
-        siblings: list[tuple[bytes, ...]] = []
-        depth = 0
-        while slot.leaf_path is None and slot.hash != EMPTY:
-            page = self._read_page(stored_page_key(self._page_prefix, depth, path))
-            index = digit(path, depth)
-            quad = index >> 2
-            children = [bytes(page.hashes[at * 32 : at * 32 + 32]) for at in range(quad * 4, quad * 4 + 4)]
-            siblings.append(
-                tuple(children[at] for at in range(4) if at != index & 3)
-                + tuple(bytes(page.quads[at * 32 : at * 32 + 32]) for at in range(4) if at != quad)
-            )
-            slot = page.slot(index)
-            depth += 1
+        siblings, slot = _descend(self._read_page, self._page_prefix, path, slot)
         other: tuple[bytes, bytes] | None = None
         value = None
         if slot.leaf_path == path:
@@ -331,7 +319,7 @@ class StateMap:
             if record is None:
                 raise UnknownDurableState(f"the value at path {slot.leaf_path.hex()} of the state map is missing")
             other = (slot.leaf_path, sha256(_decode_value(record)[1]).digest())
-        return StateProof(tuple(siblings), other), value
+        return StateProof(siblings, other), value
 
     def verify_all(self) -> None:
         """Rehash all values, and raise `UnknownDurableState` unless they give `root`. Reads the whole map."""
@@ -488,6 +476,24 @@ class PageBatch:
                 return lone
         page.rehash()
         return Slot(page.hash(), None)
+
+
+def _descend(
+    read_page: Callable[[bytes], Page], page_prefix: bytes, path: bytes, slot: Slot
+) -> tuple[tuple[tuple[bytes, ...], ...], Slot]:
+    """Follow a path from `slot` down to a leaf or an empty slot. Return the siblings of each page, and that slot."""
+    siblings: list[tuple[bytes, ...]] = []
+    while slot.leaf_path is None and slot.hash != EMPTY:
+        page = read_page(stored_page_key(page_prefix, len(siblings), path))
+        index = digit(path, len(siblings))
+        quad = index >> 2
+        children = [bytes(page.hashes[at * 32 : at * 32 + 32]) for at in range(quad * 4, quad * 4 + 4)]
+        siblings.append(
+            tuple(children[at] for at in range(4) if at != index & 3)
+            + tuple(bytes(page.quads[at * 32 : at * 32 + 32]) for at in range(4) if at != quad)
+        )
+        slot = page.slot(index)
+    return tuple(siblings), slot
 
 
 def root_of_sorted_leaves(leaves: Iterable[tuple[bytes, bytes]]) -> bytes:

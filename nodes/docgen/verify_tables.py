@@ -3,14 +3,24 @@
 from __future__ import annotations
 
 import json
+from dataclasses import fields
 from typing import Any
 
 from comity.api.certificates.translations import EVENTS
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.documents.crossing_history import ESCORT, IRREVERSIBLE_EVENTS, REPORT_EVENTS
+from comity.contracts.documents.crossing_history import (
+    ESCORT,
+    IRREVERSIBLE_EVENTS,
+    LAST_REPLAYED_VERSION,
+    REPORT_EVENTS,
+)
+from comity.contracts.escort.course import Amendment, Breach, Course, CustodyPeriod, Finding, Reading, Ruling, Step
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
+from comity.contracts.escort.record_extension import MovementExtension
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
+from comity.contracts.kernel.notes import Note
+from comity.contracts.official_documents.record import OfficialDocument
 
 _HEAD = """\
 // Generated from the contracts (nodes/docgen/verify_tables.py): `make generate` writes this file.
@@ -18,10 +28,10 @@ _HEAD = """\
 
 
 def _rows() -> dict[str, list[str]]:
-    """Map each `state event` to its possible target states, across all versions of the escort contract."""
+    """Map each `state event` to its possible target states, across the escort versions that are replayed."""
     rows: dict[str, list[str]] = {}
-    for (name, _), contract in sorted(CONTRACTS.items()):
-        if name == ESCORT:
+    for (name, version), contract in sorted(CONTRACTS.items()):
+        if name == ESCORT and version <= LAST_REPLAYED_VERSION:
             for (state, event), transition in contract.machines[0].transitions.items():
                 rows[f"{state} {event}"] = list(dict.fromkeys((*rows.get(f"{state} {event}", ()), *transition.to)))
     return dict(sorted(rows.items()))
@@ -42,6 +52,22 @@ def tables_js() -> str:
         "BESIDE": list(REPORT_EVENTS),
         "FOR_GOOD": list(IRREVERSIBLE_EVENTS),
         "MOVEMENT_PROGRESS": list(progress_names()),
+        "COURSE": [each.name for each in fields(Course)],
+        "COURSE_ENTRIES": {
+            name: list(kind._fields)
+            for name, kind in (
+                ("custody", CustodyPeriod),
+                ("steps", Step),
+                ("readings", Reading),
+                ("findings", Finding),
+                ("amendments", Amendment),
+                ("rulings", Ruling),
+                ("breaches", Breach),
+                ("notes", Note),
+            )
+        },
+        "EXTENSION": [each.name for each in fields(MovementExtension)],
+        "DOCUMENT": [each.name for each in fields(OfficialDocument)],
         "EVENTS": EVENTS,
     }
     exports = (f"export const {name} = {json.dumps(value, indent=2)};\n" for name, value in tables.items())

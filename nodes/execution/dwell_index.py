@@ -4,7 +4,8 @@
 the log.
 
     index/p/ MRN                                                  -> progress of the passage
-    index/d/ post NUL end of the interval in ms, entry, number    -> interval, side, duration in ms
+    index/c/ MRN                                                  -> what is counted of a movement, from `escort` 4
+    index/d/ post NUL end of the interval in ms, entry, number    -> interval, side, duration in ms[, @MRN]
 
 The entry in a key is the one that completed the interval, so filtering by entry gives the figures as of any log size.
 If the decision that completed an interval is reverted, the row stays and a second row cancels it. Its key has the
@@ -16,6 +17,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from comity.contracts.queries._course_dwell import Counted, recount
 from comity.contracts.queries.dwell import (
     INTERVALS,
     TRACKED_KINDS,
@@ -30,6 +32,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store
 
 PASSAGE = b"index/p/"
+COUNTED = b"index/c/"
 INTERVAL = b"index/d/"
 _TIME_AND_ENTRY_BYTES = 16
 
@@ -74,6 +77,38 @@ def dwell_writes(
     return writes
 
 
+def course_dwell_writes(
+    get: Callable[[bytes], bytes | None],
+    state: Callable[[str], bytes | None],
+    first: int,
+    statements: Sequence[Statement],
+    time_ms: int,
+) -> dict[bytes, bytes | None]:
+    """Return the same for a block under `escort` 4. `state` reads the state after that block, or a later one."""
+    writes: dict[bytes, bytes | None] = {}
+    changed: dict[str, Counted] = {}
+
+    def counted_of(mrn: str) -> Counted | None:
+        if mrn in changed:
+            return changed[mrn]
+        stored = get(COUNTED + mrn.encode())
+        try:
+            return None if stored is None else Counted.decode(stored, mrn)
+        except (LedgerError, TypeError, ValueError) as error:
+            raise UnknownDurableState(f"passage {mrn} in the index cannot be read: {error}") from error
+
+    for index, statement in enumerate(statements, first):
+        rows: list[tuple[Measurement, str]] = []
+        for found in recount(state, counted_of, statement, time_ms, index):
+            changed[found.mrn] = found.counted
+            rows += [(each, f" {entry}") for each, entry in found.cancelled] + [(each, "") for each in found.added]
+        for number, (each, of_entry) in enumerate(rows):
+            place = each.ended_ms.to_bytes(8, "big") + index.to_bytes(8, "big") + number.to_bytes(2, "big")
+            row = f"{each.interval} {each.side} {each.took_ms}{of_entry}@{each.mrn}"
+            writes[INTERVAL + each.post.encode() + b"\x00" + place] = row.encode()
+    return writes | {COUNTED + mrn.encode(): counted.encode() for mrn, counted in changed.items()}
+
+
 def completed_intervals(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, int]]:
     """Yield the name, side and duration in ms of each interval that these writes complete."""
     for key, value in writes.items():
@@ -99,7 +134,7 @@ def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterato
     for name in [post.encode()] if post else list(_posts(store)):
         prefix = INTERVAL + name + b"\x00"
         # Intervals with the same end time. A cancelling row has that time too, and sorts after the row that it cancels.
-        same_end: dict[tuple[int, str, str], Measurement] = {}
+        same_end: dict[tuple[int, str, str, str], Measurement] = {}
         latest_ms = 0
         for key, value in store.iterate(prefix + start, prefix + stop):
             place = key[len(prefix) :]
@@ -110,14 +145,17 @@ def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterato
             if count > most:
                 raise TooManyIntervals(f"more than {most} intervals were measured: ask for one post, or for fewer days")
             interval, side, took_ms, reverted = _row(value)
+            mrn = value.partition(b"@")[2].decode()
             ended_ms = int.from_bytes(place[:8], "big")
             if ended_ms != latest_ms:
                 yield from ((each, at) for (at, *_), each in same_end.items())
                 same_end, latest_ms = {}, ended_ms
             if reverted is None:
-                same_end[entry, interval, side] = Measurement(name.decode(), side, interval, ended_ms, took_ms)
+                same_end[entry, interval, side, mrn] = Measurement(
+                    name.decode(), side, interval, ended_ms, took_ms, mrn
+                )
             else:
-                same_end.pop((reverted, interval, side), None)
+                same_end.pop((reverted, interval, side, mrn), None)
         yield from ((each, at) for (at, *_), each in same_end.items())
 
 
@@ -148,7 +186,7 @@ def _posts(store: Store) -> Iterator[bytes]:
 
 def _row(value: bytes) -> tuple[str, str, int, int | None]:
     """Parse a row into interval, side, duration in ms and, for a cancelling row, the reverted entry."""
-    interval, side, *numbers = value.decode(errors="replace").split(" ")
+    interval, side, *numbers = value.partition(b"@")[0].decode(errors="replace").split(" ")
     if interval not in INTERVALS or len(numbers) not in (1, 2) or not all(each.isdecimal() for each in numbers):
         raise UnknownDurableState(f"an interval in the index cannot be read: {value[:80]!r}")
     return interval, side, int(numbers[0]), int(numbers[1]) if len(numbers) == 2 else None

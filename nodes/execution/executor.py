@@ -296,7 +296,7 @@ class BlockProcessor:
 
         def extra(checkpoint: Checkpoint) -> dict[bytes, bytes | None]:
             own: dict[bytes, bytes | None] = {**self._records.additions(changes)}
-            indexed = self._log_index.additions(accepted, time_ms)
+            indexed = self._log_index.additions(accepted, time_ms, changes)
             own.update(indexed)
             own.update(result_writes(height, execution.results))
             ended[:] = completed_intervals(indexed)

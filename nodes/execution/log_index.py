@@ -1,6 +1,6 @@
 """Indexes over the ledger's entries: where each identifier is mentioned, and how long each passage took.
 
-They are derived from the entries alone, and never hashed (docs/design.md#look-up-and-dwell-times).
+They are derived from the entries and the movements' records, and never hashed (docs/design.md#look-up-and-dwell-times).
 
 The index covers exactly the entries up to `covered`, and a block's rows are written atomically with that block. If the
 index is missing, incomplete or of another version, for example after a snapshot or a repair, it is rebuilt while the
@@ -27,6 +27,7 @@ import structlog
 
 from comity.api.proto.validator_pb2 import RecordState
 from comity.contracts.queries import search
+from comity.contracts.queries._courses import keeps_courses
 from comity.contracts.queries.dwell import Measurement
 from comity.contracts.queries.mentions import BATCH, Mention, search_terms
 from comity.ledger import cbor
@@ -36,7 +37,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.entry import parse_entry
 from comity.nodes.execution._statement_results import read_results
-from comity.nodes.execution.dwell_index import DwellRange, dwell_writes, passages_in
+from comity.nodes.execution.dwell_index import DwellRange, course_dwell_writes, dwell_writes, passages_in
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
 VERSION = 6
@@ -110,14 +111,23 @@ class LogIndex:
     def begun(self) -> None:
         self._covered = 1
 
-    def additions(self, statements: Sequence[Statement], time_ms: int) -> dict[bytes, bytes | None]:
-        """Return the writes to store with the next block, or none while the index is behind the log."""
+    def additions(
+        self, statements: Sequence[Statement], time_ms: int, changes: Mapping[str, bytes | None] | None = None
+    ) -> dict[bytes, bytes | None]:
+        """Return the writes to store with the next block, which makes these `changes` to the state.
+
+        There are none while the index is behind the log.
+        """
         if not self.complete:
             return {}
         first = self._chain.size
         self._becoming_searchable = set()
         writes = self._mentions(first, statements)
-        writes.update(dwell_writes(self._store.get, first, statements, time_ms))
+
+        def state(key: str) -> bytes | None:
+            return changes[key] if changes and key in changes else self._chain.state.get(key)
+
+        writes.update(_dwell_writes(self._store.get, state, self._chain.height + 1, first, statements, time_ms))
         writes[AT] = _encode_at(first + len(statements) + 1)
         return writes
 
@@ -155,7 +165,7 @@ class LogIndex:
                     raise UnknownDurableState(f"block {record.height} has an entry that is not a statement")
                 statements.append(entry)
             writes.update(self._mentions(record.first, statements))
-            writes.update(dwell_writes(get, record.first, statements, record.time_ms))
+            writes.update(_dwell_writes(get, chain.state.get, record.height, record.first, statements, record.time_ms))
             after = record.first + record.count + 1
             if after >= chain.size or after - at >= SLICE_ENTRIES:
                 break
@@ -285,6 +295,19 @@ class LogIndex:
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)
         return list(passages_in(self._store, post, span, MEASURED_MAX))
+
+
+def _dwell_writes(
+    get: Callable[[bytes], bytes | None],
+    state: Callable[[str], bytes | None],
+    height: int,
+    first: int,
+    statements: Sequence[Statement],
+    time_ms: int,
+) -> dict[bytes, bytes | None]:
+    if statements and keeps_courses(state, height):
+        return course_dwell_writes(get, state, first, statements, time_ms)
+    return dwell_writes(get, first, statements, time_ms)
 
 
 def _encode_at(covered: int) -> bytes:

@@ -6,7 +6,7 @@ because the gateway needs it for access control.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import grpc
@@ -24,6 +24,7 @@ from comity.nodes.finality.extra_cosignatures import ExtraCosignatureCollector
 from comity.nodes.finality.final_state import FinalStateUnavailable, FinalStateViews
 
 MAX_AUTHORITY_CHARS = 64
+_MORE_STATES_BYTES = 2 * 1024 * 1024
 
 
 class ProofService:
@@ -105,7 +106,7 @@ class ProofService:
             reply.refused, reply.detail = error.code, str(error)
         return reply
 
-    async def status(self, key: str) -> validator_pb2.StatusProofReply:
+    async def status(self, key: str, more_keys: Sequence[str] = ()) -> validator_pb2.StatusProofReply:
         """Return a proof of a record, or of its absence, in the newest final state. Size 0 means that none is
         available.
         """
@@ -114,7 +115,16 @@ class ProofService:
         except FinalStateUnavailable:
             return validator_pb2.StatusProofReply(size=0)
         proof = final.prove(key)
-        return validator_pb2.StatusProofReply(size=final.size, proof=proof.encode(), present=proof.value is not None)
+        reply = validator_pb2.StatusProofReply(size=final.size, proof=proof.encode(), present=proof.value is not None)
+        room_bytes = _MORE_STATES_BYTES
+        for other in more_keys:
+            found = final.prove(other)
+            state = validator_pb2.ProvenState(key=other, value=found.value, proof=found.state_proof.encode())
+            room_bytes -= state.ByteSize()
+            if room_bytes < 0:
+                break
+            reply.more.append(state)
+        return reply
 
     async def crossing_pass(self, mrn: str, form: int = 1) -> validator_pb2.PassReply:
         """Return a crossing pass for a movement, or the reason why none can be issued."""

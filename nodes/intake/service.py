@@ -247,8 +247,11 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         self, request: validator_pb2.StatusProofQuery, context: Any
     ) -> validator_pb2.StatusProofReply:
         await self._admit(context)
-        await refuse_unless_key(request.key, context)
-        return await self._proving.status(request.key)
+        if len(request.more_keys) > MAX_KEYS:
+            await context.abort(grpc.StatusCode.INVALID_ARGUMENT, f"at most {MAX_KEYS} further keys")
+        for key in (request.key, *request.more_keys):
+            await refuse_unless_key(key, context)
+        return await self._proving.status(request.key, request.more_keys)
 
     async def GetPass(self, request: validator_pb2.PassQuery, context: Any) -> validator_pb2.PassReply:
         await self._admit(context)
@@ -444,10 +447,11 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             reply.passages.append(
                 validator_pb2.PassageFound(
                     post=each.post,
-                    mrn=statement.sub,
+                    mrn=each.mrn or statement.sub,
                     statement=statement.id,
                     ended_ms=each.ended_ms,
                     took_ms=each.took_ms,
+                    recorded_ms=self._chain.block_of(entry).time_ms,
                 )
             )
         return reply

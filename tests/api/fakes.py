@@ -26,6 +26,7 @@ from comity.contracts.queries.mentions import BATCH, mentions
 from comity.contracts.queries.work import LISTINGS
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.merkle import leaf_hash
+from comity.ledger.state.status_proof import parse_status_proof
 from comity.ledger.statement import Statement, parse_statement, sign_statement
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.note import Note, NoteSigner, format_note
@@ -302,8 +303,10 @@ class FakeValidator(service.ValidatorServicer):
         if not self.final_size:
             return wire.StatusProofReply(size=0)
         if self.ledger.status_proof is not None:
+            proofs = (parse_status_proof(self.ledger.status_proof(key)) for key in request.more_keys)
+            more = [wire.ProvenState(key=p.key, value=p.value, proof=p.state_proof.encode()) for p in proofs]
             return wire.StatusProofReply(
-                size=self.final_size, proof=self.ledger.status_proof(request.key), present=True
+                size=self.final_size, proof=self.ledger.status_proof(request.key), present=True, more=more
             )
         present = request.key in self.ledger.records
         proof = b"%s: %s" % (request.key.encode(), self.ledger.records.get(request.key, b"none"))

@@ -8,13 +8,15 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from comity.api.certificates.builder import certificate_of_archive
 from comity.contracts.documents.certificate import MAX_CERTIFICATE_BYTES
 from comity.ledger import cbor
 from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import Case, good, on_the_way, tampered
 from tests.contracts import corridor as c
 from tests.contracts import floods
-from tests.contracts.crossings import DECLARED, RealLedger
+from tests.contracts.courses_support import eventful_day, forged_certificates
+from tests.contracts.crossings import DECLARED, POLICY, RealLedger
 
 HERE = Path(__file__).parent
 
@@ -55,6 +57,23 @@ def test_the_page_says_of_abridged_certificates_what_the_command_line_says(node:
     forged = ([[], listed, False], [omitted, [0], False], [omitted[::-1], listed, False], None)
     cases = tuple(Case("a.crossing", cbor.encode([*fields[:6], each])) for each in forged)
     assert [report["holds"] for report in run(node, cases, tmp_path)] == [False] * len(forged)
+
+
+def test_the_page_reads_certificates_of_escort_4_as_the_command_line_does(node: str, tmp_path: Path) -> None:
+    post, day = eventful_day()
+    post.book.export(tmp_path / "archive")
+    shown = {day.light: "mass differs", day.waived: "sample 7", day.listed: "happened: ", day.breached: "BREACH: "}
+    files = [certificate_of_archive(tmp_path / "archive", POLICY, mrn) for mrn in shown]
+    forged = [raw for raw, _ in forged_certificates(post.book, files[0]).values()]
+    cases = tuple(Case("a.crossing", raw) for raw in (*files, *forged))
+    reports = run(node, cases, tmp_path)
+    for case, report in zip(cases, reports, strict=True):
+        expected = [[check.name, check.verdict.value] for check in case.expected().checks]
+        assert [check[:2] for check in report["checks"]] == expected
+    for case, report, text in zip(cases, reports, shown.values(), strict=False):
+        assert report["notChecked"] == list(case.expected().not_checked)
+        assert any(text in line for line in report["said"]["en"]), report["said"]["en"]
+        assert not any("{" in line or "course." in line for said in report["said"].values() for line in said)
 
 
 def test_all_findings_are_translated(node: str, tmp_path: Path) -> None:

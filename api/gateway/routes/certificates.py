@@ -14,19 +14,29 @@ from typing import Annotated, Literal
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
-from comity.api.certificates.builder import NoSuchMovement, certificate_of_entries, declarations_of
+from comity.api.certificates.builder import (
+    NoSuchMovement,
+    certificate_of_entries,
+    declarations_of,
+    related_keys,
+    states_that_fit,
+)
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.routes._courses import final_movement, lagging_problem
 from comity.api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, problems
 from comity.api.gateway.routes.formats import preferred_media_type
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity.api.problems import Problem
+from comity.contracts.declaration.record import declaration_key
+from comity.contracts.documents._course_history import document_row_keys
 from comity.contracts.documents.certificate import MAX_CERTIFICATE_RECORD_BYTES, MEDIA_TYPE, SUFFIX, parse_certificate
-from comity.contracts.documents.certificate_selection import StatementSelector
-from comity.contracts.escort.record import decode_movement, movement_key
+from comity.contracts.documents.certificate_selection import CourseSelector, StatementSelector
+from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.status_proof import StatusProof, parse_status_proof
+from comity.ledger.statement import Statement
 from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, Genesis
 from comity.ledger.tlog.note import parse_note
@@ -43,17 +53,13 @@ _PRINTING = asyncio.Semaphore(1)  # each PDF takes a second of CPU time
 router = APIRouter(tags=["formats"])
 
 
-def _lagging_problem() -> Problem:
-    return Problem("validators_unreachable", "the validator that answers is behind", retry_after_ms=1_000)
-
-
 async def _statements_about(gateway: Gateway, subject: str, size: int) -> AsyncIterator[FeedEntry]:
     """Yield every statement about a subject among the first `size` entries."""
     position = 0
     while position < size:
         page = await gateway.feed.page(position, subject)
         if page.next <= position:
-            raise _lagging_problem()
+            raise lagging_problem()
         for entry in page.entries:
             if entry.index < size and entry.statement.sub == subject:
                 yield entry
@@ -67,17 +73,31 @@ async def _planned_declarations(gateway: Gateway, mrn: str, size: int) -> tuple[
     raise Problem("not_found", f"no final statement plans movement {mrn}")
 
 
-async def _feed(selector: StatementSelector, gateway: Gateway, subjects: Iterable[str], size: int) -> None:
-    """Give the selector the statements about all subjects in log order, with one page of each in memory."""
+async def _feed(
+    selector: StatementSelector,
+    gateway: Gateway,
+    subjects: Iterable[str],
+    size: int,
+    others: Iterable[tuple[int, Statement]] = (),
+) -> None:
+    """Give the selector the statements about all subjects in log order, with one page of each in memory.
+
+    `others` are further statements with their indexes.
+    """
+    waiting = sorted(others, key=lambda each: each[0], reverse=True)
     streams = [_statements_about(gateway, subject, size) for subject in subjects]
     heads = {stream: entry for stream in streams if (entry := await anext(stream, None)) is not None}
     while heads:
         stream = min(heads, key=lambda each: heads[each].index)
         entry = heads.pop(stream)
+        while waiting and waiting[-1][0] < entry.index:
+            selector.add(*waiting.pop())
         selector.add(entry.index, entry.statement)
         await asyncio.sleep(0)  # a long history must not delay other requests
         if (following := await anext(stream, None)) is not None:
             heads[stream] = following
+    while waiting:
+        selector.add(*waiting.pop())
 
 
 async def _block_records(gateway: Gateway, indexes: Iterable[int], size: int) -> dict[int, bytes]:
@@ -92,11 +112,11 @@ async def _block_records(gateway: Gateway, indexes: Iterable[int], size: int) ->
         while closing is None and position < min(size, index + MAX_BLOCK_STATEMENTS + 1):
             page = await gateway.pool.entries(position, PAGE_MAX_ENTRIES)
             if not page.entries:
-                raise _lagging_problem()
+                raise lagging_problem()
             closing = next((entry for entry in page.entries if entry.raw[:1] != _STATEMENT_START), None)
             position = page.entries[-1].index + 1
         if closing is None or closing.index >= size:
-            raise _lagging_problem()
+            raise lagging_problem()
         last = closing.index
         records[last] = closing.raw
     return records
@@ -113,7 +133,59 @@ async def _current_status_proof(gateway: Gateway, mrn: str) -> StatusProof | Non
     return None
 
 
+async def _visible_keys(gateway: Gateway, caller: Principal, movement: Movement, rows: dict[str, bytes]) -> list[str]:
+    """Return the keys of those related records that the caller may see.
+
+    The lists of documents are included if they are empty, or if the caller may see one of the documents.
+    """
+    lists = document_row_keys(movement.plan.mrn)
+    keys = [key for key in related_keys(movement, rows) if key not in lists]
+    visible = [key for key in keys if await gateway.access.may_see_record(caller, *key.partition("/")[::2])]
+    sees_lists = rows.keys().isdisjoint(lists) or any(key.startswith("document/") for key in visible)
+    return [*lists, *visible] if sees_lists else visible
+
+
+async def _certificate_of_record(gateway: Gateway, mrn: str, keys: list[str]) -> bytes | None:
+    """Build the certificate of a movement whose record has its history. Return None if the final record has none."""
+    final = await final_movement(gateway, mrn, keys)
+    if final is None:
+        return None
+    movement, proof, size = final.record, final.proof, final.proof.checkpoint.size
+    # `keys` were chosen from a later state, in which the movement may have further declarations.
+    later = {key for key in keys if key.startswith("declaration/")} - set(map(declaration_key, movement.came_with()))
+    states = states_that_fit(each for each in final.states if each[0] not in later)
+    genesis = await gateway.pool.entries(0, 1)
+    if not genesis.entries:
+        raise lagging_problem()
+    entries = {0: genesis.entries[0].raw, size - 1: proof.block.encode()}
+    selector = CourseSelector(movement, states, Genesis.decode(entries[0]), size)
+    await _feed(
+        selector, gateway, selector.subjects, size, [(each.index, each.statement) for each in final.rulings_elsewhere]
+    )
+    selection = await asyncio.to_thread(selector.select)
+    entries |= {each.index: each.statement.raw for each in selection.statements}
+    entries |= await _block_records(gateway, (each.index for each in selection.statements), size)
+    record = (proof.value or b"", proof.state_proof.encode())
+    return await certificate_of_entries(
+        mrn, proof.checkpoint_note, size, entries, gateway.pool.tile, record, selection.abridgement, states
+    )
+
+
 async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declarations: bool) -> bytes:
+    rows = await gateway.pool.records([movement_key(mrn), *document_row_keys(mrn)])
+    movement = decode_movement(rows[movement_key(mrn)]) if movement_key(mrn) in rows else None
+    if movement is not None and movement.course is not None:
+        keys = await _visible_keys(gateway, caller, movement, rows) if declarations else []
+        try:
+            certificate = await _certificate_of_record(gateway, mrn, keys)
+        except (Malformed, Misuse) as error:
+            raise lagging_problem() from error
+        if certificate is not None:
+            return certificate
+    return await _replayed_certificate(gateway, caller, mrn, declarations)
+
+
+async def _replayed_certificate(gateway: Gateway, caller: Principal, mrn: str, declarations: bool) -> bytes:
     status_proof = None
     with suppress(TimeoutError):
         status_proof = await _current_status_proof(gateway, mrn)
@@ -125,7 +197,7 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
     visible = [ucr for ucr in ucrs if declarations and await gateway.access.may_see_declaration(caller, ucr)]
     genesis = await gateway.pool.entries(0, 1)
     if not genesis.entries:
-        raise _lagging_problem()
+        raise lagging_problem()
     entries = {0: genesis.entries[0].raw}
     record = movement = None
     if (
@@ -135,6 +207,8 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
     ):
         record, movement = (status_proof.value, status_proof.state_proof.encode()), decode_movement(status_proof.value)
         entries[size - 1] = status_proof.block.encode()
+        if movement.course is not None:  # it got its course during this request
+            raise lagging_problem()
     try:
         selector = StatementSelector(mrn, visible, Genesis.decode(entries[0]), size)
         await _feed(selector, gateway, (mrn, *visible), size)
@@ -143,7 +217,7 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
         entries |= await _block_records(gateway, (each.index for each in selection.statements), size)
         return await certificate_of_entries(mrn, note, size, entries, gateway.pool.tile, record, selection.abridgement)
     except (Malformed, Misuse) as error:
-        raise _lagging_problem() from error
+        raise lagging_problem() from error
 
 
 @router.get(
@@ -155,7 +229,9 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
         "and about those of its declarations that the caller may see, proven under the newest final "
         "checkpoint. `comity verify` verifies it offline (docs/proofs.md). If possible, it has the "
         "movement's record with its proof: the record shows whether a statement of the movement is missing, "
-        "but not what became of the declarations. If the statements do not fit, it is abridged and says what "
+        "but not what became of the declarations. From `escort` 4 it always has the record, with readings, findings "
+        "and rulings, and the records of those declarations and supporting documents that the caller may see. "
+        "If the statements do not fit, it is abridged and says what "
         "it omits. With `Accept: application/pdf`: the same certificate to print, in one language or two, if "
         "printing is enabled and the certificate is valid under this gateway's policy file."
     ),
@@ -174,6 +250,7 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
             *AUTHENTICATION,
             "not_found",
             "not_printed",
+            "state_not_final",
             "validators_unreachable",
         ),
     },

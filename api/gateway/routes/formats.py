@@ -27,6 +27,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_UCR
 from comity.api.gateway.files import opening
 from comity.api.gateway.models import GoodsItems, ImportReport, NationalDraft
+from comity.api.gateway.routes._courses import final_movement
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -46,6 +47,7 @@ from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.contracts.declaration.record import Declaration, declaration_key, number_key
 from comity.contracts.declaration.views import declaration_view
+from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.queries import governed_settings
 from comity.ledger.cbor import decode
 from comity.ledger.parsing.text import UnparsableInput
@@ -131,13 +133,13 @@ def _quality(parameters: Sequence[str]) -> float:
     return 1.0
 
 
-async def history_of(gateway: Gateway, subject: str) -> History:
-    """Return all final entries about a subject."""
+async def history_of(gateway: Gateway, subject: str, size: int = 0) -> History:
+    """Return all final entries about a subject, or those among the first `size`."""
     finality = gateway.pool.finality
     with suppress(TimeoutError):
         async with asyncio.timeout(FIRST_CHECKPOINT_WAIT_S):  # a gateway that has just started has no checkpoint yet
             await finality.beyond(0)
-    status, size = gateway.pool.best_status(), finality.size
+    status, size = gateway.pool.best_status(), size or finality.size
     if status is None or size == 0:
         raise Problem(
             "validators_unreachable", "no validator has reported a final checkpoint yet", retry_after_ms=1_000
@@ -162,6 +164,17 @@ async def history_of(gateway: Gateway, subject: str) -> History:
     return History(gateway.config.origin, size, time_ms, authorities, tuple(entries))
 
 
+async def _movement_history(gateway: Gateway, mrn: str) -> History:
+    """Return a movement's final entries, with its course in the same state if it has one."""
+    raw = (await gateway.pool.records([movement_key(mrn)])).get(movement_key(mrn))
+    final = await final_movement(gateway, mrn) if raw and decode_movement(raw).course else None
+    if final is None:
+        return await history_of(gateway, mrn)
+    history = await history_of(gateway, mrn, final.proof.checkpoint.size)
+    entries = sorted((*history.entries, *final.rulings_elsewhere), key=lambda each: each.index)
+    return replace(history, entries=tuple(entries), course=final.record.course)
+
+
 def _name(authority: Authority) -> str:
     return authority.name
 
@@ -172,7 +185,7 @@ def _document(content: bytes, media_type: str) -> Response:
 
 async def movement_epcis(gateway: Gateway, mrn: str, media_type: str = EPCIS) -> Response:
     async with gateway.documents:
-        history = await history_of(gateway, mrn)
+        history = await _movement_history(gateway, mrn)
         return _document(await asyncio.to_thread(epcis.movement_document, mrn, history), media_type)
 
 

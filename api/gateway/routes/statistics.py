@@ -82,6 +82,7 @@ _EXAMPLE_PASSAGES = {
             "statement": "8c" * 32,
             "ended_ms": 1_795_312_800_123,
             "took_ms": 10_920_000,
+            "recorded_ms": 1_795_312_800_123,
         }
     ],
 }
@@ -126,7 +127,18 @@ def _within(
 
 
 WithinDep = Annotated[wire.DwellQuery, Depends(_within)]
-Interval = Literal["queue", "offer", "answer", "dispute", "border", "approach", "unloading"]
+Interval = Literal[
+    "queue",
+    "offer",
+    "answer",
+    "dispute",
+    "border",
+    "approach",
+    "unloading",
+    "waiver",
+    "border_waived",
+    "border_not_waived",
+]
 
 
 @router.get(
@@ -211,6 +223,7 @@ async def get_passages(
             "statement": each.statement.hex(),
             "ended_ms": each.ended_ms,
             "took_ms": each.took_ms,
+            "recorded_ms": each.recorded_ms or each.ended_ms,
         }
         for each in reply.passages
     ]

@@ -327,10 +327,10 @@ class ValidatorPool:
         query = wire.ReceiptsQuery(id=statement_id, authority=authority)
         return await self._query("GetReceipts", query, wire.ReceiptsReply, _age_of_receipts)
 
-    async def status_proof(self, key: str) -> wire.StatusProofReply:
+    async def status_proof(self, key: str, more_keys: Sequence[str] = ()) -> wire.StatusProofReply:
         """Return a proof of a record's value, in a state at least as new as the last known final checkpoint."""
         return await self._query(
-            "GetStatusProof", wire.StatusProofQuery(key=key), wire.StatusProofReply, _age_of_status
+            "GetStatusProof", wire.StatusProofQuery(key=key, more_keys=more_keys), wire.StatusProofReply, _age_of_status
         )
 
     async def crossing_pass(self, mrn: str, form: int = 1) -> wire.PassReply:

@@ -213,7 +213,9 @@ def _rule_steps(draft: Draft, result: str, entry: Terms, crossed_ms: int | None)
         void.update(_AFTER_CROSSING)
     elif milestone == m.HANDED_OVER:
         void.update(_AFTER_CROSSING[1:])
-    course.steps = tuple(step._replace(void=draft.time_ms) if step.what in void else step for step in course.steps)
+    course.steps = tuple(
+        step._replace(void=draft.time_ms) if step.what in void and not step.void else step for step in course.steps
+    )
     for what, happened_ms in sorted(times.items(), key=lambda each: each[1]):
         draft.step(what, happened_ms)
     draft.move(milestone)

@@ -20,6 +20,7 @@ from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, 
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
+    from comity.contracts.queries.audit_figures import AuditStatistics
     from comity.ledger.audit.run import AuditReport, BundleRunner
     from comity.ledger.audit.saved_audit import SavedAudit
     from comity.ledger.audit.saved_states import SavedStates
@@ -158,6 +159,8 @@ def audit(
     if html_path is not None and figures is not None:
         from comity.nodes.cli.archives.audit_html import AuditPageHeader, audit_page
 
+        if figures.needs_execution or since is not None:
+            _measure_again(figures, directory, policy, report.holds)
         links = tuple((Path(os.path.relpath(path, html_path.parent)).as_posix(), rows) for path, rows in tables.items())
         digest = sha256(policy).hexdigest()
         heading = AuditPageHeader(str(directory), str(policy_path), digest, program, language, links)
@@ -368,3 +371,28 @@ def _print(directory: Path, report: Any) -> None:
         click.echo(
             f"from entry {report.not_comparable_from} on, execution was not compared: {report.not_comparable_because}"
         )
+
+
+def _measure_again(figures: AuditStatistics, directory: Path, policy: bytes, is_valid: bool) -> None:
+    """Replace the durations by those of the executed archive, if it has movements under `escort` 4."""
+    from comity.contracts.queries._course_dwell import read_executing
+    from comity.contracts.queries._courses import may_introduce_courses
+    from comity.contracts.queries.dwell import DwellLogReader
+    from comity.ledger.archive.entries import read_checkpoint, read_entries
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.tlog.policy import parse_policy
+
+    reader = DwellLogReader([])
+    try:
+        if is_valid:
+            checkpoint = read_checkpoint(directory, parse_policy(policy))
+            # A continued audit has not seen how the ledger began.
+            entries = enumerate(read_entries(directory, checkpoint))
+            figures.needs_execution = figures.needs_execution or any(may_introduce_courses(*each) for each in entries)
+            if figures.needs_execution:
+                read_executing(reader, read_entries(directory, checkpoint), checkpoint.size)
+    except LedgerError as error:  # the archive has changed since it was audited
+        click.echo(f"{directory}: the report has no dwell times: {error}", err=True)
+        reader.measured.clear()
+    if figures.needs_execution:
+        figures.replace_times(reader.measured)

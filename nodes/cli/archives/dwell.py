@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -48,6 +49,7 @@ def dwell_command(
     """
     from comity.contracts.kernel.identifiers import IdentifierError
     from comity.contracts.queries import dwell
+    from comity.contracts.queries._course_dwell import read_executing
 
     try:
         code = dwell.parse_post(post) if post else ""
@@ -55,6 +57,9 @@ def dwell_command(
         stop(f"--post: {error}", EXIT_USAGE)
     reading = dwell.DwellLogReader([])
     checkpoint = read_archive(directory, policy_path, size, reading.read)
+    if reading.needs_execution:
+        executed, reading = reading.size, dwell.DwellLogReader([])
+        read_archive(directory, policy_path, executed, partial(read_executing, reading))
     first_day, last_day = _days(first, last, reading.last_time_ms, utc_offset_min)
     within = [
         each
@@ -91,13 +96,14 @@ def _print(shown: dict[str, Any]) -> None:
     if not shown["figures"]:
         click.echo("no interval ended on these days")
         return
+    width = max(10, *(len(each["interval"]) for each in shown["figures"]))
     click.echo(
-        f"{'post':<20} {'side':<12} {'interval':<10} {'day':<11}{'count':>7}{'p50':>12}{'p95':>12}{'longest':>12}"
+        f"{'post':<20} {'side':<12} {'interval':<{width}} {'day':<11}{'count':>7}{'p50':>12}{'p95':>12}{'longest':>12}"
     )
     for each in shown["figures"]:
         for day, row in (("all", each["all"]), *((row["day"], row) for row in each["days"])):
             times = "".join(f"{_format_duration(row[name]):>12}" for name in ("p50_ms", "p95_ms", "max_ms"))
-            head = f"{each['post']:<20} {each['side']:<12} {each['interval']:<10}"
+            head = f"{each['post']:<20} {each['side']:<12} {each['interval']:<{width}}"
             click.echo(f"{head} {day:<11}{row['count']:>7}{times}")
 
 

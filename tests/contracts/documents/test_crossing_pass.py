@@ -289,6 +289,7 @@ def test_the_signature_of_one_validator_is_not_that_of_another() -> None:
 
 
 CHANGES: dict[str, Any] = {
+    "trusted": (DECLARATION.ucr,),
     "dangerous": (("1203", "3", "II"),),
     "origin": "other.example/log",
     "size": FACTS.size + 1,

@@ -1,0 +1,135 @@
+"""Words what a movement's record adds to a printed certificate: readings, findings, rulings, documents and the like."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from comity.api.certificates.translations import labelled, mass, translate, utc, word
+from comity.contracts.documents._course_history import CourseHistory, SupportingDocument
+from comity.contracts.escort.course import GRAMS, Amendment, Breach, Finding, Reading, Ruling
+from comity.contracts.kernel.notes import Note
+
+# Shorter delays between an event and its entry are transmission time, and are not printed.
+_NOTABLE_DELAY_MS = 60_000
+
+Row = tuple[str, str]
+
+
+def is_delayed(happened_ms: int, recorded_ms: int) -> bool:
+    return abs(recorded_ms - happened_ms) >= _NOTABLE_DELAY_MS
+
+
+def course_sections(story: CourseHistory, language: str) -> list[tuple[str, list[Row]]]:
+    """Return the title and rows of each section that has any. There are as many rows in every language."""
+    course = story.course
+    sections: dict[str, list[Row]] = {
+        "breaches": [_dated(each, _breach(each, language), language) for each in course.breaches],
+        "rulings": [_dated(each, _ruling(each, language), language) for each in course.rulings],
+        "findings": [_dated(each, _finding(each, language), language) for each in course.findings],
+        "readings": [_dated(each, _reading(each, language), language) for each in course.readings],
+        "amendments": [_dated(each, _amendment(each), language) for each in course.amendments],
+        "notes": [(utc(each.recorded_ms), _joined(_note(each, language))) for each in course.notes],
+        "documents": [(each.use.document, _joined(_document(each, language))) for each in story.documents or ()],
+    }
+    return [(translate(language, f"course.{name}"), rows) for name, rows in sections.items() if rows]
+
+
+def _joined(parts: Iterator[str]) -> str:
+    return "; ".join(filter(None, parts))
+
+
+def _dated(entry: Reading | Finding | Amendment | Ruling | Breach, parts: Iterator[str], language: str) -> Row:
+    """Return a row under the time at which something happened, saying so if it was recorded later."""
+    text = _joined(parts)
+    if is_delayed(entry.happened_ms, entry.recorded_ms):
+        text += "; " + translate(language, "course.recorded_at", time=utc(entry.recorded_ms))
+    return utc(entry.happened_ms), text
+
+
+def _kind(kind: str, subject: str, language: str) -> str:
+    title = word(language, "finding", kind)
+    return title if subject in ("", GRAMS) else labelled(language, title, subject)
+
+
+def _amount(value: int | str | None, language: str) -> str:
+    if isinstance(value, int):
+        return ("-" if value < 0 else "") + mass(abs(value), language)
+    return value or "–"
+
+
+def _breach(breach: Breach, language: str) -> Iterator[str]:
+    yield _kind(breach.kind, breach.subject, language)
+
+
+def _ruling(ruling: Ruling, language: str) -> Iterator[str]:
+    yield word(language, "movement.state", ruling.result)
+    if ruling.goods_g is not None:
+        yield translate(language, "paper.net", mass=mass(ruling.goods_g, language))
+    for _, officer, _, code, reason in ruling.signatures:
+        yield labelled(language, officer, reason or word(language, "reason", code))
+    if ruling.paper_sha256 is not None:
+        yield f"SHA-256 {ruling.paper_sha256.hex()}"
+
+
+def _finding(finding: Finding, language: str) -> Iterator[str]:
+    yield f"{finding.number}. {_kind(finding.kind, finding.subject, language)}"
+    if finding.line is not None:
+        yield translate(language, "course.line", n=finding.line)
+    if (finding.expected, finding.seen) != (None, None):
+        expected, seen = _amount(finding.expected, language), _amount(finding.seen, language)
+        yield translate(language, "course.compared", expected=expected, seen=seen)
+    yield word(language, "verdict", finding.verdict or "open")
+    if finding.answered_by:
+        yield labelled(language, finding.answered_by, finding.reason or word(language, "reason", finding.reason_code))
+
+
+def _reading(reading: Reading, language: str) -> Iterator[str]:
+    yield f"{word(language, 'event', f'escort.{reading.event}')}, {reading.by}"
+    if reading.mass_g is not None:
+        yield mass(reading.mass_g, language)
+    if reading.tare_g:
+        yield translate(language, "paper.tare", mass=mass(reading.tare_g, language))
+    yield from (f"{amount} {unit}" for unit, amount in reading.quantities)
+    yield ", ".join(f"{seal} {word(language, 'seal.state', state)}" for seal, state in reading.seals or ())
+    yield from (", ".join(reading.containers or ()), reading.vehicle, reading.trailer, reading.remark)
+
+
+def _value(value: Any) -> str:
+    if isinstance(value, tuple | list):
+        return ", ".join(map(_value, value)) or "–"
+    if isinstance(value, bytes):
+        return value.hex()
+    return "–" if value in (None, "") else str(value)
+
+
+def _amendment(amendment: Amendment) -> Iterator[str]:
+    yield from (f"{name}: {_value(old)} > {_value(new)}" for name, old, new in amendment.changes)
+    yield f"{amendment.by}: {amendment.reason or amendment.reason_code}"
+
+
+def _note(note: Note, language: str) -> Iterator[str]:
+    yield f"{word(language, 'course.note', note.kind)}, {note.by}"
+    yield word(language, "value", note.result)
+    if note.status == "pending":
+        yield translate(language, "course.pending")
+    if note.line is not None:
+        yield translate(language, "course.line", n=note.line)
+    yield from (note.text, f"{note.ledger} {note.record}".strip())
+    if note.sha256 is not None:
+        yield f"SHA-256 {note.sha256.hex()}"
+
+
+def _document(document: SupportingDocument, language: str) -> Iterator[str]:
+    use, record = document.use, document.record
+    yield use.ucr
+    if record is None:
+        yield translate(language, "paper.not_part")
+        return
+    yield f"{record.number}, {record.issuer}, {record.valid_from} – {record.valid_until}"
+    yield ", ".join(word(language, "course.document", each) for each in (record.state, record.recognition))
+    if use.amount:
+        amount = mass(use.amount, language) if record.unit == "mass" else str(use.amount)
+        yield translate(language, "course.written_off", amount=amount)
+    if record.waived:
+        yield translate(language, "course.waived")

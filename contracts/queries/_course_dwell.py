@@ -1,0 +1,202 @@
+"""Derives dwell times from the steps that a movement's own transitions recorded (`escort` 4 and later).
+
+An interval runs between two kinds of step, at the times when they really happened. After each statement the intervals
+of its movement are computed again, and compared with those counted so far. So an undone decision or a joint ruling
+needs no rule of its own here.
+
+Guarantee: the result for a statement is the same whether it is read from the state after its block or from any later
+state. A validator can therefore rebuild its index from the present records.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple, cast
+
+from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.course import MAX_ENTRIES_KEPT, Course, Step
+from comity.contracts.escort.record import AT_BORDER, Movement, decode_movement, movement_key
+from comity.contracts.kernel.working_set import cached_record
+from comity.contracts.queries._courses import keeps_courses
+from comity.contracts.queries.dwell import (
+    BORDER_NOT_WAIVED,
+    BORDER_WAIVED,
+    DEPARTURE,
+    INTERVALS,
+    DwellLogReader,
+    Measurement,
+    PassageState,
+    post_code,
+)
+from comity.contracts.state_from_archive import ArchivedState
+from comity.ledger import cbor
+from comity.ledger.statement import Statement
+
+_WAIVE = "document.waive"
+# A full course drops steps from its middle, so only these can still be read later.
+_STEPS_READ = MAX_ENTRIES_KEPT // 2
+_WAIVERS_COUNTED = 16
+_TRUCK, _GATE = "truck_at_border", "gate_at_border"
+_OFFER_ENDS = ("offer_lapsed", "offer_withdrawn", "rerouted")
+
+
+class _Span(NamedTuple):
+    """The steps that begin, end and abandon an interval. With `restarts`, a later beginning replaces an earlier one."""
+
+    begins: tuple[str, ...]
+    ends: tuple[str, ...]
+    abandons: tuple[str, ...] = ()
+    restarts: bool = True
+
+
+_SPANS = {
+    "offer": _Span((_TRUCK, _GATE, "handover_refused"), ("offered",), ("rerouted",)),
+    "answer": _Span(("offered",), ("handed_over", "disputed", "handover_refused"), _OFFER_ENDS),
+    "dispute": _Span(("disputed",), ("handed_over",), (*_OFFER_ENDS, "handover_refused")),
+    "border": _Span((_TRUCK, _GATE), ("handed_over",), ("rerouted",), restarts=False),
+    "approach": _Span(("handed_over",), ("arrived",)),
+    "unloading": _Span(("arrived",), ("unloaded", "partly_unloaded")),
+}
+
+
+def _intervals(steps: Iterable[Step]) -> Iterator[tuple[str, int, Step]]:
+    """Yield each interval with the time at which it began, and the step that ended it."""
+    began: dict[str, int] = {}
+    reported: dict[str, int] = {}
+    for step in sorted(steps, key=lambda each: each.happened_ms):
+        if step.what == "rerouted":
+            reported.clear()
+        elif step.what in (_TRUCK, _GATE):
+            reported[step.what] = step.happened_ms
+            # There was no queue if the gate reported first, or if it alone reports for a vehicle without a computer.
+            if len(reported) == 2 or (step.state == AT_BORDER and step.event == "reach_border" and step.what == _GATE):
+                yield "queue", reported.get(_TRUCK, step.happened_ms), step
+        for name, span in _SPANS.items():
+            if step.what in span.ends and name in began:
+                yield name, began.pop(name), step
+            if step.what in span.abandons:
+                began.pop(name, None)
+            if step.what in span.begins and (span.restarts or name not in began):
+                began[name] = step.happened_ms
+
+
+def _post_at(record: Movement, course: Course, side: str, recorded_ms: int) -> str:
+    """Return the post of one side as it was planned at a block time."""
+    name = "exit_post" if side == DEPARTURE else "entry_post"
+    later = (each for each in course.amendments if each.recorded_ms > recorded_ms)
+    former = (old for each in later for changed, old, _ in each.changes if changed == name)
+    return post_code(next(former, getattr(record.plan, name)))
+
+
+def measurements(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequence[int] = ()) -> list[Measurement]:
+    """Return the intervals within a movement's first steps, as of a block time."""
+    course = course_of(record)
+    steps = [step for step in course.steps[:step_count] if not 0 < step.void <= time_ms]
+    spans = [(name, began_ms, step.happened_ms, step.recorded_ms) for name, began_ms, step in _intervals(steps)]
+    compared = BORDER_WAIVED if waivers_ms else BORDER_NOT_WAIVED
+    spans += [(compared, *each[1:]) for each in spans if each[0] == "border"]
+    reached_ms = [step.happened_ms for step in steps if step.what in (_TRUCK, _GATE)]
+    spans += [("waiver", min([each, *reached_ms]), each, each) for each in waivers_ms]
+    return [
+        Measurement(
+            _post_at(record, course, side, recorded_ms), side, name, ended_ms, ended_ms - began_ms, record.plan.mrn
+        )
+        for name, began_ms, ended_ms, recorded_ms in spans
+        for side in INTERVALS[name].sides
+    ]
+
+
+@dataclass(slots=True)
+class Counted:
+    """What has been counted for one movement: each interval with the log entry that completed it."""
+
+    step_count: int = 0
+    waivers_ms: list[int] = field(default_factory=list)
+    intervals: list[tuple[Measurement, int]] = field(default_factory=list)
+
+    def encode(self) -> bytes:
+        rows = [(each.post, each.side, each.interval, each.ended_ms, each.took_ms, at) for each, at in self.intervals]
+        return cbor.encode((self.step_count, self.waivers_ms, rows))
+
+    @classmethod
+    def decode(cls, raw: bytes, mrn: str) -> Counted:
+        step_count, waivers_ms, rows = cast(Any, cbor.decode(raw))
+        return cls(step_count, waivers_ms, [(Measurement(*row[:-1], mrn), row[-1]) for row in rows])
+
+
+class Recount(NamedTuple):
+    """The effect of a statement on one movement's intervals. Each cancelled one has the entry that had completed it."""
+
+    mrn: str
+    counted: Counted
+    added: list[Measurement]
+    cancelled: list[tuple[Measurement, int]]
+
+
+def _movements_of(statement: Statement) -> list[str]:
+    payload: Any = statement.payload
+    if statement.kind == _WAIVE:
+        return [payload["mrn"]]
+    if not statement.kind.startswith("escort.") or statement.kind == "escort.position":
+        return []
+    return [statement.sub, *(each["mrn"] for each in payload.get("also", ()))]
+
+
+def recount(
+    state: Callable[[str], bytes | None],
+    counted_of: Callable[[str], Counted | None],
+    statement: Statement,
+    time_ms: int,
+    entry: int,
+) -> Iterator[Recount]:
+    """Yield what an accepted statement changes. `state` reads the state after its block, or a later one."""
+    for mrn in _movements_of(statement):
+        raw = state(movement_key(mrn))
+        if raw is None:
+            continue
+        record = cast(Movement, cached_record(raw) or decode_movement(raw))
+        steps = course_of(record).steps[:_STEPS_READ]
+        own = [count for count, step in enumerate(steps, 1) if step.statement == statement.id]
+        if not own and statement.kind != _WAIVE:
+            continue
+        before = counted_of(mrn)
+        if before is None:  # a new movement, or one whose earlier intervals were counted under version 3
+            count = sum(step.recorded_ms < time_ms for step in steps)
+            before = Counted(count, [], [(each, 0) for each in measurements(record, count, time_ms - 1)])
+        waivers_ms = [*before.waivers_ms, time_ms] if statement.kind == _WAIVE else before.waivers_ms
+        after = Counted(max([before.step_count, *own]), waivers_ms[:_WAIVERS_COUNTED])
+        added, cancelled = measurements(record, after.step_count, time_ms, after.waivers_ms), []
+        for each, at in before.intervals:
+            if each in added:
+                added.remove(each)
+                after.intervals.append((each, at))
+            elif at:
+                cancelled.append((each, at))
+        after.intervals += [(each, entry) for each in added]
+        yield Recount(mrn, after, added, cancelled)
+
+
+def read_executing(reader: DwellLogReader, entries: Iterable[bytes], size: int) -> None:
+    """Do what `DwellLogReader.read` does, for a log that must be executed. Raises Malformed, Untrue."""
+    passages: dict[str, PassageState] = {}
+    counted: dict[str, bytes] = {}
+    reverted: list[Measurement] = []
+
+    def counted_of(mrn: str) -> Counted | None:
+        return Counted.decode(counted[mrn], mrn) if mrn in counted else None
+
+    def observe(index: int, statement: Statement) -> None:
+        reader.last_time_ms = state.last_time_ms
+        if not keeps_courses(state.get, state.height):
+            reverted.extend(reader._apply(passages, statement))
+            return
+        for each in recount(state.get, counted_of, statement, state.last_time_ms, index):
+            counted[each.mrn] = each.counted.encode()
+            reader.measured += each.added
+            reverted.extend(measured for measured, _ in each.cancelled)
+
+    with ArchivedState(observe) as state:
+        state.read(entries, size)
+        reader.last_time_ms, reader.size = state.last_time_ms, state.size
+    reader.remove(reverted)

@@ -1,0 +1,139 @@
+"""A border post under `escort` 4 on a real chain, with a validator's log index, and a day with every kind of step."""
+
+from __future__ import annotations
+
+import itertools
+from functools import cache
+from types import SimpleNamespace
+
+from comity.contracts.catalogue import default_versions
+from comity.contracts.documents.certificate import make_certificate, parse_certificate
+from comity.contracts.escort.views import movement_view
+from comity.contracts.execute import BlockExecution
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.official_documents.ids import document_id
+from comity.nodes.execution.log_index import LogIndex
+from tests.contracts.crossings import BLOCK_MS, RealLedger, check_signature
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    CN_REGISTRAR,
+    FAR,
+    KZ,
+    KZ_REGISTRAR,
+    T1,
+    WHY,
+    Post,
+)
+
+HOUR_MS = 3_600_000
+
+
+class IndexedLedger(RealLedger):
+    index = None
+
+    def block(self, statements, *, step_ms=BLOCK_MS):
+        if self.index is None:
+            self.index = LogIndex(self.chain._store, self.chain)
+            while self.index.catch_up():
+                pass
+        self.time_ms += step_ms
+        execution = BlockExecution(self.chain.state, self.time_ms, self.chain.height + 1)
+        execution.begin()
+        accepted = list(statements)
+        for statement in accepted:
+            outcome = execution.execute(statement, check_signature)
+            assert outcome is Outcome.ACCEPTED, (statement.kind, outcome.fact, execution.detail)
+        changes = execution.changes
+        extra = self.index.additions(accepted, self.time_ms, changes)
+        self.chain.append_block(self.chain.applied + 1, self.time_ms, "kz-kgd-1", accepted, changes, lambda _: extra)
+        self.index.added(len(accepted))
+
+
+class ChainedPost(Post):
+    """A `Post` whose statements are signed, and each put in a block of its own, 61 seconds apart."""
+
+    def __init__(self, escort=4):
+        self.book = IndexedLedger(contracts={**default_versions(), "escort": escort})
+        self.detail, self.last = None, None
+        self._numbers, self._keys, self._steps = itertools.count(1), {}, {}
+
+    state = property(lambda self: self.book.chain.state)
+    height = property(lambda self: self.book.chain.height)
+    now_ms = property(lambda self: self.book.time_ms)
+
+    def send(self, kind, who, subject, payload, **_):
+        self.last = self.book.sign(kind, who, subject, payload)
+        self.book.block([self.last])
+        return Outcome.ACCEPTED
+
+    def view(self, mrn):
+        return movement_view(self.movement(mrn))
+
+    def upgrade(self):
+        """Move to version 4 by governance."""
+        change = {"contract": {"name": "escort", "from": 3, "to": 4, "release": "0.3.0"}}
+        self.do("governance.propose", KZ_REGISTRAR, "kz-kgd/1", {"title": "escort 4", "changes": [change]})
+        self.do("governance.approve", CN_REGISTRAR, "kz-kgd/1", {"proposal": self.last.id})
+        while self.state.get("governed/approved") is not None:
+            self.book.block([], step_ms=1)
+
+    def issue(self, kind, number, **fields):
+        document = document_id(kind, "KZ", number)
+        self.do("document.issue", KZ, document, {"number": number, "partner": "cn-gacc", **fields})
+        return document
+
+
+@cache
+def eventful_day():
+    """Return the post, and its movements by what happened to them. Do not change it."""
+    post = ChainedPost()
+    plain = post.trip(post.declare(), "discharged", truck=T1, manned=None)
+
+    # Ten tonnes are missing at the far gate. Nobody has answered that yet.
+    light = post.trip(post.declare(), "offered")
+    post.do("accept", FAR, light, post.weighed(light, 35))
+
+    # A changed trailer, a scan that the other side relies on, and a laboratory result after the discharge.
+    waived = post.trip(post.declare(), "at_border")
+    post.do("amend", KZ, waived, {"vehicle": "KZ/777ABC02", "reason": "<b>tractor</b> changed"})
+    scan = post.issue("inspection", "SCAN-1", mrn=waived, inspection={"method": "scan", "result": "conforms"})
+    post.do("document.waive", CN, scan, {"mrn": waived, "method": "scan"})
+    post.cross(waived, 45)
+    post.do("note", CN, waived, {"kind": "laboratory", "pending": True, "note": "sample 7"})
+
+    # Two trucks crossed on paper. One ruling records both, six hours later.
+    paper, listed = post.trip(post.declare(), "started"), post.trip(post.declare(), "started")
+    reached_ms = post.now_ms + 60_000
+    post.book.block([], step_ms=6 * HOUR_MS)
+    times = {"gate_at_border_ms": reached_ms, "happened_ms": reached_ms + 2_400_000}
+    post.rule(paper, "handed_over", **times, also=[{"mrn": listed, **times}])
+
+    breached = post.trip(post.declare(), "started")
+    post.rule(breached, "handed_over", breach="uncontrolled")
+
+    undone = post.trip(post.declare(), "handed_over")
+    post.do("arrive", FAR, undone)
+    post.do("undo", CN, undone, {"statement": post.last.id, **WHY})
+    names = {"plain": plain, "light": light, "waived": waived, "paper": paper, "listed": listed}
+    return post, SimpleNamespace(**names, breached=breached, undone=undone, scan=scan, reached_ms=reached_ms)
+
+
+def forged_certificates(book, raw):
+    """Return forgeries of a disputed movement's certificate, each with the check that must fail."""
+    good = parse_certificate(raw)
+
+    def remade(entries=good.raw_entries, record=good.record, states=good.states):
+        return make_certificate(good.mrn, book.note(), book.size, dict(entries), book.read_tile, record, None, states)
+
+    accept = next(index for index, each in good.statements if each.kind == "escort.accept")
+    without_accept = [each for each in good.raw_entries if each[0] not in (accept, accept + 1)]
+    foreign = [(index, book.chain.entry(index)) for index in (accept + 2, accept + 3)]
+    key, value, proof = good.states[0]
+    return {
+        "read by the rules of version 3": (remade(good.raw_entries[:-1], None, None), "story"),
+        "without the statement that found the loss": (remade(without_accept), "story"),
+        "with a statement about other goods": (remade([*good.raw_entries, *foreign]), "story"),
+        "with another movement's record": (remade(record=book.record(eventful_day()[1].plain)), "record"),
+        "with a changed declaration": (remade(states=((key, value + b"\x00", proof), *good.states[1:])), "record"),
+        "with a declaration denied": (remade(states=((key, None, proof), *good.states[1:])), "record"),
+    }
