@@ -7,6 +7,7 @@ changing the node's term, vote or role directly.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Protocol
 
 from comity.consensus.configuration import ConfigurationChange, ConfigurationHistory
@@ -20,6 +21,12 @@ class ReadResults(Protocol):
     """The receiver of the results of this node's own reads."""
 
     def answer(self, context: bytes, index: int) -> None: ...
+
+
+class Announcements(Protocol):
+    """How much of its log this node has reported as persisted (`consensus._early_commit`)."""
+
+    announced: int
 
 
 class ReadHost(Protocol):
@@ -57,6 +64,12 @@ class LeaderHost(ReadHost, Protocol):
 
     @property
     def change_pending(self) -> bool: ...
+
+    @property
+    def append_limits(self) -> Mapping[str, int]: ...
+
+    @property
+    def reports(self) -> Announcements: ...
 
     @property
     def passive(self) -> bool: ...

@@ -79,7 +79,9 @@ class Leadership:
         # The first entry of our term: once it is committed, our commit index is up to date.
         self._opening_index = raft.log.last_index + 1
         self._opened = False
-        self._reads = ReadIndexQueue(raft, READ_TIMEOUT_ROUNDS * config.election_timeout_ticks)
+        self._reads = ReadIndexQueue(
+            raft, READ_TIMEOUT_ROUNDS * config.election_timeout_ticks, lambda: raft.reports.announced
+        )
         # All other members, including learners and those removed by a change that is not yet committed.
         self.progress: dict[str, Progress] = {}
         # The `match` indexes in the form that the commit rule takes, including our own persisted index.
@@ -337,10 +339,7 @@ class Leadership:
         previous = progress.next - 1
         try:
             previous_term = log.term(previous)
-            entries: tuple[Entry, ...] = ()
-            if not (progress.state is ProgressState.REPLICATE and progress.inflights.full):
-                high = min(log.last_index + 1, progress.next + MAX_ENTRIES_PER_MESSAGE)
-                entries = log.slice(progress.next, high, raft.config.max_append_bytes)
+            entries = self._next_entries(member, progress)
         except Compacted:
             return self._send_snapshot(member, progress)
         except NotReadable:
@@ -350,13 +349,28 @@ class Leadership:
         raft.send(
             Message(MessageType.APPEND, member, raft.id, raft.term, previous_term, previous, entries, log.committed)
         )
+        if progress.state is ProgressState.REPLICATE and not progress.inflights:
+            # An append also serves as a heartbeat, unless it may have to wait behind earlier ones.
+            progress.told_tick = self._tick
         size = sum([len(entry.data) for entry in entries])
         progress.sent(len(entries), previous + len(entries), size)
         progress.sent_commit = log.committed
-        if progress.state is ProgressState.REPLICATE:
-            # An append also serves as a heartbeat. A follower in any other state still gets real heartbeats.
-            progress.told_tick = self._tick
         return True
+
+    def _next_entries(self, member: str, progress: Progress) -> tuple[Entry, ...]:
+        """Return the entries for the follower's next append. Raises Compacted and NotReadable."""
+        log, config = self._raft.log, self._raft.config
+        high = min(log.last_index + 1, progress.next + MAX_ENTRIES_PER_MESSAGE)
+        if progress.state is not ProgressState.REPLICATE:
+            entries = log.slice(progress.next, high, min(config.max_probe_bytes, config.max_append_bytes))
+            return entries if entries and len(entries[0].data) <= config.max_probe_bytes else ()
+        room = self._raft.append_limits.get(member, config.max_inflight_bytes) - progress.inflights.size_bytes
+        if progress.inflights.full or room <= 0:
+            return ()
+        limited = member in self._raft.append_limits
+        return log.slice(
+            progress.next, high, min(config.max_append_bytes, room) if limited else config.max_append_bytes
+        )
 
     def handed_out(self) -> None:
         """Reset the counts of unsent bytes after the caller has taken the outbox."""
@@ -446,6 +460,9 @@ class Leadership:
 
     def _broadcast_commit(self) -> None:
         self.broadcast_append()
+        if self._reads.context:
+            self._reads.confirm()
+            self._begin_reads()
         self._on_commit()
 
     # Reads (section 6.4).

@@ -52,6 +52,8 @@ class MessageType(IntEnum):
     TIMEOUT_NOW = 10
     READ_INDEX = 11
     READ_INDEX_RESPONSE = 12
+    # The sender has persisted the leader's log up to `index`. It is created only after that write.
+    STORED = 13
 
 
 # These messages claim stored entries, a term or a vote, so they are sent only once that state is persisted.

@@ -37,6 +37,9 @@ class Config:
     # The most entries that a leader retains for a follower that is catching up; beyond that the follower needs another
     # snapshot. At twenty entries a second this is three hours.
     max_entries_kept_for_followers: int = 200_000
+    # A probe is repeated until it is answered, so it carries no entries beyond this size: enough for the entry that
+    # opens a term, which saves a round trip after an election.
+    max_probe_bytes: int = 256
 
     def __post_init__(self) -> None:
         if not 0 < self.heartbeat_ticks < self.election_timeout_ticks:

@@ -2,7 +2,7 @@
 
 There are three states, as in etcd's tracker (pipelining: thesis section 10.2.1):
 
-- PROBE: it is not known where the logs agree. One append at a time; the next follows an append or heartbeat response.
+- PROBE: it is not known where the logs agree. One small append at a time; the next follows any response.
 - REPLICATE: the logs agree up to `match`. Appends are pipelined, within limits on messages and bytes.
 - SNAPSHOT: the follower needs compacted entries. A snapshot is in flight, and no entries are sent.
 """
@@ -36,6 +36,10 @@ class Inflights:
     @property
     def full(self) -> bool:
         return len(self._sent) >= self._max_messages or self._bytes >= self._max_bytes
+
+    @property
+    def size_bytes(self) -> int:
+        return self._bytes
 
     def add(self, last_index: int, size_bytes: int) -> None:
         self._sent.append((last_index, size_bytes))

@@ -15,21 +15,17 @@ telling clients that it leads.
 from __future__ import annotations
 
 import random
-from collections.abc import Sequence
 from enum import Enum
 
+from comity.consensus._early_commit import StoredReports
+from comity.consensus._verification import read_history, verify_changes, verify_uncommitted_limit
 from comity.consensus.configuration import (
-    MAX_CHANGE_BYTES,
     ConfigurationChange,
     ConfigurationHistory,
     Recovery,
-    apply_change,
-    decode_change,
 )
 from comity.consensus.errors import (
-    ChangeRefused,
     DropReason,
-    InvalidChangeFromLeader,
     MessageRefused,
     UnknownDurableState,
 )
@@ -37,11 +33,9 @@ from comity.consensus.leadership import Leadership
 from comity.consensus.log import Log, Storage
 from comity.consensus.messages import (
     MAX_TERM,
-    MAX_UNCOMMITTED_ENTRIES,
     RECOVERY,
     TRANSFER,
     WAITS_FOR_DISK,
-    Entry,
     EntryType,
     HardState,
     Message,
@@ -81,6 +75,8 @@ class Raft:
         "_recovery",
         "_timeout_ticks",
         "_votes",
+        "append_limits",
+        "audience",
         "config",
         "history",
         "id",
@@ -92,6 +88,7 @@ class Raft:
         "outbox_after_persist",
         "passive",
         "reads",
+        "reports",
         "role",
         "term",
         "vote",
@@ -101,7 +98,7 @@ class Raft:
         hard_state, membership = storage.initial_state()
         self.config = config
         self.id = config.id
-        self.history = _read_history(storage, membership)
+        self.history = read_history(storage, membership)
         # The newest membership in the log is in effect, committed or not (section 4.1). We need not be in it: a joining
         # node starts as a follower, and a removed node still has to learn of its removal.
         self.membership: Membership = self.history.latest
@@ -133,6 +130,10 @@ class Raft:
         self.outbox: list[Message] = []
         self.outbox_after_persist: list[Message] = []
         self.reads = PendingReads(READ_TIMEOUT_ROUNDS * config.election_timeout_ticks)
+        self.reports = StoredReports(self)
+        # The members that are sent STORED reports, and the flow-control windows that the caller has set, in bytes.
+        self.audience: frozenset[str] = frozenset()
+        self.append_limits: dict[str, int] = {}
         self._votes: dict[str, bool] = {}
         self._random = random.Random(f"{config.seed}/{config.id}")
         self._election_elapsed_ticks = 0
@@ -155,6 +156,7 @@ class Raft:
         if term != self.term:
             self.term = term
             self.vote = None
+            self.reports = StoredReports(self)
         self._votes = {}
         self.leadership = None
         if self.reads:
@@ -341,6 +343,11 @@ class Raft:
         if message.sender in self.electorate.lost:
             return
         kind = message.type
+        if kind is MessageType.STORED:
+            if message.term == self.term:
+                self.reports.on_report(message)
+                self._commit_by_reports()
+            return
         if message.term > self.term:
             if not self._accept_later_term(message):
                 return
@@ -464,6 +471,19 @@ class Raft:
             self.become_follower(self.term, message.sender)
         self._election_elapsed_ticks = 0
 
+    def on_entries_written(self) -> None:
+        """Count our newly persisted entries towards the commit index, and report them."""
+        if self.leadership is not None:
+            self.leadership.on_written()
+        if self.audience and self.leader_id is not None:
+            self.reports.on_written(self.leader_id, self.audience)
+            self._commit_by_reports()
+
+    def _commit_by_reports(self) -> None:
+        changing = self.change_pending or self.electorate.outgoing is not None
+        if self.role is Role.FOLLOWER and self.leader_id is not None and not changing:
+            self.log.committed = max(self.log.committed, self.reports.committed_index(self.leader_id))
+
     def _on_append(self, message: Message) -> None:
         log = self.log
         index = message.index
@@ -497,11 +517,11 @@ class Raft:
             position = log.first_conflict(entries) if index < log.last_index else 0
             if position < len(entries):
                 new = entries[position:] if position else entries
-                self._verify_uncommitted_limit(message, new[0].index - 1)
+                verify_uncommitted_limit(self, message, new[0].index - 1)
                 first = new[0].index
                 changes: list[tuple[int, Membership]] = []
                 if [entry for entry in new if entry.type is _CONFIGURATION]:
-                    changes = self._verify_changes(message, new)
+                    changes = verify_changes(self, message, new)
                 log.replace(new)
                 if changes or self.history.latest_index >= first:
                     self.history.truncate(first - 1)
@@ -513,52 +533,10 @@ class Raft:
         log.committed = max(log.committed, min(message.commit, matched))
         self._acknowledge(message, matched)
 
-    def _verify_changes(self, message: Message, entries: Sequence[Entry]) -> list[tuple[int, Membership]]:
-        """Validate the membership changes among these entries, and return each one's index and resulting membership.
-
-        An honest leader has already checked them, but a dishonest one may not have. Raises MessageRefused.
-        """
-        changes: list[tuple[int, Membership]] = []
-        for entry in entries:
-            if entry.type is not _CONFIGURATION:
-                continue
-            before = changes[-1][1] if changes else self.history.at(entries[0].index - 1)
-            try:
-                change = decode_change(entry.data)
-                after = apply_change(before, change)
-                if change.steps:
-                    self.verify_authorised(change, before)
-            except (ChangeRefused, MessageRefused) as error:
-                raise InvalidChangeFromLeader(
-                    error.code,
-                    f"{message.sender} sent an invalid membership change at index {entry.index}: {error.detail}",
-                ) from error
-            changes.append((entry.index, after))
-        return changes
-
     def verify_authorised(self, change: ConfigurationChange, before: Membership) -> None:
         if self.config.authorise is None:
             raise MessageRefused("unauthorised", "this node is not configured to authorise membership changes")
         self.config.authorise(change, before)
-
-    def _verify_uncommitted_limit(self, message: Message, matched: int) -> None:
-        """Refuse an append if too many entries are uncommitted, so that a dishonest leader cannot fill our disk.
-
-        An honest leader stays below half of the limit, measured from the commit index in the message. Entries that were
-        on disk at startup do not count, because their commit index may have been lost both here and at the leader. A
-        follower that is much further behind may hit the limit until the leader learns the commit index from the others;
-        the leader then resends the refused entries.
-        """
-        log = self.log
-        log.committed = max(log.committed, min(message.commit, matched))
-        count, size = log.uncommitted_since_start(matched)
-        limit = 2 * self.config.max_uncommitted_bytes
-        if size > limit or count > 2 * MAX_UNCOMMITTED_ENTRIES:
-            raise MessageRefused(
-                "too_much_uncommitted",
-                f"{message.sender} sent {count} uncommitted entries of {size} bytes: expected at most "
-                f"{2 * MAX_UNCOMMITTED_ENTRIES} of {limit} bytes",
-            )
 
     def _on_heartbeat(self, message: Message) -> None:
         if message.commit > self.log.last_index:
@@ -615,17 +593,3 @@ class Raft:
 
     def _acknowledge(self, message: Message, index: int) -> None:
         self.send(Message(MessageType.APPEND_RESPONSE, message.sender, self.id, self.term, index=index))
-
-
-def _read_history(storage: Storage, membership: Membership) -> ConfigurationHistory:
-    """Rebuild the membership history by replaying the persisted changes (section 4.1)."""
-    history = ConfigurationHistory(storage.first_index() - 1, membership)
-    for index in storage.configuration_indexes():
-        entry = storage.entries(index, index + 1, MAX_CHANGE_BYTES)[0]
-        try:
-            if entry.type is not EntryType.CONFIGURATION or index <= history.latest_index:
-                raise UnknownDurableState(f"log: expected a membership change at index {index}, got {entry.type.name}")
-            history.append(index, apply_change(history.latest, decode_change(entry.data)))
-        except ChangeRefused as error:
-            raise UnknownDurableState(f"log: the membership change at index {index} is invalid: {error}") from error
-    return history

@@ -21,14 +21,14 @@ snapshot), the caller must first restore the state machine from `Storage.snapsho
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from comity.consensus.configuration import ConfigurationChange, Recovery, begin_change
 from comity.consensus.errors import ChangeRefused, DropReason, Misuse, ProposalDropped
 from comity.consensus.leadership import Leadership
 from comity.consensus.log import Storage
-from comity.consensus.messages import Entry, HardState, Message, MessageType, Snapshot
+from comity.consensus.messages import MAX_ENTRIES_PER_MESSAGE, Entry, HardState, Message, MessageType, Snapshot
 from comity.consensus.options import Config
 from comity.consensus.progress import ProgressState
 from comity.consensus.quorum import Membership
@@ -216,6 +216,28 @@ class RawNode:
             raise ProposalDropped(DropReason.NOT_LEADER if raft.leader_id else DropReason.NO_LEADER, raft.leader_id)
         raft.leadership.transfer(to)
 
+    def report_stored_to(self, members: Collection[str]) -> None:
+        """Set the members that may be told what this node has persisted; by default, none.
+
+        Followers then find commits by themselves (`consensus._early_commit`), at the cost of more messages. The members
+        must understand STORED.
+        """
+        self._raft.audience = frozenset(members)
+
+    def limit_appends(self, limits: Mapping[str, int]) -> None:
+        """Set how many unacknowledged bytes of entries these members may be sent. One entry always fits."""
+        self._raft.append_limits = dict(limits)
+
+    def entries_up_to(self, first: int, last: int, last_term: int) -> tuple[Entry, ...] | None:
+        """Return the entries from `first` to (last, last_term), committed or not, as far as one append would hold them.
+
+        Returns None if the log does not have that last entry yet. Raises Compacted and NotReadable.
+        """
+        log = self._raft.log
+        if first >= log.first_index and not log.matches(last, last_term):
+            return None
+        return log.slice(first, min(last + 1, first + MAX_ENTRIES_PER_MESSAGE), self._raft.config.max_append_bytes)
+
     def report_unreachable(self, member: str) -> None:
         """Report that the last message to this member was not delivered."""
         if self._raft.leadership is not None and member in self._raft.leadership.progress:
@@ -320,8 +342,7 @@ class RawNode:
             log.applied_to(ready.committed_entries[-1].index)
         if ready.entries:
             log.written(ready.entries[-1].index)
-            if raft.leadership is not None:
-                raft.leadership.on_written()
+            raft.on_entries_written()
         if ready.hard_state is not None:
             raft.on_hard_state_written(ready.hard_state)
 

@@ -5,6 +5,9 @@ Once a quorum responds, no other leader can have committed anything newer, and t
 waits until it has applied that index, then reads its local state. Reads wait until a new leader has committed an entry
 of its own term.
 
+A follower may execute an entry that the leader has reported as persisted before the leader knows that it is committed
+(`consensus._early_commit`). So a read covers every such entry too, and waits until it is committed here.
+
 Guarantees: correctness does not depend on clocks. A lease (section 6.4.1) would save the round trip, but is valid only
 while all clocks run at about the same speed, and a virtual machine can pause for a second unnoticed. Only elections use
 a lease, where a wrong clock merely costs an election.
@@ -16,6 +19,7 @@ needs a proof under a cosigned checkpoint.
 from __future__ import annotations
 
 from collections import Counter, deque
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from comity.consensus._host import ReadHost
@@ -117,6 +121,7 @@ class ReadIndexQueue:
 
     __slots__ = (
         "_acknowledged_round",
+        "_announced",
         "_confirming",
         "_queued",
         "_raft",
@@ -126,8 +131,9 @@ class ReadIndexQueue:
         "_waiting",
     )
 
-    def __init__(self, raft: ReadHost, patience_ticks: int) -> None:
+    def __init__(self, raft: ReadHost, patience_ticks: int, announced: Callable[[], int] = lambda: 0) -> None:
         self._raft = raft
+        self._announced = announced
         self._timeout_ticks = patience_ticks
         self._round = 0
         # The newest round that each member has acknowledged.
@@ -149,18 +155,22 @@ class ReadIndexQueue:
             return False
         self._waiting[asker] += 1
         if opened:
-            self._queued.append(_ReadRequest(asker, context, tick, self._raft.log.committed))
+            self._queued.append(_ReadRequest(asker, context, tick, self._read_index()))
         else:
             self._unopened.append(_ReadRequest(asker, context, tick))
         return True
 
     def open(self) -> None:
         """Release the reads that were waiting for the leader to commit an entry of its own term."""
-        committed = self._raft.log.committed
+        index = self._read_index()
         self._queued += [
-            _ReadRequest(request.asker, request.context, request.tick, committed) for request in self._unopened
+            _ReadRequest(request.asker, request.context, request.tick, index) for request in self._unopened
         ]
         self._unopened.clear()
+
+    def _read_index(self) -> int:
+        """Return the highest index that any member may have executed."""
+        return max(self._raft.log.committed, self._announced())
 
     def begin(self) -> bool:
         """Start a round for the queued reads unless one is in flight. Return True if heartbeats must be sent now.
@@ -186,9 +196,9 @@ class ReadIndexQueue:
 
     def confirm(self) -> None:
         """Answer the current round's reads if a quorum has confirmed it (both halves of a joint configuration)."""
-        if not self._confirming:
-            return
         raft = self._raft
+        if not self._confirming or self._confirming[-1].index > raft.log.committed:
+            return
         heard = {member: number >= self._round for member, number in self._acknowledged_round.items()}
         if raft.membership.vote_result(heard) is not VoteResult.WON:
             return

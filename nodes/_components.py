@@ -40,6 +40,7 @@ from comity.nodes.membership.changes import ChangeDependencies, MembershipCoordi
 from comity.nodes.membership.identity import ValidatorIdentity, check_against_own_data
 from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.metrics import Metrics
+from comity.nodes.monitoring._peer_metrics import PeerCollector
 from comity.nodes.monitoring.expiry import ExpiryMonitor
 from comity.nodes.monitoring.status import GAUGES, StatusReport, StatusSources
 from comity.nodes.monitoring.traces import StatementTraces
@@ -155,12 +156,20 @@ class ValidatorComponents(ABC):
             promise=self.promises.ahead,
             on_leadership=lambda: self.proposals.leadership_changed(),
             on_refused=self.offences.add,
-            on_behind=lambda leader, index: self.snapshots.behind(leader, index),
+            on_behind=lambda leader, index: self.snapshots.behind(self._snapshot_source(leader), index),
             roster=self.roster,
             on_membership=lambda: self.changes.in_force(),
             peer_clocks=self.peer_clocks,
+            links=self.transport.links,
         )
-        self.handing_over = LeadershipTransfer(self.ordering, self.transport, self.roster, self.clock)
+        self._assemble_intake()
+
+    def _assemble_intake(self) -> None:
+        """Build the components that depend on ordering: the statement queue, leadership transfer and snapshots."""
+        config, identity, tuning, environment = self.config, self.identity, self.config.tuning, self.environment
+        self.handing_over = LeadershipTransfer(
+            self.ordering, self.transport, self.roster, self.clock, config.line.leader
+        )
         self.proposals = StatementQueue(
             config.name,
             self.ordering,
@@ -173,6 +182,9 @@ class ValidatorComponents(ABC):
             due_ms=lambda: self.execution.next_due_ms,
             on_garbage=self.offences.add,
             all_final=lambda: self.finality.final_size >= self.chain.size,
+            links=self.transport.links,
+            round_trip_s=lambda: self.ordering.line.round_trip_s,
+            block_room=self.ordering.block_room,
         )
         self.snapshots = SnapshotService(
             config,
@@ -188,6 +200,11 @@ class ValidatorComponents(ABC):
         )
         # Assigned here and not passed: subclasses of `Environment` build transports from a fixed set of arguments.
         self.transport.cut_off = self.offences.why
+
+    def _snapshot_source(self, leader: str) -> str:
+        """Return whom to ask first for a snapshot: the leader, unless it is across the line and another is not."""
+        near = [name for name, link in self.transport.links().items() if not link.distant]
+        return near[0] if near and leader not in near else leader
 
     def _assemble_execution(self) -> None:
         """Build the components that execute and sign blocks, and that attest to the resulting state."""
@@ -270,6 +287,7 @@ class ValidatorComponents(ABC):
             self.ordering,
             self.transport,
             self.recollection,
+            lambda: self.ordering.line.round_trip_s,
         )
         self.changes = MembershipCoordinator(
             ChangeDependencies(
@@ -374,8 +392,14 @@ class ValidatorComponents(ABC):
             attesting=self.attesting,
             further=self.further,
             changes=self.changes,
+            leader_side=self._leader_side,
+            on_leader_side=self.handing_over.heard,
         )
         self.messages = PeerMessageRouter(handlers, self._disk_failed)
+
+    def _leader_side(self) -> str:
+        side = self.config.line.leader
+        return side if side is not None and self.report.is_fit_to_lead() else ""
 
     def _assemble_status(self) -> None:
         sources = StatusSources(
@@ -456,6 +480,7 @@ class ValidatorComponents(ABC):
         )
         self.metrics.gauges(self.report.gauges, GAUGES)
         self.metrics.further(self.report.further)
+        self.metrics.registry.register(PeerCollector(self.transport.statuses))
         self.metrics.endings(lambda: (self.expiry.endings(), self.clock.now_ms()))
 
     # --- blocks -------------------------------------------------------------------------------------------------------

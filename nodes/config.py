@@ -123,6 +123,16 @@ class ExtraCosignatureSettings:
 
 
 @dataclass(frozen=True, slots=True)
+class LineSettings:
+    """Settings for the line between the authorities."""
+
+    # Whether to dial the validators of other parties. If not, they must dial us.
+    dial: bool = True
+    # The authority whose validators should lead.
+    leader: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class ValidatorConfig:
     path: Path
     name: str
@@ -155,6 +165,7 @@ class ValidatorConfig:
     # Optional keys of other algorithms for extra cosignatures.
     sm2_key: Path | None = None
     gost_key: Path | None = None
+    line: LineSettings = LineSettings()
 
     def authority_of(self, validator: str) -> AuthorityEntry:
         """Return the authority of a validator, which may be this node itself."""
@@ -347,6 +358,13 @@ def _further(table: _Table) -> ExtraCosignatureSettings:
     return ExtraCosignatureSettings(policy, **interval)
 
 
+def _line(table: _Table, authorities: tuple[str, ...]) -> LineSettings:
+    dial = table.truth("dial") if "dial" in table else True
+    leader = table.choice("leader", authorities) if "leader" in table else None
+    table.end()
+    return LineSettings(dial, leader)
+
+
 def _code_tables(table: _Table) -> Path:
     from comity.api.formats.codes import CodeTables
     from comity.api.formats.errors import FormatError
@@ -410,6 +428,9 @@ def load_validator_config(path: str | Path) -> ValidatorConfig:
         membership=table.file("membership") if "membership" in table else None,
         log_level=table.choice("log_level", LOG_LEVELS) if "log_level" in table else "info",
         tuning=_tuning(table.table("tuning")) if "tuning" in table else Tuning(),
+        line=_line(table.table("line"), tuple(each.name for each in authorities))
+        if "line" in table
+        else LineSettings(),
         tracing=_tracing(table.table("tracing")) if "tracing" in table else None,
     )
     for part in (listen, keys, table):

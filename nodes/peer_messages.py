@@ -63,6 +63,9 @@ class MessageHandlers:
     attesting: AttestationService
     further: ExtraCosignatureExchange | None
     changes: MembershipCoordinator
+    # Returns the side that we want to lead, and records the side that a peer wants; see `LeadershipTransfer.heard`.
+    leader_side: Callable[[], str] = str
+    on_leader_side: Callable[[str, str], None] = lambda *_: None
 
 
 class PeerMessageRouter:
@@ -92,6 +95,8 @@ class PeerMessageRouter:
                 handlers.ordering.step(peer, envelope.raft)
             else:
                 handlers.versions.ignore(peer, f"raft message {envelope.raft.type}")
+        elif kind in ("entry_request", "relayed_entries", "relay_failed"):
+            handlers.ordering.take_relayed(peer, envelope)
         elif kind == "proposals":
             fresh = handlers.proposals.forwarded(peer, envelope.proposals.statements, envelope.proposals.since)
             handlers.checks.expect(fresh)
@@ -106,6 +111,7 @@ class PeerMessageRouter:
         elif kind == "cosignature_query":
             query = envelope.cosignature_query
             handlers.peer_clocks.heard(peer, query.time_ms)
+            handlers.on_leader_side(peer, query.leader_side)
             handlers.changes.heard(peer, query.executed_size)
             handlers.changes.tell(peer, query.membership)
             for size, root, known in handlers.finality.answer(query.final_size, query.executed_size, query.final_root):
@@ -131,6 +137,7 @@ class PeerMessageRouter:
         with self._disk_errors_reported():
             self.exchange()
             self._handlers.ordering.returned(peer)
+            self._handlers.proposals.connected(peer)
 
     def exchange(self) -> None:
         """Broadcast our progress and our latest cosignature. Peers reply with the signatures that we lack."""
@@ -142,5 +149,6 @@ class PeerMessageRouter:
             final_root=handlers.finality.final_root,
             membership=handlers.roster.committed.number,
             time_ms=handlers.clock.now_ms(),
+            leader_side=handlers.leader_side(),
         )
         handlers.transport.broadcast(peer_pb2.Envelope(cosignature_query=query))

@@ -67,7 +67,7 @@ class VersionRange:
 
 # Version 1 predates announcements: a peer that announces nothing supports only that version.
 UNANNOUNCED = VersionRange(1, 1)
-SUPPORTED_VERSIONS = VersionRange(1, 5)
+SUPPORTED_VERSIONS = VersionRange(1, 6)
 
 
 class ProtocolFeature(Enum):
@@ -79,6 +79,7 @@ class ProtocolFeature(Enum):
     REGISTRAR_KEYS = "registrar keys in a membership change"
     ATTESTATIONS = "receipts and crossing passes"
     RECOVERY = "recoveries of an authority that lost all its validators"
+    SLOW_LINES = "flow control, relayed entries and early commits"
 
 
 # The first version that has each feature. An entry never changes once it is released.
@@ -89,6 +90,7 @@ FEATURE_VERSIONS = {
     ProtocolFeature.REGISTRAR_KEYS: 3,
     ProtocolFeature.ATTESTATIONS: 4,
     ProtocolFeature.RECOVERY: 5,
+    ProtocolFeature.SLOW_LINES: 6,
 }
 
 

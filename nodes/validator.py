@@ -79,7 +79,11 @@ class Validator(ValidatorComponents):
         self._health: HealthServer | None = None
         if self.config.http_address is not None:
             self._health = HealthServer(
-                self.config.http_address, self.report.for_operators, self.metrics.text, self.report.storage
+                self.config.http_address,
+                self.report.for_operators,
+                self.metrics.text,
+                self.report.storage,
+                self.report.peers,
             )
             await self._health.start()
         if self.further is not None:
@@ -143,7 +147,7 @@ class Validator(ValidatorComponents):
             # Transfer leadership, so that the others do not have to wait for an election timeout.
             self.handing_over.now()
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(HAND_OVER_S):
+                async with asyncio.timeout(HAND_OVER_S + 2 * self.ordering.line.round_trip_s):
                     await self.ordering.not_leading.wait()
         for task in self._tasks:
             task.cancel()
@@ -223,6 +227,7 @@ class Validator(ValidatorComponents):
                     self.ordering.compact(self.snapshots.compactable())
             self.clock_doubt()  # also polled here, to notice when a clock fault has cleared
             self.handing_over.transfer_if_unhealthy()
+            self.handing_over.transfer_to_preferred_side(self.config.authority)
             self.divergences.retry()
             self.bundles.improve()
             self.key_history.tick()

@@ -87,7 +87,7 @@ SUBJECTS: dict[str, str] = {
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
     "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
     " nodes.config:MAX_CONFIG_BYTES ledger.parsing.*",
-    "between validators": "nodes.transport.peers:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
+    "between validators": "nodes.transport._link:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
 }
 # Limits on queues, output and stored data, on what nodes of one authority send each other, and copies of limits above.
 INTERNAL = """

@@ -65,6 +65,15 @@ EXAMPLE_STATUS: dict[str, Any] = {
             "final_size": 4700,
             "halted": "",
             "state": "waiting for cn-gacc: nothing is committed until it is back",
+            "peers": [
+                {
+                    "validator": "kz-kgd-2",
+                    "direction": "both",
+                    "round_trip_ms": 0.8,
+                    "sent_bytes": 2_410_733,
+                    "received_bytes": 318_902,
+                }
+            ],
         }
     ],
     "protocol_effective": 1,

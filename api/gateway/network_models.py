@@ -21,6 +21,16 @@ class AuthorityHealth(Model):
     last_cosigned_at_s: int
 
 
+class PeerConnection(Model):
+    """A validator's connection to another one."""
+
+    validator: str
+    direction: str = Field(description="Who dialled: `both`, `outgoing` (this validator), `incoming` or `none`.")
+    round_trip_ms: float | None = Field(description="The current round trip, queues included; null if unknown.")
+    sent_bytes: int = Field(description="Since the validator started, without TLS and TCP headers.")
+    received_bytes: int
+
+
 class ValidatorHealth(Model):
     """The health of one of this gateway's own validators."""
 
@@ -32,6 +42,7 @@ class ValidatorHealth(Model):
     final_size: int
     halted: str
     state: str = Field(default="", description="Its state as a sentence; empty if it does not respond.")
+    peers: list[PeerConnection] = Field(default=[], description="Its connections to the other validators.")
 
 
 class ProtocolSpoken(Model):

@@ -19,7 +19,11 @@ MAX_REASON_CHARS: Final = 300
 MAX_REASONS: Final = 8
 UNKNOWN: Final = "no connection; the log has the reason"
 
-_CLOSED_AT_ONCE: Final = "it closes connections immediately: it is stopping, or does not trust this node's certificate"
+_CLOSED_AT_ONCE: Final = (
+    "it closes connections immediately: it is stopping, is down behind a relay, "
+    "or does not trust this node's certificate"
+)
+_SILENT: Final = "the connection fell silent: the line is down, or a firewall or relay has dropped it"
 # Substrings of gRPC's text, and their explanations. The first match wins.
 _MEANINGS: Final = (
     ("Connection refused", "connection refused: nothing listens at its address"),
@@ -33,6 +37,8 @@ _MEANINGS: Final = (
     ("certificate", "its certificate is not from the trusted CA"),
     ("WRONG_VERSION_NUMBER", "another service answers at its address: it offers no TLS"),
     ("Tls handshake failed", "another service answers at its address: no TLS connection"),
+    ("ping timeout", _SILENT),
+    ("nothing was received", _SILENT),
     ("Socket closed", _CLOSED_AT_ONCE),
     ("Cancelling all calls", "it is stopping"),
     ("ended the stream", "it has closed the connection"),

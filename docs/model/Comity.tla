@@ -156,6 +156,17 @@ CanCommit(n, m, i) ==
     /\ Broken = "older_terms_counted" \/ m.log[i].term = m.term
     /\ Commits(Holders(n, m.term, i), InForce(n, m))
 
+\* Where a follower may find by itself that the log of `leader` is committed (consensus/_early_commit.py): at an entry of
+\* the leader's term, which changes no membership, and which a quorum has reported stored, the leader among them.
+Countable(t, leader) ==
+    LET r == reigns[t][leader]
+        Reported(i) == Holders(leader, t, i) \cup (IF Broken = "leader_disk_assumed" THEN {leader} ELSE {})
+    IN  {i \in DOMAIN r.log :
+            /\ Broken = "followers_count_older_terms" \/ r.log[i].term = t
+            /\ r.log[i].kind # "change"
+            /\ leader \in Reported(i)
+            /\ Commits(Reported(i), Configuration(Prefix(r.log, i)))}
+
 -----------------------------------------------------------------------------
 (* Following.  What `leader` of term `t` once sent is heard: its log after `p` up to `j`. *)
 
@@ -240,12 +251,14 @@ Root(s) == IF s = <<>> THEN <<>>
            ELSE IF s[Len(s)].kind = "data" THEN Root(Prefix(s, Len(s) - 1)) \o <<s[Len(s)].data>>
            ELSE Root(Prefix(s, Len(s) - 1))
 
-\* What the leader said is committed, as far as it is known to be the same here; no further than the own disk has it.
+\* What the leader said is committed, or a follower counts as such, as far as it is known to be the same here; no further
+\* than the own disk has it.
 Stable(n, m) == Max({i \in 0..Len(m.log) : IsPrefix(Prefix(m.log, i), disk[n].log)})
 Executable(n, m) ==
     LET known == IF Leads(m) THEN reigns[m.term][n].committed
                  ELSE IF m.match.by = Nobody THEN 0
-                 ELSE LET c == reigns[m.term][m.match.by].committed IN IF c < m.match.index THEN c ELSE m.match.index
+                 ELSE LET c == Max({reigns[m.term][m.match.by].committed} \cup Countable(m.term, m.match.by))
+                      IN  IF c < m.match.index THEN c ELSE m.match.index
     IN  IF known <= Len(m.ledger) THEN 0 ELSE LET s == Stable(n, m) IN IF known < s THEN known ELSE s
 
 \* Executed, and written with what is about to be signed, in one synced batch; then signed.  Whoever is slow to sign or
@@ -339,7 +352,8 @@ Symmetries == {f \in Permutations(Nodes) :
 (* What must always hold.  The first group takes everybody to be honest. *)
 
 Reigns == {r \in Terms \X Honest : reigns[r[1]][r[2]].log # <<>>}
-CommittedOf(r) == Prefix(reigns[r[1]][r[2]].log, reigns[r[1]][r[2]].committed)
+\* Committed is what the leader says, and all that any follower could count, whether or not the leader ever learns of it.
+CommittedOf(r) == Prefix(reigns[r[1]][r[2]].log, Max({reigns[r[1]][r[2]].committed} \cup Countable(r[1], r[2])))
 
 \* At most one leader in a term.
 ElectionSafety == \A a, b \in Reigns : a[1] = b[1] => a = b
@@ -362,7 +376,7 @@ LedgersAgree == \A a, b \in Honest : Consistent(memory[a].ledger, memory[b].ledg
 
 \* Nothing is committed without a copy on a synced disk of each authority, and it stays there (promises 1 and 4).
 OnDisks(s) == {n \in Honest : IsPrefix(s, disk[n].log)}
-OnADiskOfEach == \A r \in Reigns : reigns[r[1]][r[2]].committed = 0 \/ EachAuthority(OnDisks(CommittedOf(r)))
+OnADiskOfEach == \A r \in Reigns : CommittedOf(r) = <<>> \/ EachAuthority(OnDisks(CommittedOf(r)))
 
 \* Every membership that anybody acts upon has a voter of each authority (promise 1).
 ConfigurationsKeepBoth == \A n \in Honest :

@@ -94,12 +94,13 @@ Committed(e, n, m) ==
     /\ known' = [known EXCEPT ![n] = e.index]
     /\ UNCHANGED <<memory, disk, requests, granted, signed, crashes, outbox, taken>>
 
-\* Only what some leader of this term said is committed, and only where the logs are the same up to there.
+\* Only what some leader of this term said is committed or a follower may count, and only where the logs are the same up to there.
 Learned(e, n, m) ==
     /\ e.index > known[n]
     /\ \E leader \in Nodes :
           LET r == reigns[m.term][leader]
-          IN  e.index <= r.committed /\ IsPrefix(Prefix(r.log, e.index), m.log)
+          IN  /\ e.index <= r.committed \/ e.index \in Countable(m.term, leader)
+              /\ IsPrefix(Prefix(r.log, e.index), m.log)
     /\ known' = [known EXCEPT ![n] = e.index]
     /\ UNCHANGED <<memory, disk, said, crashes, outbox, taken>>
 

@@ -401,6 +401,15 @@ def _show_further(document: dict[str, Any]) -> None:
             click.echo(f"  {each['name']}: has cosigned {each['size']} of {final}{trouble}")
 
 
+def _describe_peer(peer: dict[str, Any]) -> str:
+    dialled = {"both": "both dial", "outgoing": "we dial", "incoming": "it dials"}.get(peer["direction"])
+    if dialled is None:
+        return f"to {peer['validator']}: not connected"
+    round_trip = "unknown" if peer["round_trip_ms"] is None else f"{peer['round_trip_ms']:.0f} ms"
+    traffic = f"{peer['sent_bytes'] / 1e6:.1f} MB sent, {peer['received_bytes'] / 1e6:.1f} MB received"
+    return f"to {peer['validator']}: round trip {round_trip}, {dialled}, {traffic}"
+
+
 @click.command()
 @gateway_option()
 @click.option("--json", "as_json", is_flag=True, help="Print the complete status as JSON.")
@@ -434,6 +443,8 @@ def status(gateway: str, as_json: bool) -> None:
             click.echo(f"  {validator['name']}: {ready}, leader {validator['leader'] or 'none'}{halted}")
             if state not in ("", "ready") and not halted and len(set(states)) > 1:
                 click.echo(f"    {state}")
+            for peer in validator.get("peers", ()):
+                click.echo(f"    {_describe_peer(peer)}")
         for each in document.get("unreachable", ()):
             click.echo(f"  {each['validator']} cannot be reached: {each['reason']}")
         _show_protocols(document)

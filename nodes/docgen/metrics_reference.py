@@ -15,6 +15,7 @@ from comity.api.gateway.metrics import GatewayMetrics
 from comity.api.gateway.reference_check import ReferenceChecker
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.nodes.metrics import Metrics
+from comity.nodes.monitoring._peer_metrics import PeerCollector
 from comity.nodes.monitoring.status import GAUGES
 
 PAGE = "docs/metrics.md"
@@ -34,6 +35,7 @@ def registries() -> tuple[CollectorRegistry, CollectorRegistry]:
     """Build the metric registries of a validator and a gateway, without running either."""
     validator = Metrics("validator")
     validator.gauges(lambda: dict.fromkeys(GAUGES, 0.0), GAUGES)
+    validator.registry.register(PeerCollector(list))
     gateway = GatewayMetrics(cast(ValidatorPool, None)).registry
     ReferenceChecker(None, cast(Callable[[bytes], Awaitable[bool]], None), gateway)
     export_backup_times(None, gateway)
@@ -56,5 +58,6 @@ def _rows(registry: CollectorRegistry) -> Iterator[str]:
             if metric.name.startswith(STANDARD_METRIC_PREFIXES):
                 continue
             suffix = "_total" if metric.type == "counter" else ""
-            labels = ", ".join(f"`{name}`" for name in getattr(collector, "_labelnames", ()))
+            names = metric.samples[0].labels if metric.samples else getattr(collector, "_labelnames", ())
+            labels = ", ".join(f"`{name}`" for name in names)
             yield f"| `{metric.name}{suffix}` | {metric.type} | {labels} | {metric.documentation} |"

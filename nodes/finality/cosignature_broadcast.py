@@ -11,7 +11,7 @@ If the policy needs several validators of an authority, all send immediately, an
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Protocol
 
 from comity.ledger.tlog.membership import Role
@@ -31,7 +31,7 @@ class _SignatureRecorder(Protocol):
     def signed(self, size: int, lines: Sequence[NoteSignature]) -> None: ...
 
 
-# A signature that seemed unnecessary is sent anyway if it is not final after this time.
+# A signature that seemed unnecessary is sent anyway if it is not final after this time plus the line's round trip.
 LATE_S = 0.15
 
 
@@ -47,7 +47,9 @@ class CosignatureBroadcaster:
         ordering: RaftOrdering,
         transport: Transport,
         recollection: _SignatureRecorder,
+        round_trip_s: Callable[[], float] = float,
     ) -> None:
+        self._round_trip_s = round_trip_s
         self._name = name
         self._authority = authority
         self._finality = finality
@@ -65,7 +67,7 @@ class CosignatureBroadcaster:
             self._send_own()
         elif not self._late_scheduled:
             self._late_scheduled = True
-            asyncio.get_running_loop().call_later(LATE_S, self._publish_late)
+            asyncio.get_running_loop().call_later(LATE_S + self._round_trip_s(), self._publish_late)
 
     def broadcast_latest(self) -> None:
         """Broadcast our newest cosignature, so that peers can reveal a rollback of our data later.

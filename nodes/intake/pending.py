@@ -1,12 +1,16 @@
 """Queues statements until they are executed: a follower forwards them to the leader, and the leader builds blocks.
 
-A statement stays queued until this validator has executed it. After a change of leader or a timeout, it is forwarded
-again, so it may appear in the Raft log twice; execution applies it once. The sender gets a response within a limited
-time: the result, or that nothing can be committed now and which authority is missing.
+A statement stays queued until this validator has executed it. After a change of leader, a new connection or a timeout,
+it is forwarded again, so it may appear in the Raft log twice; execution applies it once. The sender gets a response
+within a limited time: the result, or that nothing can be committed now and which authority is missing.
 
 The leader proposes at most one block per `block_interval_ms`, with at most `blocks_in_flight` blocks not yet executed.
 While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. So under load,
 blocks grow instead of queues.
+
+Over a long line the last block is hardly ever final, so only the rate of statements sets the interval, and a round
+trip's worth of blocks may be in flight. Statements wait here until the line has room (`_backlog`), and senders are told
+to retry when too many wait.
 """
 
 from __future__ import annotations
@@ -14,7 +18,7 @@ from __future__ import annotations
 import asyncio
 import collections
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
 
@@ -25,14 +29,20 @@ from comity.ledger.statement import MAX_STATEMENT_BYTES
 from comity.nodes.clock import Clock
 from comity.nodes.config import Tuning
 from comity.nodes.execution.executor import Rejected, UnparsableStatement
+from comity.nodes.intake._backlog import Backlog, LineAdmission
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_ordering import NotLeading, Ordering
 from comity.nodes.proto import peer_pb2
+from comity.nodes.transport._link import LinkStatus
 
 HOUSEKEEPING_S = 0.2
 # A statement that was forwarded and not executed after this is forwarded again.
 FORWARD_AGAIN_S = 1.0
+# Over a long line, while blocks are being executed, it is far more likely to be waiting at the leader than lost.
+_FORWARD_AGAIN_DISTANT_S = 10.0
+# How often statements that wait for the line look for room.
+_ROOM_POLL_S = 0.02
 MOVING_TIMEOUT_FACTOR = 3
 # How long a statement stays queued after its sender was told to resend it.
 KEEP_S = 20.0
@@ -59,7 +69,7 @@ Waiter = Callable[[object], None]
 class _PendingStatement:
     """A queued statement, and the callers that wait for its result."""
 
-    __slots__ = ("answered", "forwarded_s", "origin", "proposed", "raw", "since", "submitted_s", "waiters")
+    __slots__ = ("answered", "forwarded_s", "origin", "proposed", "queued", "raw", "since", "submitted_s", "waiters")
 
     def __init__(self, raw: bytes, origin: str, since: int, now_s: float) -> None:
         self.raw = raw
@@ -70,6 +80,8 @@ class _PendingStatement:
         self.submitted_s = now_s
         self.forwarded_s = 0.0
         self.proposed = False
+        # Whether it waits to be forwarded.
+        self.queued = False
         self.answered = False
         self.waiters: list[Waiter] = []
 
@@ -100,7 +112,14 @@ class StatementQueue:
         due_ms: Callable[[], int | None],
         on_garbage: Callable[[str, str], None] = lambda *_: None,
         all_final: Callable[[], bool] = lambda: True,
+        links: Callable[[], Mapping[str, LinkStatus]] = dict,
+        round_trip_s: Callable[[], float] = float,
+        block_room: Callable[[], int | None] = lambda: None,
     ) -> None:
+        """`round_trip_s` returns 0 unless voters are distant; `block_room` is `RaftOrdering.block_room`."""
+        self._links = links
+        self._round_trip_s = round_trip_s
+        self._block_room = block_room
         self._all_final = all_final
         self._name = name
         self._ordering = ordering
@@ -114,8 +133,12 @@ class StatementQueue:
         self._on_garbage = on_garbage
         self._log = structlog.get_logger().bind(part="proposing")
         self._pending: dict[bytes, _PendingStatement] = {}
-        self._unproposed: collections.deque[_PendingStatement] = collections.deque()
-        self._to_forward: list[_PendingStatement] = []
+        self._unproposed = Backlog[_PendingStatement](
+            lambda pending: self._is_pending(pending) and not pending.proposed
+        )
+        self._to_forward = Backlog(self._is_pending)
+        self._admission = LineAdmission(tuning.order_timeout_ms / 1000)
+        self._executed_s = 0.0
         self._bytes = 0
         self._of_origin: collections.Counter[str] = collections.Counter()
         self._rejected: collections.OrderedDict[bytes, int] = collections.OrderedDict()
@@ -135,6 +158,9 @@ class StatementQueue:
     def in_flight(self) -> int:
         return self._in_flight
 
+    def _is_pending(self, pending: _PendingStatement) -> bool:
+        return self._pending.get(pending.raw) is pending
+
     # --- incoming statements ------------------------------------------------------------------------------------------
 
     def submit(self, raw: bytes, waiter: Waiter) -> None:
@@ -146,6 +172,7 @@ class StatementQueue:
                 waiter(refusal)
                 return
             pending = self._add(raw, "", self._applied())
+            self._admission.add(raw, pending.submitted_s)
         pending.waiters.append(waiter)
         if pending.answered or pending.origin:
             self._of_origin[pending.origin] -= 1
@@ -167,7 +194,15 @@ class StatementQueue:
         stuck = self._stuck_since_s
         if stuck is not None and (self._clock.monotonic_s() - stuck) * 1000 > tuning.order_timeout_ms:
             return self._unavailable()
-        return None
+        return self._line_refusal(size) if self._round_trip_s() and stuck is None else None
+
+    def _line_refusal(self, size: int) -> TemporaryRefusal | None:
+        windows = [link.window_bytes for link in self._links().values() if link.distant]
+        bytes_per_s = max(windows, default=0) / self._round_trip_s()
+        ahead = self._admission.excess(size, bytes_per_s, self._clock.monotonic_s())
+        if not ahead:
+            return None
+        return TemporaryRefusal(True, f"the line between the authorities is busy: {ahead // 1000} kB are waiting", 1000)
 
     def _unavailable(self) -> TemporaryRefusal:
         missing = self._missing_authorities()
@@ -206,37 +241,34 @@ class StatementQueue:
         return pending
 
     def _route(self, pending: _PendingStatement) -> None:
+        distant = self._round_trip_s() > 0
         if self._ordering.leading:
-            self._unproposed.append(pending)
+            self._unproposed.add(pending, may_overtake=distant)
             self._wake.set()
-        elif not pending.origin:
-            self._to_forward.append(pending)
+        elif not pending.origin and not pending.queued:
+            pending.queued = True
+            self._to_forward.add(pending, may_overtake=distant)
             if not self._forward_scheduled:
                 self._forward_scheduled = True
                 asyncio.get_running_loop().call_soon(self._forward)
 
     def _forward(self) -> None:
-        """Forward to the leader, in batches, the statements that arrived in one turn of the event loop."""
+        """Forward waiting statements to the leader, in batches, as far as the line has room."""
         self._forward_scheduled = False
-        waiting, self._to_forward = self._to_forward, []
         leader = self._ordering.leader
         if leader is None or leader == self._name:
             return  # the next leader gets everything that is pending
-        now_s = self._clock.monotonic_s()
-        batch: list[bytes] = []
-        size, since = 0, self._applied()
-        for pending in waiting:
-            if pending.raw not in self._pending:
-                continue
-            if size + len(pending.raw) > FORWARD_MAX_BYTES:
-                self._send_batch(leader, batch, since)
-                batch, size = [], 0
-            batch.append(pending.raw)
-            size += len(pending.raw)
-            since = min(since, pending.since)
-            pending.forwarded_s = now_s
-        if batch:
-            self._send_batch(leader, batch, since)
+        link, now_s = self._links().get(leader), self._clock.monotonic_s()
+        room = link.room_bytes if link is not None and link.distant and link.flow_control else None
+        while batch := self._to_forward.take(len(self._to_forward), FORWARD_MAX_BYTES, room):
+            if room is not None:
+                room -= sum(len(pending.raw) for pending in batch)
+            for pending in batch:
+                pending.forwarded_s, pending.queued = now_s, False
+            self._send_batch(leader, [pending.raw for pending in batch], min(pending.since for pending in batch))
+        if self._to_forward:
+            self._forward_scheduled = True
+            asyncio.get_running_loop().call_later(_ROOM_POLL_S, self._forward)
 
     def _send_batch(self, leader: str, batch: Sequence[bytes], since: int) -> None:
         self._send(leader, peer_pb2.Envelope(proposals=peer_pb2.Proposals(statements=batch, since=since)))
@@ -249,11 +281,10 @@ class StatementQueue:
             self._rejected[sha256(raw).digest()] = rejected_at
             while len(self._rejected) > REJECTION_CACHE_SIZE:
                 self._rejected.popitem(last=False)
-        pending = self._pending.pop(raw, None)
+        pending = self._pending.get(raw)
         if pending is None:
             return
-        self._bytes -= len(raw)
-        self._of_origin[pending.origin] -= 1
+        self._drop(raw, pending)
         if pending.origin and _was_forwarded_unchecked(result):
             self._on_garbage(pending.origin, "statements that it had not checked")
         for waiter in pending.waiters:
@@ -261,6 +292,7 @@ class StatementQueue:
 
     def block_executed(self, proposer: str, time_ms: int) -> None:
         self._last_time_ms = max(self._last_time_ms, time_ms)
+        self._executed_s = self._clock.monotonic_s()
         if proposer == self._name and self._in_flight:
             self._in_flight -= 1
         self._wake.set()
@@ -277,7 +309,7 @@ class StatementQueue:
         self._unproposed.clear()
         self._to_forward.clear()
         for raw, pending in list(self._pending.items()):
-            pending.proposed = False
+            pending.proposed = pending.queued = False
             if pending.origin and not self._ordering.leading:
                 # Its own validator keeps it and forwards it to the new leader.
                 if pending.waiters:
@@ -288,8 +320,15 @@ class StatementQueue:
             self._route(pending)
         self._wake.set()
 
+    def connected(self, peer: str) -> None:
+        """Forward again what an earlier connection to the leader may have lost."""
+        if peer == self._ordering.leader:
+            for pending in self._pending.values():
+                self._route(pending)
+
     def _drop(self, raw: bytes, pending: _PendingStatement) -> None:
         del self._pending[raw]
+        self._admission.remove(raw)
         self._bytes -= len(raw)
         self._of_origin[pending.origin] -= 1
 
@@ -324,6 +363,7 @@ class StatementQueue:
         if self._stuck_since_s is None:
             # While blocks are being committed, waiting is cheaper than having the sender resend.
             timeout_s *= MOVING_TIMEOUT_FACTOR
+        again_s = self._forward_again_s(now_s)
         for raw, pending in list(self._pending.items()):
             age_s = now_s - pending.submitted_s
             if age_s < min(FORWARD_AGAIN_S, timeout_s) and not pending.forwarded_s:
@@ -335,8 +375,18 @@ class StatementQueue:
                     waiter(self._unavailable())
             if age_s > timeout_s + KEEP_S and not pending.proposed:
                 self._drop(raw, pending)
-            elif not self._ordering.leading and not pending.origin and now_s - pending.forwarded_s > FORWARD_AGAIN_S:
+            elif not self._ordering.leading and not pending.origin and now_s - pending.forwarded_s > again_s:
                 self._route(pending)
+
+    def _forward_again_s(self, now_s: float) -> float:
+        """Return how long after forwarding a statement it counts as lost."""
+        link = self._links().get(self._ordering.leader or "")
+        if link is not None and link.backlog_bytes:
+            return math.inf  # it may not even have left yet
+        if not self._round_trip_s():
+            return FORWARD_AGAIN_S
+        expected_s = FORWARD_AGAIN_S + 4 * self._round_trip_s()
+        return expected_s if now_s - self._executed_s > expected_s else _FORWARD_AGAIN_DISTANT_S
 
     # --- leading -----------------------------------------------------------------------------------------------------
 
@@ -349,14 +399,22 @@ class StatementQueue:
                 self._unproposed
                 and self.halted is None
                 and self._ordering.leading
-                and self._in_flight < self._tuning.blocks_in_flight
+                and self._in_flight < self._in_flight_limit()
             ):
                 left_s = self._proposed_s + self._interval_ms() / 1000 - self._clock.monotonic_s()
                 if left_s > 0:
                     # Sleep in steps: the interval shrinks once the last block is final.
                     await asyncio.sleep(min(left_s, self._tuning.block_interval_ms / 1000))
                     continue
-                self._propose(self._take_batch())
+                tuning = self._tuning
+                batch = self._unproposed.take(tuning.block_max_statements, tuning.block_max_bytes, self._block_room())
+                if batch:
+                    self._propose(batch)
+                elif self._unproposed:
+                    await asyncio.sleep(_ROOM_POLL_S)
+
+    def _in_flight_limit(self) -> int:
+        return self._tuning.blocks_in_flight + int(2 * self._round_trip_s() * 1000 / self._tuning.block_interval_ms)
 
     def _interval_ms(self) -> float:
         """Return the minimum interval before the next block.
@@ -367,23 +425,12 @@ class StatementQueue:
         interval too.
         """
         tuning = self._tuning
-        if (self._in_flight or not self._all_final()) and len(self._unproposed) < tuning.block_max_statements:
+        # Over a long line, a block that is not final says nothing about the load.
+        busy = (self._in_flight or not self._all_final()) and self._round_trip_s() * 1000 < tuning.block_interval_ms
+        if busy and len(self._unproposed) < tuning.block_max_statements:
             return max(tuning.block_interval_ms, tuning.block_interval_max_ms)
         crowded_ms = math.sqrt(self._last_count * FULL_LOAD_MS_PER_STATEMENT * tuning.block_interval_max_ms)
         return max(tuning.block_interval_ms, min(crowded_ms, tuning.block_interval_max_ms / 2))
-
-    def _take_batch(self) -> list[_PendingStatement]:
-        taken: list[_PendingStatement] = []
-        size = 0
-        while self._unproposed and len(taken) < self._tuning.block_max_statements:
-            pending = self._unproposed[0]
-            if taken and size + len(pending.raw) > self._tuning.block_max_bytes:
-                break
-            self._unproposed.popleft()
-            if self._pending.get(pending.raw) is pending and not pending.proposed:
-                taken.append(pending)
-                size += len(pending.raw)
-        return taken
 
     def _propose(self, taken: Sequence[_PendingStatement]) -> None:
         self._proposed_s = self._clock.monotonic_s()
@@ -393,7 +440,7 @@ class StatementQueue:
         except NotLeading as error:
             # A leadership transfer is in progress, or too much is uncommitted: requeue them and retry later.
             self._log.debug("proposal_dropped", reason=str(error), statements=len(taken))
-            self._unproposed.extendleft(reversed(taken))
+            self._unproposed.put_back(taken)
             asyncio.get_running_loop().call_later(HOUSEKEEPING_S, self._wake.set)
             return
         self._last_time_ms = time_ms

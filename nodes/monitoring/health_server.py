@@ -1,8 +1,9 @@
-"""A validator's small read-only HTTP server: `/healthz`, `/readyz`, `/storage` and `/metrics`.
+"""A validator's small read-only HTTP server: `/healthz`, `/readyz`, `/storage`, `/peers` and `/metrics`.
 
 `/healthz` returns 200 as long as the event loop runs. `/readyz` returns 200 when the validator is ready, or 503 with a
-readable reason. `/storage` returns the disk's health and the scrub's progress as JSON. Only `GET` and `HEAD` are
-allowed; a request line over 4 KiB, or a request slower than five seconds, is dropped. Meant for the operator's network.
+readable reason. `/storage` returns the disk's health and the scrub's progress as JSON, and `/peers` the connection to
+each other validator. Only `GET` and `HEAD` are allowed; a request line over 4 KiB, or a request slower than five
+seconds, is dropped. Meant for the operator's network.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from comity.nodes.config import Address
@@ -28,7 +29,9 @@ class HealthServer:
         readiness: Callable[[], tuple[bool, str]],
         metrics: Callable[[], bytes],
         storage: Callable[[], Mapping[str, Any]],
+        peers: Callable[[], Sequence[Mapping[str, Any]]] = list,
     ) -> None:
+        self._peers = peers
         self._address = address
         self._readiness = readiness
         self._metrics = metrics
@@ -60,9 +63,15 @@ class HealthServer:
             )
         if path == "/storage":
             return "200 OK", "application/json", json.dumps(self._storage(), indent=2).encode() + b"\n"
+        if path == "/peers":
+            return "200 OK", "application/json", json.dumps(self._peers(), indent=2).encode() + b"\n"
         if path == "/metrics":
             return "200 OK", "text/plain; version=0.0.4; charset=utf-8", self._metrics()
-        return "404 Not Found", "text/plain; charset=utf-8", b"there are /healthz, /readyz, /storage and /metrics\n"
+        return (
+            "404 Not Found",
+            "text/plain; charset=utf-8",
+            b"there are /healthz, /readyz, /storage, /peers and /metrics\n",
+        )
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._open += 1

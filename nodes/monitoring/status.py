@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
@@ -276,6 +276,13 @@ class StatusReport:
         unreachable = self._sources.transport.unreachable()
         return ready, "; ".join([state, *(f"{name}: {why}" for name, why in sorted(unreachable.items()))])
 
+    def is_fit_to_lead(self) -> bool:
+        return self._readiness()[1] == "ready"
+
+    def peers(self) -> list[dict[str, Any]]:
+        """Return the state of the connection to each peer, for `/peers`."""
+        return [asdict(peer) for peer in self._sources.transport.statuses()]
+
     def _disk_trouble(self) -> str | None:
         sources = self._sources
         return sources.ordering.disk_trouble or sources.applying.disk_trouble or sources.snapshots.catch_up.disk_trouble
@@ -370,6 +377,16 @@ class StatusReport:
             unreachable=[
                 validator_pb2.Unreachable(validator=name, reason=why)
                 for name, why in sorted(sources.transport.unreachable().items())
+            ],
+            peers=[
+                validator_pb2.PeerConnection(
+                    validator=peer.validator,
+                    direction=peer.direction,
+                    round_trip_ms=peer.round_trip_ms,
+                    sent_bytes=peer.sent_bytes,
+                    received_bytes=peer.received_bytes,
+                )
+                for peer in sources.transport.statuses()
             ],
         )
 

@@ -18,7 +18,6 @@ import collections
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from hashlib import sha256
-from typing import Protocol
 
 import structlog
 
@@ -46,7 +45,13 @@ from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.clock import Clock
 from comity.nodes.membership.roster import Roster
 from comity.nodes.metrics import Metrics
-from comity.nodes.ordering.blocks import block_proposer, block_time_ms
+from comity.nodes.ordering._block_checks import MAX_AHEAD_MS as MAX_AHEAD_MS
+from comity.nodes.ordering._block_checks import block_violation, payload_of
+from comity.nodes.ordering._entry_relay import EntrySource, Links, ReferenceResolver, ReferenceSender
+from comity.nodes.ordering._interface import NotLeading as NotLeading
+from comity.nodes.ordering._interface import Ordering as Ordering
+from comity.nodes.ordering._line import LineAdapter
+from comity.nodes.ordering.blocks import block_time_ms
 from comity.nodes.ordering.disk_health import STUCK_S, DiskHealth
 from comity.nodes.ordering.peer_clocks import PeerClocks
 from comity.nodes.ordering.raft_store import RaftStore, membership_to_bytes
@@ -62,44 +67,9 @@ DISK_RETRY_S = 0.5
 # Compaction costs a synced write, so it waits for a minimum of entries; one loop iteration deletes at most one step.
 COMPACT_MIN_ENTRIES = 16
 COMPACT_STEP_ENTRIES = 1000
-# A block dated further ahead than this is neither stored nor acknowledged: block time never decreases, so all later
-# blocks would inherit its time.
-MAX_AHEAD_MS = 5000
-# The sender of such a block is ignored as leader for this long. That exceeds an election, so another member takes over.
+# The sender of an invalid block is ignored as leader for longer than an election, so that another member takes over.
 IGNORE_LEADER_S = 4.0
 _FROM_LEADERS = frozenset({MessageType.APPEND, MessageType.HEARTBEAT, MessageType.SNAPSHOT, MessageType.TIMEOUT_NOW})
-
-
-def _payload(entry: Entry) -> bytes:
-    """Return the bytes to execute for an entry: empty for a membership change, as for the entry that starts a term."""
-    return entry.data if entry.type is EntryType.NORMAL else b""
-
-
-class NotLeading(Exception):
-    """This validator cannot accept proposals as leader now. `leader` is the current leader, if known."""
-
-    def __init__(self, leader: str | None, why: str) -> None:
-        super().__init__(why)
-        self.leader = leader
-
-
-class Ordering(Protocol):
-    """The validator's interface to block ordering. `RaftOrdering` implements it; tests script a dishonest leader."""
-
-    @property
-    def leader(self) -> str | None: ...
-
-    @property
-    def leading(self) -> bool: ...
-
-    def submit(self, payload: bytes) -> None:
-        """Propose a payload for the Raft log. Raises NotLeading."""
-
-    async def take(self, after: int) -> list[tuple[int, bytes]]:
-        """Return the next committed (index, payload) pairs after index `after`, waiting until there is at least one."""
-
-    def waiting(self, after: int) -> int:
-        """Return the number of committed payloads after an index."""
 
 
 class RaftOrdering:
@@ -126,6 +96,7 @@ class RaftOrdering:
         roster: Roster | None = None,
         on_membership: Callable[[], None] = lambda: None,
         peer_clocks: PeerClocks | None = None,
+        links: Links = dict,
     ) -> None:
         """`roster` tracks the membership changes in the log; `on_membership` is called when one takes effect."""
         self._node = RawNode(config, store)
@@ -134,6 +105,10 @@ class RaftOrdering:
         self._name = config.id
         self._tick_s = tick_ms / 1000
         self._send = send
+        self.line = LineAdapter(config.id, self._node, links, config.election_timeout_ticks * self._tick_s)
+        self._references = ReferenceSender(self._node, links, clock, config.election_timeout_ticks // 2)
+        self._resolver = ReferenceResolver(send, self._step, clock)
+        self._source = EntrySource(self._node, send, links, clock)
         self._metrics = metrics
         self._clock = clock
         self._peer_clocks = peer_clocks or PeerClocks(clock)
@@ -207,6 +182,10 @@ class RaftOrdering:
             raise NotLeading(error.leader, str(error)) from error
         self._wake.set()
 
+    def block_room(self) -> int | None:
+        """Return how many bytes of statements the line can take now, or None if it sets no limit."""
+        return self.line.block_room(self._membership, self._references.sources)
+
     def refusers(self, time_ms: int) -> list[str]:
         """Return the voters that would refuse a block with this timestamp, because it is too far ahead of their
         clocks.
@@ -237,14 +216,14 @@ class RaftOrdering:
             while self._queue and size < TAKE_MAX_BYTES and self._queue[0].index == after + 1 + len(taken):
                 entry = self._queue.popleft()
                 size += len(entry.data)
-                taken.append((entry.index, _payload(entry)))
+                taken.append((entry.index, payload_of(entry)))
             self._queued_bytes -= size
             return taken
         high = self._queue[0].index if self._queue else self._committed + 1
         entries = await asyncio.get_running_loop().run_in_executor(
             self._disk, self._store.entries, after + 1, high, TAKE_MAX_BYTES
         )
-        return [(entry.index, _payload(entry)) for entry in entries]
+        return [(entry.index, payload_of(entry)) for entry in entries]
 
     def waiting(self, after: int) -> int:
         return self._committed - after
@@ -318,6 +297,19 @@ class RaftOrdering:
         """Process a Raft message from an authenticated peer. A message that no honest peer sends is dropped and
         counted.
         """
+        if not self._resolver.holds(sender, raft, self._leader):
+            self._step(sender, raft)
+
+    def take_relayed(self, sender: str, envelope: peer_pb2.Envelope) -> None:
+        """Process a message of `_entry_relay`."""
+        if envelope.HasField("entry_request"):
+            self._source.request(sender, envelope.entry_request)
+        elif envelope.HasField("relayed_entries"):
+            self._resolver.receive(sender, envelope.relayed_entries)
+        else:
+            self._references.failed(sender)
+
+    def _step(self, sender: str, raft: peer_pb2.RaftMessage) -> None:
         try:
             if wire.is_snapshot(raft):
                 message = wire.from_snapshot(raft, sender, self._name, self._membership)
@@ -345,11 +337,13 @@ class RaftOrdering:
                     # While the disk hangs, the core may have a change that the roster lacks. The leader will resend.
                     return
             self._node.step(message)
+            if message.entries:
+                self._source.log_grew()
         except MessageRefused as error:
             self.refused += 1
             if isinstance(error, InvalidChangeFromLeader):
                 # None of its later entries can be accepted, so ignore it until another leader is elected.
-                self._silenced[sender] = (self._clock.monotonic_s() + IGNORE_LEADER_S, str(error))
+                self._silenced[sender] = (self._clock.monotonic_s() + IGNORE_LEADER_S * self.line.slowdown, str(error))
             self._log.warning("raft_message_refused", peer=sender, code=error.code, reason=str(error))
             if error.code != "unknown_type":  # a newer peer may well know more types than we do
                 self._on_refused(sender, f"an invalid Raft message: {error.code}")
@@ -375,7 +369,7 @@ class RaftOrdering:
         if violation is not None:
             if message.sender not in self._silenced:
                 self._log.error("leader_not_believed", peer=message.sender, reason=violation)
-            self._silenced[message.sender] = (now_s + IGNORE_LEADER_S, violation)
+            self._silenced[message.sender] = (now_s + IGNORE_LEADER_S * self.line.slowdown, violation)
             self.refused += 1
             return False
         if message.sender not in self._silenced:
@@ -386,19 +380,7 @@ class RaftOrdering:
         return True
 
     def _block_violation(self, message: Message) -> str | None:
-        """Return why the blocks of an append are invalid, or None.
-
-        A block is invalid if it is dated too far ahead of our clock, or if it is of the sender's term but names another
-        proposer: all entries of a term come from that term's leader.
-        """
-        ahead_ms = -self._clock.now_ms() + max((block_time_ms(_payload(entry)) for entry in message.entries), default=0)
-        if ahead_ms > MAX_AHEAD_MS:
-            return f"{message.sender} dates blocks {ahead_ms // 1000} s ahead of our clock: one of the clocks is wrong"
-        for entry in message.entries:
-            proposer = block_proposer(_payload(entry)) if entry.term == message.term else None
-            if proposer is not None and proposer != message.sender.encode():
-                return f"{message.sender} proposes blocks in the name of {proposer[:64].decode(errors='replace')!r}"
-        return None
+        return block_violation(message, self._clock.now_ms())
 
     def ignored_leader_reason(self) -> str | None:
         """Return why a leader is currently being ignored, or None."""
@@ -414,6 +396,8 @@ class RaftOrdering:
 
     def unreachable(self, peer: str) -> None:
         self._node.report_unreachable(peer)
+        self._references.forget(peer)
+        self._resolver.disconnected(peer)
 
     def returned(self, peer: str) -> None:
         """Probe a reconnected peer's progress, since it may have installed the snapshot that it was offered."""
@@ -458,9 +442,12 @@ class RaftOrdering:
     async def _tick(self) -> None:
         # One tick per iteration, however late: after a stall, pending messages are read before time-outs fire.
         while True:
-            due_s = self._clock.monotonic_s() + self._tick_s
-            await asyncio.sleep(self._tick_s)
+            tick_s = self._tick_s * self.line.slowdown
+            due_s = self._clock.monotonic_s() + tick_s
+            await asyncio.sleep(tick_s)
             self._metrics.late_s.observe(max(0.0, self._clock.monotonic_s() - due_s))
+            self.line.update(self._membership, self._references.sources)
+            self._resolver.tick()
             self._node.tick()
             self._wake.set()
 
@@ -525,6 +512,8 @@ class RaftOrdering:
                 self.not_leading.set()
         if ready.soft_state is not None or new_term:
             self._log.info("leadership", leader=self._leader, role=self._role.value, term=self._term)
+            self._references.forget()
+            self._resolver.clear()
             self._on_leadership()
 
     async def _persist(self, hard_state: HardState | None, entries: Sequence[Entry], *, sync: bool) -> None:
@@ -571,9 +560,10 @@ class RaftOrdering:
         for message in messages:
             if message.type is MessageType.APPEND_RESPONSE and not message.reject and self._is_duplicate_ack(message):
                 continue
-            if not self._send(message.to, wire.to_envelope(message)):
+            if not self._send(message.to, self._references.encode(message)):
                 self._last_ack = None
                 self._node.report_unreachable(message.to)
+                self._references.forget(message.to)
 
     def _is_duplicate_ack(self, message: Message) -> bool:
         """Return whether the same acknowledgement was sent within the last tick; each block would otherwise cause two.

@@ -8,7 +8,7 @@ from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class Batch(_message.Message):
-    __slots__ = ("sender", "network", "envelopes", "protocol_lowest", "protocol_highest", "release", "membership")
+    __slots__ = ("sender", "network", "envelopes", "protocol_lowest", "protocol_highest", "release", "membership", "frame", "signed")
     SENDER_FIELD_NUMBER: _ClassVar[int]
     NETWORK_FIELD_NUMBER: _ClassVar[int]
     ENVELOPES_FIELD_NUMBER: _ClassVar[int]
@@ -16,6 +16,8 @@ class Batch(_message.Message):
     PROTOCOL_HIGHEST_FIELD_NUMBER: _ClassVar[int]
     RELEASE_FIELD_NUMBER: _ClassVar[int]
     MEMBERSHIP_FIELD_NUMBER: _ClassVar[int]
+    FRAME_FIELD_NUMBER: _ClassVar[int]
+    SIGNED_FIELD_NUMBER: _ClassVar[int]
     sender: str
     network: bytes
     envelopes: _containers.RepeatedCompositeFieldContainer[Envelope]
@@ -23,10 +25,12 @@ class Batch(_message.Message):
     protocol_highest: int
     release: str
     membership: int
-    def __init__(self, sender: _Optional[str] = ..., network: _Optional[bytes] = ..., envelopes: _Optional[_Iterable[_Union[Envelope, _Mapping]]] = ..., protocol_lowest: _Optional[int] = ..., protocol_highest: _Optional[int] = ..., release: _Optional[str] = ..., membership: _Optional[int] = ...) -> None: ...
+    frame: Frame
+    signed: Cosignatures
+    def __init__(self, sender: _Optional[str] = ..., network: _Optional[bytes] = ..., envelopes: _Optional[_Iterable[_Union[Envelope, _Mapping]]] = ..., protocol_lowest: _Optional[int] = ..., protocol_highest: _Optional[int] = ..., release: _Optional[str] = ..., membership: _Optional[int] = ..., frame: _Optional[_Union[Frame, _Mapping]] = ..., signed: _Optional[_Union[Cosignatures, _Mapping]] = ...) -> None: ...
 
 class Welcome(_message.Message):
-    __slots__ = ("name", "network", "protocol_lowest", "protocol_highest", "release", "membership", "signed")
+    __slots__ = ("name", "network", "protocol_lowest", "protocol_highest", "release", "membership", "signed", "frame")
     NAME_FIELD_NUMBER: _ClassVar[int]
     NETWORK_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_LOWEST_FIELD_NUMBER: _ClassVar[int]
@@ -34,6 +38,7 @@ class Welcome(_message.Message):
     RELEASE_FIELD_NUMBER: _ClassVar[int]
     MEMBERSHIP_FIELD_NUMBER: _ClassVar[int]
     SIGNED_FIELD_NUMBER: _ClassVar[int]
+    FRAME_FIELD_NUMBER: _ClassVar[int]
     name: str
     network: bytes
     protocol_lowest: int
@@ -41,10 +46,33 @@ class Welcome(_message.Message):
     release: str
     membership: _containers.RepeatedScalarFieldContainer[bytes]
     signed: Cosignatures
-    def __init__(self, name: _Optional[str] = ..., network: _Optional[bytes] = ..., protocol_lowest: _Optional[int] = ..., protocol_highest: _Optional[int] = ..., release: _Optional[str] = ..., membership: _Optional[_Iterable[bytes]] = ..., signed: _Optional[_Union[Cosignatures, _Mapping]] = ...) -> None: ...
+    frame: Frame
+    def __init__(self, name: _Optional[str] = ..., network: _Optional[bytes] = ..., protocol_lowest: _Optional[int] = ..., protocol_highest: _Optional[int] = ..., release: _Optional[str] = ..., membership: _Optional[_Iterable[bytes]] = ..., signed: _Optional[_Union[Cosignatures, _Mapping]] = ..., frame: _Optional[_Union[Frame, _Mapping]] = ...) -> None: ...
+
+class Frame(_message.Message):
+    __slots__ = ("chunks", "acknowledged", "delay_us")
+    CHUNKS_FIELD_NUMBER: _ClassVar[int]
+    ACKNOWLEDGED_FIELD_NUMBER: _ClassVar[int]
+    DELAY_US_FIELD_NUMBER: _ClassVar[int]
+    chunks: _containers.RepeatedCompositeFieldContainer[Chunk]
+    acknowledged: int
+    delay_us: int
+    def __init__(self, chunks: _Optional[_Iterable[_Union[Chunk, _Mapping]]] = ..., acknowledged: _Optional[int] = ..., delay_us: _Optional[int] = ...) -> None: ...
+
+class Chunk(_message.Message):
+    __slots__ = ("lane", "data", "more", "compressed")
+    LANE_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    MORE_FIELD_NUMBER: _ClassVar[int]
+    COMPRESSED_FIELD_NUMBER: _ClassVar[int]
+    lane: int
+    data: bytes
+    more: bool
+    compressed: bool
+    def __init__(self, lane: _Optional[int] = ..., data: _Optional[bytes] = ..., more: _Optional[bool] = ..., compressed: _Optional[bool] = ...) -> None: ...
 
 class Envelope(_message.Message):
-    __slots__ = ("raft", "proposals", "cosignatures", "cosignature_query", "membership_notes", "membership_change", "membership_answer", "attestation_query", "attestation_answer")
+    __slots__ = ("raft", "proposals", "cosignatures", "cosignature_query", "membership_notes", "membership_change", "membership_answer", "attestation_query", "attestation_answer", "fetch_call", "fetch_reply", "entry_request", "relayed_entries", "relay_failed")
     RAFT_FIELD_NUMBER: _ClassVar[int]
     PROPOSALS_FIELD_NUMBER: _ClassVar[int]
     COSIGNATURES_FIELD_NUMBER: _ClassVar[int]
@@ -54,6 +82,11 @@ class Envelope(_message.Message):
     MEMBERSHIP_ANSWER_FIELD_NUMBER: _ClassVar[int]
     ATTESTATION_QUERY_FIELD_NUMBER: _ClassVar[int]
     ATTESTATION_ANSWER_FIELD_NUMBER: _ClassVar[int]
+    FETCH_CALL_FIELD_NUMBER: _ClassVar[int]
+    FETCH_REPLY_FIELD_NUMBER: _ClassVar[int]
+    ENTRY_REQUEST_FIELD_NUMBER: _ClassVar[int]
+    RELAYED_ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    RELAY_FAILED_FIELD_NUMBER: _ClassVar[int]
     raft: RaftMessage
     proposals: Proposals
     cosignatures: Cosignatures
@@ -63,10 +96,15 @@ class Envelope(_message.Message):
     membership_answer: MembershipAnswer
     attestation_query: AttestationQuery
     attestation_answer: AttestationAnswer
-    def __init__(self, raft: _Optional[_Union[RaftMessage, _Mapping]] = ..., proposals: _Optional[_Union[Proposals, _Mapping]] = ..., cosignatures: _Optional[_Union[Cosignatures, _Mapping]] = ..., cosignature_query: _Optional[_Union[CosignatureQuery, _Mapping]] = ..., membership_notes: _Optional[_Union[MembershipNotes, _Mapping]] = ..., membership_change: _Optional[_Union[MembershipChange, _Mapping]] = ..., membership_answer: _Optional[_Union[MembershipAnswer, _Mapping]] = ..., attestation_query: _Optional[_Union[AttestationQuery, _Mapping]] = ..., attestation_answer: _Optional[_Union[AttestationAnswer, _Mapping]] = ...) -> None: ...
+    fetch_call: FetchCall
+    fetch_reply: FetchReply
+    entry_request: EntryReference
+    relayed_entries: RelayedEntries
+    relay_failed: RelayFailed
+    def __init__(self, raft: _Optional[_Union[RaftMessage, _Mapping]] = ..., proposals: _Optional[_Union[Proposals, _Mapping]] = ..., cosignatures: _Optional[_Union[Cosignatures, _Mapping]] = ..., cosignature_query: _Optional[_Union[CosignatureQuery, _Mapping]] = ..., membership_notes: _Optional[_Union[MembershipNotes, _Mapping]] = ..., membership_change: _Optional[_Union[MembershipChange, _Mapping]] = ..., membership_answer: _Optional[_Union[MembershipAnswer, _Mapping]] = ..., attestation_query: _Optional[_Union[AttestationQuery, _Mapping]] = ..., attestation_answer: _Optional[_Union[AttestationAnswer, _Mapping]] = ..., fetch_call: _Optional[_Union[FetchCall, _Mapping]] = ..., fetch_reply: _Optional[_Union[FetchReply, _Mapping]] = ..., entry_request: _Optional[_Union[EntryReference, _Mapping]] = ..., relayed_entries: _Optional[_Union[RelayedEntries, _Mapping]] = ..., relay_failed: _Optional[_Union[RelayFailed, _Mapping]] = ...) -> None: ...
 
 class RaftMessage(_message.Message):
-    __slots__ = ("type", "term", "log_term", "index", "commit", "reject", "reject_hint", "context", "entries")
+    __slots__ = ("type", "term", "log_term", "index", "commit", "reject", "reject_hint", "context", "entries", "reference")
     TYPE_FIELD_NUMBER: _ClassVar[int]
     TERM_FIELD_NUMBER: _ClassVar[int]
     LOG_TERM_FIELD_NUMBER: _ClassVar[int]
@@ -76,6 +114,7 @@ class RaftMessage(_message.Message):
     REJECT_HINT_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_FIELD_NUMBER: _ClassVar[int]
     type: int
     term: int
     log_term: int
@@ -85,7 +124,34 @@ class RaftMessage(_message.Message):
     reject_hint: int
     context: bytes
     entries: _containers.RepeatedCompositeFieldContainer[RaftEntry]
-    def __init__(self, type: _Optional[int] = ..., term: _Optional[int] = ..., log_term: _Optional[int] = ..., index: _Optional[int] = ..., commit: _Optional[int] = ..., reject: _Optional[bool] = ..., reject_hint: _Optional[int] = ..., context: _Optional[bytes] = ..., entries: _Optional[_Iterable[_Union[RaftEntry, _Mapping]]] = ...) -> None: ...
+    reference: EntryReference
+    def __init__(self, type: _Optional[int] = ..., term: _Optional[int] = ..., log_term: _Optional[int] = ..., index: _Optional[int] = ..., commit: _Optional[int] = ..., reject: _Optional[bool] = ..., reject_hint: _Optional[int] = ..., context: _Optional[bytes] = ..., entries: _Optional[_Iterable[_Union[RaftEntry, _Mapping]]] = ..., reference: _Optional[_Union[EntryReference, _Mapping]] = ...) -> None: ...
+
+class EntryReference(_message.Message):
+    __slots__ = ("first", "last", "last_term", "sha256", "source")
+    FIRST_FIELD_NUMBER: _ClassVar[int]
+    LAST_FIELD_NUMBER: _ClassVar[int]
+    LAST_TERM_FIELD_NUMBER: _ClassVar[int]
+    SHA256_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    first: int
+    last: int
+    last_term: int
+    sha256: bytes
+    source: str
+    def __init__(self, first: _Optional[int] = ..., last: _Optional[int] = ..., last_term: _Optional[int] = ..., sha256: _Optional[bytes] = ..., source: _Optional[str] = ...) -> None: ...
+
+class RelayedEntries(_message.Message):
+    __slots__ = ("sha256", "entries")
+    SHA256_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    sha256: bytes
+    entries: _containers.RepeatedCompositeFieldContainer[RaftEntry]
+    def __init__(self, sha256: _Optional[bytes] = ..., entries: _Optional[_Iterable[_Union[RaftEntry, _Mapping]]] = ...) -> None: ...
+
+class RelayFailed(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
 
 class RaftEntry(_message.Message):
     __slots__ = ("term", "index", "type", "data")
@@ -128,18 +194,20 @@ class SignatureLine(_message.Message):
     def __init__(self, name: _Optional[str] = ..., key_id: _Optional[bytes] = ..., signature: _Optional[bytes] = ...) -> None: ...
 
 class CosignatureQuery(_message.Message):
-    __slots__ = ("final_size", "executed_size", "final_root", "membership", "time_ms")
+    __slots__ = ("final_size", "executed_size", "final_root", "membership", "time_ms", "leader_side")
     FINAL_SIZE_FIELD_NUMBER: _ClassVar[int]
     EXECUTED_SIZE_FIELD_NUMBER: _ClassVar[int]
     FINAL_ROOT_FIELD_NUMBER: _ClassVar[int]
     MEMBERSHIP_FIELD_NUMBER: _ClassVar[int]
     TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    LEADER_SIDE_FIELD_NUMBER: _ClassVar[int]
     final_size: int
     executed_size: int
     final_root: bytes
     membership: int
     time_ms: int
-    def __init__(self, final_size: _Optional[int] = ..., executed_size: _Optional[int] = ..., final_root: _Optional[bytes] = ..., membership: _Optional[int] = ..., time_ms: _Optional[int] = ...) -> None: ...
+    leader_side: str
+    def __init__(self, final_size: _Optional[int] = ..., executed_size: _Optional[int] = ..., final_root: _Optional[bytes] = ..., membership: _Optional[int] = ..., time_ms: _Optional[int] = ..., leader_side: _Optional[str] = ...) -> None: ...
 
 class MembershipNotes(_message.Message):
     __slots__ = ("notes",)
@@ -194,6 +262,30 @@ class AttestationAnswer(_message.Message):
     refused: str
     detail: str
     def __init__(self, number: _Optional[int] = ..., signature: _Optional[bytes] = ..., refused: _Optional[str] = ..., detail: _Optional[str] = ...) -> None: ...
+
+class FetchCall(_message.Message):
+    __slots__ = ("number", "request", "credit", "cancel")
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_FIELD_NUMBER: _ClassVar[int]
+    CANCEL_FIELD_NUMBER: _ClassVar[int]
+    number: int
+    request: FetchRequest
+    credit: int
+    cancel: bool
+    def __init__(self, number: _Optional[int] = ..., request: _Optional[_Union[FetchRequest, _Mapping]] = ..., credit: _Optional[int] = ..., cancel: _Optional[bool] = ...) -> None: ...
+
+class FetchReply(_message.Message):
+    __slots__ = ("number", "sequence", "piece", "failure")
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    SEQUENCE_FIELD_NUMBER: _ClassVar[int]
+    PIECE_FIELD_NUMBER: _ClassVar[int]
+    FAILURE_FIELD_NUMBER: _ClassVar[int]
+    number: int
+    sequence: int
+    piece: FetchPiece
+    failure: str
+    def __init__(self, number: _Optional[int] = ..., sequence: _Optional[int] = ..., piece: _Optional[_Union[FetchPiece, _Mapping]] = ..., failure: _Optional[str] = ...) -> None: ...
 
 class FetchRequest(_message.Message):
     __slots__ = ("network", "hashes_from", "bundles_from", "position", "state_parts")

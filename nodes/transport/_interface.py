@@ -7,6 +7,8 @@ from typing import Protocol
 
 from comity.nodes.config import PeerEntry
 from comity.nodes.proto import peer_pb2
+from comity.nodes.transport._link import LinkStatus
+from comity.nodes.transport._streams import PeerStatus
 
 
 class Transport(Protocol):
@@ -39,6 +41,12 @@ class Transport(Protocol):
 
     def unreachable(self) -> Mapping[str, str]:
         """Return a readable reason for each peer that has no open stream, by peer name."""
+
+    def links(self) -> Mapping[str, LinkStatus]:
+        """Return the state of the connection to each connected peer."""
+
+    def statuses(self) -> list[PeerStatus]:
+        """Return what operators are shown about each peer."""
 
     def queued(self) -> int: ...
 

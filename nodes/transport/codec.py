@@ -33,10 +33,12 @@ def to_envelope(message: Message) -> peer_pb2.Envelope:
     if message.snapshot is not None:
         raft.index, raft.log_term = message.snapshot.metadata.index, message.snapshot.metadata.term
     for entry in message.entries:
-        raft.entries.append(
-            peer_pb2.RaftEntry(term=entry.term, index=entry.index, type=int(entry.type), data=entry.data)
-        )
+        raft.entries.append(to_entry(entry))
     return peer_pb2.Envelope(raft=raft)
+
+
+def to_entry(entry: Entry) -> peer_pb2.RaftEntry:
+    return peer_pb2.RaftEntry(term=entry.term, index=entry.index, type=int(entry.type), data=entry.data)
 
 
 def to_cosignatures(size: int, root: bytes, lines: Sequence[NoteSignature]) -> peer_pb2.Envelope:

@@ -1,9 +1,9 @@
-"""The transport between validators: one grpc.aio stream over mutual TLS from each validator to every other.
+"""The transport between validators: grpc.aio streams over mutual TLS, dialled by either end or both (`_streams`).
 
 Guarantees: a message is delivered under a sender's name only if TLS has authenticated that name (the CA of that
 validator's own authority issued the certificate, see `certificates`), the batch names the same sender and network, and
-both validators support a common protocol version (see `versions`). Within one stream, messages arrive in the order in
-which they were sent.
+both validators support a common protocol version (see `versions`). Urgent messages overtake blocks (`_link`);
+otherwise messages arrive in the order in which they were sent.
 
 The membership can change at run time (`set_peers`). A former member that connects receives only the signed membership
 changes that it lacks, so that it learns of its removal. A validator that is refused as unknown presents, on its next
@@ -17,11 +17,9 @@ of cosignatures resend what matters.
 from __future__ import annotations
 
 import asyncio
-import collections
 import contextlib
 import random
-from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 import grpc
@@ -29,26 +27,39 @@ import structlog
 
 from comity.api.gateway.supervisor import task_is_cancelled
 from comity.api.runtime.connection_errors import ReachabilityTracker, detail_of
-from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
 from comity.nodes.proto import peer_pb2, peer_pb2_grpc
-from comity.nodes.protocol_versions import IncompatibleVersions, VersionAnnouncement, announcement_of, own_announcement
+from comity.nodes.protocol_versions import IncompatibleVersions, VersionAnnouncement, own_announcement
+from comity.nodes.transport._fetch_tunnel import FETCH_IDLE_S as FETCH_IDLE_S
+from comity.nodes.transport._fetch_tunnel import FetchTunnel
+from comity.nodes.transport._fetch_tunnel import ServeFetch as ServeFetch
+from comity.nodes.transport._greeting import Greeting
+from comity.nodes.transport._greeting import MembershipExchange as MembershipExchange
+from comity.nodes.transport._grpc_calls import (
+    PING_TIMEOUT,
+    STREAM_ENDS,
+    fetch_directly,
+    open_channel,
+    serve_directly,
+    status_of,
+)
+from comity.nodes.transport._grpc_calls import SERVER_OPTIONS as SERVER_OPTIONS
+from comity.nodes.transport._grpc_calls import WELCOME_TIMEOUT_S as WELCOME_TIMEOUT_S
+from comity.nodes.transport._link import MAX_MESSAGE_BYTES as MAX_MESSAGE_BYTES
+from comity.nodes.transport._link import QUEUE_MAX_BYTES as QUEUE_MAX_BYTES
+from comity.nodes.transport._link import QUEUE_MAX_ENVELOPES as QUEUE_MAX_ENVELOPES
+from comity.nodes.transport._link import Link, LinkBroken, LinkStatus
 from comity.nodes.transport._probe import ProbeService
+from comity.nodes.transport._streams import BATCH_MAX_BYTES as BATCH_MAX_BYTES
+from comity.nodes.transport._streams import CHECK_S, Peer, PeerStatus, PlainQueue, Stream
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_expiry_ms
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 
-MAX_MESSAGE_BYTES = 16 * 1024 * 1024
-BATCH_MAX_BYTES = 2 * 1024 * 1024
-QUEUE_MAX_BYTES = 32 * 1024 * 1024
-QUEUE_MAX_ENVELOPES = 8192
 BACKOFF_FIRST_S = 0.05
 BACKOFF_LAST_S = 2.0
-WELCOME_TIMEOUT_S = 5.0
 # How long to wait for an unknown node to present its membership changes.
 INTRODUCTION_S = 1.0
-# A snapshot transfer fails after this long without a piece.
-FETCH_IDLE_S = 30.0
 # How long one peer's batch is processed before yielding to the event loop.
 TURN_S = 0.01
 # A connected peer that has sent nothing for this long is reported as unreachable.
@@ -56,71 +67,24 @@ SILENCE_S = 5.0
 # A connection task that has received its cancellation exits within this time.
 CANCELLED_WITHIN_S = 1.0
 
-_CHANNEL_OPTIONS: list[tuple[str, Any]] = [
-    *WITHOUT_PROXY,
-    ("grpc.max_send_message_length", MAX_MESSAGE_BYTES),
-    ("grpc.max_receive_message_length", MAX_MESSAGE_BYTES),
-    ("grpc.keepalive_time_ms", 5000),
-    ("grpc.keepalive_timeout_ms", 5000),
-    ("grpc.keepalive_permit_without_calls", 1),
-    ("grpc.http2.max_pings_without_data", 0),
-    ("grpc.http2.min_ping_interval_without_data_ms", 1000),
-    ("grpc.initial_reconnect_backoff_ms", 100),
-    ("grpc.min_reconnect_backoff_ms", 1000),
-    ("grpc.max_reconnect_backoff_ms", 1000),
-]
-# Two processes on one port would share its connections silently.
-SERVER_OPTIONS: list[tuple[str, Any]] = [*_CHANNEL_OPTIONS, ("grpc.so_reuseport", 0)]
+_NOT_DIALLED = "it has not connected, and this validator does not dial other parties (line.dial)"
+_ONE_WAY = "we reach it, but it does not connect to us: its release needs both directions, so upgrade it or let it in"
 
-# The exceptions with which a stream ends. If a write notices before the concurrent read, gRPC raises a state error.
-_STREAM_ENDS = (
-    grpc.RpcError,
-    grpc.aio.UsageError,
-    asyncio.InvalidStateError,
-    TimeoutError,
-    PeerAuthenticationFailed,
-    IncompatibleVersions,
-    OSError,
-)
+# Writes a frame or plain envelopes to a stream, and returns their size.
+_Write = Callable[[peer_pb2.Frame | None, Sequence[peer_pb2.Envelope]], Awaitable[int]]
 
 
-ServeFetch = Callable[[str, peer_pb2.FetchRequest], AsyncGenerator[peer_pb2.FetchPiece, None]]
+class _Refusal(Exception):
+    """An incoming stream is to be ended with this status."""
+
+    def __init__(self, code: grpc.StatusCode, reason: str) -> None:
+        super().__init__(reason)
+        self.code = code
 
 
 async def refuse_fetch(peer: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
     raise FetchRefused("this validator does not serve snapshots")
     yield
-
-
-@dataclass(frozen=True, slots=True)
-class MembershipExchange:
-    """Callbacks for exchanging membership changes when a stream opens.
-
-    `number` returns how many changes are known here, `notes` returns those after a given number, and `learn` receives
-    those that a peer presents.
-    """
-
-    number: Callable[[], int] = lambda: 0
-    notes: Callable[[int], Sequence[bytes]] = lambda _: ()
-    learn: Callable[[str, Sequence[bytes]], None] = lambda *_: None
-    # Like `learn`, for an unknown node: its name, the party whose CA certified it, and the changes it presents.
-    introduce: Callable[[str, str, Sequence[bytes]], None] = lambda *_: None
-
-
-@dataclass(slots=True)
-class _PeerSendQueue:
-    """The queue of messages to one peer."""
-
-    entry: PeerEntry
-    queue: collections.deque[tuple[peer_pb2.Envelope, int]] = field(default_factory=collections.deque)
-    queued_bytes: int = 0
-    wake: asyncio.Event = field(default_factory=asyncio.Event)
-    # Set when the peer has connected to us: it is back online, so the back-off can end early.
-    returned: asyncio.Event = field(default_factory=asyncio.Event)
-    connected: bool = False
-    # The peer does not know us, so present the changes by which we joined.
-    unknown_there: bool = False
-    task: asyncio.Task[None] | None = None
 
 
 class PeerTransport:
@@ -144,9 +108,7 @@ class PeerTransport:
         self._config = config
         self._network = network
         self._deliver = deliver
-        self._announcement = announcement or own_announcement()
-        # Raises IncompatibleVersions for a peer with no protocol version in common.
-        self._on_announced = on_announced
+        self._greeting = Greeting(config.name, network, announcement or own_announcement(), on_announced)
         self._on_connected = on_connected
         self._on_unreachable = on_unreachable
         self._serve_fetch = serve_fetch
@@ -158,17 +120,18 @@ class PeerTransport:
         self._key = config.certificate_key.read_bytes()
         self._unreachable = ReachabilityTracker(self._log)
         self._server: grpc.aio.Server | None = None
-        self._outgoing: dict[str, _PeerSendQueue] = {}
+        self._outgoing: dict[str, Peer] = {}
+        self._tunnel = FetchTunnel(self.send, serve_fetch, self._jitter.getrandbits(48))
+        self._checking: asyncio.Task[None] | None = None
+        self._stopping = False
         self._last_received_s: dict[str, float] = {}
         self._cas = {authority.name: authority.ca_certificate.read_bytes() for authority in config.authorities}
         self._directory = PeerDirectory({}, self._cas)
         self.certificate_ends: dict[str, int] = {}
         self._leaving: set[asyncio.Task[None]] = set()
         self.set_peers(config.peers, {peer.name: peer.authority for peer in config.peers}, self._cas)
-        self._incoming: dict[str, int] = {}
         # The task that reads each incoming stream.
         self._receiving: dict[str, asyncio.Task[Any]] = {}
-        self._streams = 0
         self.refused = 0
         self.dropped = 0
         # The CAs last passed to the gRPC server.
@@ -194,14 +157,20 @@ class PeerTransport:
                 self._cancel_connection(outgoing)
         for name, peer in wanted.items():
             if name not in self._outgoing:
-                self._outgoing[name] = outgoing = _PeerSendQueue(peer)
+                self._outgoing[name] = outgoing = Peer(peer)
                 if self._server is not None:
                     self._connect(outgoing)
 
-    def _connect(self, outgoing: _PeerSendQueue) -> None:
-        outgoing.task = asyncio.create_task(self._keep_connected(outgoing), name=f"peer {outgoing.entry.name}")
+    def _dials(self, peer: Peer) -> bool:
+        return self._config.line.dial or peer.entry.authority == self._config.authority
 
-    def _cancel_connection(self, outgoing: _PeerSendQueue) -> None:
+    def _connect(self, outgoing: Peer) -> None:
+        if self._dials(outgoing):
+            outgoing.task = asyncio.create_task(self._keep_connected(outgoing), name=f"peer {outgoing.entry.name}")
+
+    def _cancel_connection(self, outgoing: Peer) -> None:
+        if outgoing.accepted is not None:
+            outgoing.accepted.close("its membership, address or CA has changed")
         if outgoing.task is not None:
             outgoing.task.cancel()
             self._leaving.add(outgoing.task)
@@ -237,11 +206,14 @@ class PeerTransport:
         if not bound:
             raise OSError(f"cannot listen on {address}")
         await self._server.start()
+        self._checking = asyncio.create_task(self._check_streams(), name="peer streams")
         for outgoing in self._outgoing.values():
             self._connect(outgoing)
 
     async def stop(self) -> None:
-        tasks = [outgoing.task for outgoing in self._outgoing.values() if outgoing.task] + list(self._leaving)
+        self._stopping = True
+        running = [self._checking, *(peer.task for peer in self._outgoing.values()), *self._leaving]
+        tasks = [task for task in running if task is not None]
         while tasks:
             for task in tasks:
                 task.cancel()
@@ -251,19 +223,17 @@ class PeerTransport:
             tasks = list(left)
         if self._server:
             await self._server.stop(grace=None)
+        await self._tunnel.close()
 
     def send(self, name: str, envelope: peer_pb2.Envelope) -> bool:
         """Queue one envelope. False when there is no stream to that peer now, or its queue is full."""
-        outgoing = self._outgoing.get(name)
-        if outgoing is None or not outgoing.connected:
+        peer = self._outgoing.get(name)
+        if peer is None or peer.active is None:
             return False
-        size = envelope.ByteSize()
-        if outgoing.queued_bytes + size > QUEUE_MAX_BYTES or len(outgoing.queue) >= QUEUE_MAX_ENVELOPES:
+        if not peer.active.queue.put(envelope):
             self.dropped += 1
             return False
-        outgoing.queue.append((envelope, size))
-        outgoing.queued_bytes += size
-        outgoing.wake.set()
+        peer.active.wake.set()
         return True
 
     def broadcast(self, envelope: peer_pb2.Envelope) -> None:
@@ -271,70 +241,64 @@ class PeerTransport:
             self.send(name, envelope)
 
     def connected(self) -> list[str]:
-        return [name for name, outgoing in self._outgoing.items() if outgoing.connected]
+        return [name for name, peer in self._outgoing.items() if peer.active is not None]
 
     def reachable(self, name: str) -> bool:
         """Return whether a stream to the peer is open and the peer has sent something recently."""
-        outgoing = self._outgoing.get(name)
-        if outgoing is None or not outgoing.connected:
+        peer = self._outgoing.get(name)
+        if peer is None or peer.active is None:
             return False
         return self._clock.monotonic_s() - self._last_received_s.get(name, 0.0) < SILENCE_S
 
     def unreachable(self) -> Mapping[str, str]:
-        """Return, by peer name, why there is no stream to it. The reasons are safe to show publicly."""
-        return self._unreachable.reasons
+        """Return, by peer name, why we cannot exchange messages with it. The reasons are safe to show publicly."""
+        reasons = {}
+        for name, peer in self._outgoing.items():
+            if peer.active is None:
+                why = self._unreachable.reasons.get(name) if self._dials(peer) else _NOT_DIALLED
+            else:
+                one_way = isinstance(peer.active.queue, PlainQueue) and not peer.calls_us
+                why = _ONE_WAY if one_way and self._clock.monotonic_s() - peer.connected_s > SILENCE_S else None
+            if why is not None:
+                reasons[name] = why
+        return reasons
+
+    def links(self) -> Mapping[str, LinkStatus]:
+        return {
+            name: peer.active.queue.status(peer.entry.authority)
+            for name, peer in self._outgoing.items()
+            if peer.active is not None
+        }
+
+    def statuses(self) -> list[PeerStatus]:
+        unreachable = self.unreachable()
+        return [peer.status(unreachable.get(name)) for name, peer in sorted(self._outgoing.items())]
 
     def queued(self) -> int:
-        return sum(len(outgoing.queue) for outgoing in self._outgoing.values())
+        return sum(len(stream.queue) for peer in self._outgoing.values() for stream in peer.streams())
 
     # --- fetching ---------------------------------------------------------------------------------------------------
 
     async def fetch(self, name: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
-        """Request a snapshot from a peer, on a separate connection so that urgent messages are not delayed.
+        """Request a snapshot from a peer: on a separate connection if it is near and can be dialled, else in a tunnel.
 
         Raises PeerFailed if the peer is unreachable, refuses, or sends nothing for too long.
         """
         request.network = self._network
-        outgoing = self._outgoing.get(name)
-        if outgoing is None:
+        peer = self._outgoing.get(name)
+        if peer is None:
             raise PeerFailed(f"{name} is no longer a member")
-        try:
-            async with self._channel(outgoing.entry) as channel:
-                call = peer_pb2_grpc.PeerStub(channel).Fetch(request)
-                try:
-                    while True:
-                        async with asyncio.timeout(FETCH_IDLE_S):
-                            piece = await call.read()
-                        if piece is grpc.aio.EOF:
-                            break
-                        yield piece
-                    if await call.code() is not grpc.StatusCode.OK:
-                        raise PeerFailed(f"{await call.details()}")
-                finally:
-                    call.cancel()
-        except (
-            grpc.RpcError,
-            grpc.aio.AioRpcError,
-            grpc.aio.UsageError,
-            TimeoutError,
-            PeerAuthenticationFailed,
-            OSError,
-        ) as error:
-            raise PeerFailed(detail_of(error)) from error
+        queue = peer.active.queue if peer.active is not None else None
+        if isinstance(queue, Link) and (queue.distant or peer.dialled is None):
+            pieces = self._tunnel.fetch(name, request)
+        else:
+            pieces = fetch_directly(lambda: self._channel(peer.entry), request)
+        async with contextlib.aclosing(pieces):
+            async for piece in pieces:
+                yield piece
 
-    def _channel(self, peer: PeerEntry) -> grpc.aio.Channel:
-        if not self._cas[peer.authority]:
-            # With no certificate at all, gRPC would trust the system's CAs.
-            raise PeerAuthenticationFailed(
-                f"no CA certificate of {peer.authority} is trusted, so {peer.name} cannot be authenticated"
-            )
-        credentials = grpc.ssl_channel_credentials(self._cas[peer.authority], self._key, self._certificate)
-        options = [
-            *_CHANNEL_OPTIONS,
-            ("grpc.ssl_target_name_override", peer.name),
-            ("grpc.use_local_subchannel_pool", 1),
-        ]
-        return grpc.aio.secure_channel(str(peer.address), credentials, options=options)
+    def _channel(self, peer: PeerEntry, *more_options: tuple[str, Any]) -> grpc.aio.Channel:
+        return open_channel(peer, self._cas[peer.authority], self._key, self._certificate, more_options)
 
     async def serve_fetch(self, request: peer_pb2.FetchRequest, context: Any) -> None:
         try:
@@ -347,38 +311,24 @@ class PeerTransport:
         if name not in self._outgoing:
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, f"{name} is no longer a member")
             return
-        pieces = self._serve_fetch(name, request)
-        try:
-            async for piece in pieces:
-                async with asyncio.timeout(FETCH_IDLE_S):
-                    await context.write(piece)
-        except FetchRefused as error:
-            await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(error))
-        except TimeoutError:
-            await context.abort(
-                grpc.StatusCode.DEADLINE_EXCEEDED, f"the receiver accepted no data for {FETCH_IDLE_S} s"
-            )
-        finally:
-            await pieces.aclose()
+        await serve_directly(self._serve_fetch(name, request), context)
 
     # --- outgoing -------------------------------------------------------------------------------------------------
 
-    async def _keep_connected(self, outgoing: _PeerSendQueue) -> None:
+    async def _keep_connected(self, outgoing: Peer) -> None:
         peer = outgoing.entry
         backoff = BACKOFF_FIRST_S
         while True:
             started = self._clock.monotonic_s()
             try:
-                try:
-                    async with self._channel(peer) as channel:
+                if not self.cut_off(peer.name):
+                    async with self._channel(peer, PING_TIMEOUT) as channel:
                         await self._stream(outgoing, peer_pb2_grpc.PeerStub(channel))
-                finally:
-                    self._disconnected(outgoing)
             except asyncio.CancelledError:
                 # gRPC also raises CancelledError when the other end cancels the stream.
                 if task_is_cancelled():
                     raise
-            except _STREAM_ENDS as error:
+            except STREAM_ENDS as error:
                 self._failed(peer, error)
             except Exception:
                 # Whatever the error, keep reconnecting.
@@ -399,105 +349,137 @@ class PeerTransport:
         why = str(error) if isinstance(error, PeerAuthenticationFailed | IncompatibleVersions) else ""
         self._unreachable.failed(peer.name, str(peer.address), detail_of(error), self._clock.monotonic_s(), why)
 
-    async def _stream(self, outgoing: _PeerSendQueue, stub: Any) -> None:
-        peer = outgoing.entry
+    async def _stream(self, peer: Peer, stub: Any) -> None:
+        """Greet a peer that we have dialled, and run the stream until it ends."""
         call = stub.Exchange()
         try:
-            async with asyncio.timeout(WELCOME_TIMEOUT_S):
-                await call.write(self._first_batch(introduce=outgoing.unknown_there))
-                try:
-                    welcome = await call.read()
-                except grpc.aio.AioRpcError as error:
-                    outgoing.unknown_there = error.code() is grpc.StatusCode.UNAUTHENTICATED
-                    raise
-            outgoing.unknown_there = False
-            if welcome is grpc.aio.EOF:
-                raise PeerAuthenticationFailed(f"{peer.name} refuses the stream: {await _status_of(call)}")
-            if welcome.name != peer.name or welcome.network != self._network:
-                raise PeerAuthenticationFailed(f"expected {peer.name} of this network, got {welcome.name!r}")
-            self._process_announcement(peer.name, welcome)
-            if welcome.HasField("signed"):
-                self._deliver(peer.name, peer_pb2.Envelope(cosignatures=welcome.signed))
-            if welcome.membership:
-                self._membership.learn(peer.name, list(welcome.membership))
-            self._log.info("peer_connected", peer=peer.name)
-            self._unreachable.reached(peer.name)
-            outgoing.connected = True
-            self._on_connected(peer.name)
-            ended = asyncio.ensure_future(call.read())
-            try:
-                await self._pump(outgoing, call, ended)
-                if ended.result() is grpc.aio.EOF:
-                    raise ConnectionError(f"the peer closed the stream: {await _status_of(call)}")
-            finally:
-                ended.cancel()
+            stream_queue = await self._greet(peer, call)
+            self._unreachable.reached(peer.entry.name)
+            await self._run_stream(peer, stream_queue, call)
         except (grpc.aio.UsageError, asyncio.InvalidStateError):
             # A write noticed the end of the stream before the concurrent read did.
             if not call.done():
                 raise
-            raise ConnectionError(await _status_of(call)) from None
+            raise ConnectionError(await status_of(call)) from None
         finally:
             call.cancel()
 
-    def _first_batch(self, *, introduce: bool = False) -> peer_pb2.Batch:
-        own = self._announcement
-        notes = self._membership.notes(0) if introduce else ()
-        return peer_pb2.Batch(
-            envelopes=[peer_pb2.Envelope(membership_notes=peer_pb2.MembershipNotes(notes=notes))] if notes else (),
-            sender=self._config.name,
-            network=self._network,
-            protocol_lowest=own.versions.lowest,
-            protocol_highest=own.versions.highest,
-            release=own.release,
-            membership=self._membership.number(),
-        )
+    async def _greet(self, peer: Peer, call: Any) -> Link | PlainQueue:
+        name, membership = peer.entry.name, self._membership
+        notes = membership.notes(0) if peer.unknown_there else ()
+        async with asyncio.timeout(WELCOME_TIMEOUT_S):
+            await call.write(self._greeting.first_batch(membership.number(), notes, self.last_signed(name)))
+            written_s = self._clock.monotonic_s()
+            try:
+                welcome = await call.read()
+            except grpc.aio.AioRpcError as error:
+                peer.unknown_there = error.code() is grpc.StatusCode.UNAUTHENTICATED
+                raise
+        now_s = self._clock.monotonic_s()
+        peer.unknown_there = False
+        if welcome is grpc.aio.EOF:
+            raise PeerAuthenticationFailed(f"{name} refuses the stream: {await status_of(call)}")
+        if welcome.name != name or welcome.network != self._network:
+            raise PeerAuthenticationFailed(f"expected {name} of this network, got {welcome.name!r}")
+        framed = self._greeting.hear(name, welcome)
+        if welcome.HasField("signed"):
+            self._deliver(name, peer_pb2.Envelope(cosignatures=welcome.signed))
+        if welcome.membership:
+            membership.learn(name, list(welcome.membership))
+        return Link(now_s) if framed else PlainQueue(now_s - written_s)
 
-    def _welcome(self, name: str, membership: int) -> peer_pb2.Welcome:
-        own = self._announcement
-        return peer_pb2.Welcome(
-            name=self._config.name,
-            network=self._network,
-            protocol_lowest=own.versions.lowest,
-            protocol_highest=own.versions.highest,
-            release=own.release,
-            membership=self._membership.notes(membership),
-            signed=self.last_signed(name),
-        )
-
-    def _process_announcement(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> None:
-        """Process a peer's protocol versions.
-
-        Raises PeerAuthenticationFailed if they are invalid, and IncompatibleVersions if none matches ours.
-        """
-        try:
-            announcement = announcement_of(said.protocol_lowest, said.protocol_highest, said.release)
-        except ValueError as error:
-            raise PeerAuthenticationFailed(f"{name}: {error}") from error
-        self._on_announced(name, announcement)
-
-    async def _pump(self, outgoing: _PeerSendQueue, call: Any, ended: asyncio.Future[Any]) -> None:
-        ended.add_done_callback(lambda _: outgoing.wake.set())
-        while not ended.done():
-            if not outgoing.queue:
-                outgoing.wake.clear()
-                await outgoing.wake.wait()
-                continue
-            batch = peer_pb2.Batch(sender=self._config.name)
-            size = 0
-            while outgoing.queue and (size == 0 or size + outgoing.queue[0][1] <= BATCH_MAX_BYTES):
-                envelope, bytes_ = outgoing.queue.popleft()
-                outgoing.queued_bytes -= bytes_
-                size += bytes_
-                batch.envelopes.append(envelope)
+    async def _run_stream(self, peer: Peer, queue: Link | PlainQueue, call: Any) -> None:
+        async def write(frame: peer_pb2.Frame | None, envelopes: Sequence[peer_pb2.Envelope]) -> int:
+            batch = peer_pb2.Batch(sender=self._config.name, frame=frame, envelopes=envelopes)
             await call.write(batch)
+            return batch.ByteSize()
 
-    def _disconnected(self, outgoing: _PeerSendQueue) -> None:
-        outgoing.queue.clear()
-        outgoing.queued_bytes = 0
-        if outgoing.connected:
-            outgoing.connected = False
-            self._log.info("peer_disconnected", peer=outgoing.entry.name)
-            self._on_unreachable(outgoing.entry.name)
+        async def read() -> None:
+            while (welcome := await call.read()) is not grpc.aio.EOF:
+                reason = self.cut_off(peer.entry.name)
+                if reason:
+                    raise PeerAuthenticationFailed(reason)
+                peer.received_bytes += welcome.ByteSize()
+                await self._take_frame(peer, stream, welcome.frame)
+            raise ConnectionError(f"the peer closed the stream: {await status_of(call)}")
+
+        stream = peer.dialled = Stream(queue)
+        await self._operate(peer, stream, write, read)
+
+    # --- both directions ------------------------------------------------------------------------------------------
+
+    async def _operate(self, peer: Peer, stream: Stream, write: _Write, read: Callable[[], Awaitable[None]]) -> None:
+        """Send and receive on a greeted stream until either fails or the stream is closed, and raise the reason."""
+        tasks = [asyncio.ensure_future(read()), asyncio.ensure_future(self._pump(peer, stream, write))]
+        try:
+            self._choose_stream(peer)
+            endings: list[asyncio.Future[Any]] = [*tasks, stream.closed]
+            await asyncio.wait(endings, return_when=asyncio.FIRST_COMPLETED)
+            if stream.closed.done():
+                raise LinkBroken(stream.closed.result())
+            next(task for task in tasks if task.done()).result()
+        finally:
+            for task in tasks:
+                task.cancel()
+                task.add_done_callback(_ignore_outcome)
+            self._remove_stream(peer, stream)
+
+    def _choose_stream(self, peer: Peer) -> None:
+        if peer.active is None and peer.streams() and not self._stopping:
+            peer.active, peer.connected_s = peer.streams()[0], self._clock.monotonic_s()
+            self._log.info("peer_connected", peer=peer.entry.name)
+            self._on_connected(peer.entry.name)
+
+    def _remove_stream(self, peer: Peer, stream: Stream) -> None:
+        if peer.dialled is stream:
+            peer.dialled = None
+        if peer.accepted is stream:
+            peer.accepted = None
+        self._tunnel.disconnected(peer.entry.name)
+        if peer.active is stream:
+            peer.active = None
+            self._log.info("peer_disconnected", peer=peer.entry.name)
+            try:
+                self._on_unreachable(peer.entry.name)
+            finally:
+                self._choose_stream(peer)
+
+    async def _pump(self, peer: Peer, stream: Stream, write: _Write) -> None:
+        queue = stream.queue
+        while True:
+            stream.wake.clear()
+            frame = queue.next_frame(self._clock.monotonic_s()) if isinstance(queue, Link) else None
+            envelopes = queue.take() if isinstance(queue, PlainQueue) else []
+            if frame is None and not envelopes:
+                await stream.wake.wait()
+                continue
+            stream.checks_since_sent = 0
+            size = await write(frame, envelopes)
+            peer.sent_bytes += size
+
+    async def _take_frame(self, peer: Peer, stream: Stream, frame: peer_pb2.Frame) -> None:
+        link = stream.queue
+        if isinstance(link, Link):
+            stream.checks_since_received = 0
+            link.receive(frame, self._clock.monotonic_s())
+            await self._deliver_all(peer.entry.name, map(link.assemble, frame.chunks))
+            stream.wake.set()
+
+    async def _deliver_all(self, name: str, envelopes: Iterable[peer_pb2.Envelope | None]) -> None:
+        self._last_received_s[name] = began_s = self._clock.monotonic_s()
+        for envelope in envelopes:
+            if envelope is not None and not self._tunnel.take(name, envelope):
+                self._deliver(name, envelope)
+            if self._clock.monotonic_s() - began_s > TURN_S:
+                # A dishonest peer can fit millions of tiny envelopes into one batch.
+                await asyncio.sleep(0)
+                began_s = self._clock.monotonic_s()
+
+    async def _check_streams(self) -> None:
+        while True:
+            await asyncio.sleep(CHECK_S)
+            for peer in self._outgoing.values():
+                peer.check(self._config.name)
 
     # --- incoming -------------------------------------------------------------------------------------------------
 
@@ -513,8 +495,6 @@ class PeerTransport:
             self._log.warning("peer_refused", reason=str(error), address=context.peer())
             await context.abort(grpc.StatusCode.UNAUTHENTICATED, str(error))
             return
-        self._streams += 1
-        stream = self._incoming[name] = self._streams
         self.certificate_ends[name] = certificate_expiry_ms(context.auth_context())
         task, before = asyncio.current_task(), self._receiving.pop(name, None)
         if before is not None:
@@ -523,10 +503,19 @@ class PeerTransport:
         if task is not None:
             self._receiving[name] = task
         try:
-            await self._read(name, stream, directory, batches, context)
+            await self._accept(name, self._admitted(name, directory, batches, context), context)
+        except _Refusal as refusal:
+            await context.abort(refusal.code, str(refusal))
+        except LinkBroken as error:
+            self._log.warning("peer_stream_closed", peer=name, reason=str(error), address=context.peer())
+            await context.abort(grpc.StatusCode.ABORTED, str(error))
+        except (grpc.aio.BaseError, grpc.aio.InternalError, asyncio.InvalidStateError):
+            pass  # a write noticed that the peer is gone
         finally:
             if self._receiving.get(name) is task:
                 del self._receiving[name]
+                if name in self._outgoing:
+                    self._outgoing[name].calls_us = False
 
     async def _introduced(self, batches: AsyncIterator[peer_pb2.Batch], context: Any) -> bool:
         """Return whether an unknown node presented signed changes that updated our membership.
@@ -547,12 +536,13 @@ class PeerTransport:
             self._membership.introduce(name, party, notes)
         return self._directory is not before
 
-    async def _read(
-        self, name: str, stream: int, directory: PeerDirectory, batches: AsyncIterator[peer_pb2.Batch], context: Any
-    ) -> None:
-        welcomed = False
+    async def _admitted(
+        self, name: str, directory: PeerDirectory, batches: AsyncIterator[peer_pb2.Batch], context: Any
+    ) -> AsyncIterator[peer_pb2.Batch]:
+        """Yield a stream's batches for as long as its sender may send them. Raises _Refusal."""
+        first, task = True, asyncio.current_task()
         async for batch in batches:
-            if self._incoming.get(name) != stream:
+            if self._receiving.get(name) is not task:
                 self._log.warning(
                     "peer_is_there_twice",
                     peer=name,
@@ -560,64 +550,77 @@ class PeerTransport:
                     "two machines have its keys",
                     address=context.peer(),
                 )
-                await context.abort(grpc.StatusCode.ABORTED, "a newer stream of the same peer has taken over")
+                raise _Refusal(grpc.StatusCode.ABORTED, "a newer stream of the same peer has taken over")
             if directory is not self._directory:
                 # The members or the trusted CAs have changed, so authenticate the peer again.
                 directory = self._directory
-                await self._reauthenticate(directory, context)
+                try:
+                    directory.identify(context.auth_context())
+                except PeerAuthenticationFailed as error:
+                    raise self._refusal(name, grpc.StatusCode.UNAUTHENTICATED, str(error), context) from error
             reason = self.cut_off(name)
             if reason:
-                await context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, reason)
-            reason = self._refusal_reason(name, batch, first=not welcomed)
+                raise _Refusal(grpc.StatusCode.RESOURCE_EXHAUSTED, reason)
+            reason = self._greeting.refusal(name, batch, first=first)
             if reason:
-                self.refused += 1
-                self._log.warning("peer_refused", peer=name, reason=reason, address=context.peer())
-                await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
-            if not welcomed:
-                try:
-                    self._process_announcement(name, batch)
-                except (PeerAuthenticationFailed, IncompatibleVersions) as error:
-                    self.refused += 1
-                    await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(error))
-                await context.write(self._welcome(name, batch.membership))
-                welcomed = True
-                outgoing = self._outgoing.get(name)
-                if outgoing is None:
-                    await context.abort(grpc.StatusCode.PERMISSION_DENIED, f"{name} is no longer a member")
-                    return
-                outgoing.returned.set()
-            elif name not in self._outgoing:
-                # The peer has left meanwhile; it learns of its removal when it reconnects.
-                await context.abort(grpc.StatusCode.PERMISSION_DENIED, f"{name} is no longer a member")
-            self._last_received_s[name] = began_s = self._clock.monotonic_s()
-            for envelope in batch.envelopes:
-                self._deliver(name, envelope)
-                if self._clock.monotonic_s() - began_s > TURN_S:
-                    # A dishonest peer can fit millions of tiny envelopes into one batch.
-                    await asyncio.sleep(0)
-                    if self._incoming.get(name) != stream:
-                        break
-                    began_s = self._clock.monotonic_s()
+                raise self._refusal(name, grpc.StatusCode.PERMISSION_DENIED, reason, context)
+            if not first:
+                self._member(name).received_bytes += batch.ByteSize()
+            first = False
+            yield batch
 
-    async def _reauthenticate(self, directory: PeerDirectory, context: Any) -> None:
+    def _refusal(self, name: str, code: grpc.StatusCode, reason: str, context: Any) -> _Refusal:
+        self.refused += 1
+        self._log.warning("peer_refused", peer=name, reason=reason, address=context.peer())
+        return _Refusal(code, reason)
+
+    def _member(self, name: str) -> Peer:
+        """Return a caller's state. Raises _Refusal if it has left; the next welcome tells it of its removal."""
+        peer = self._outgoing.get(name)
+        if peer is None:
+            raise _Refusal(grpc.StatusCode.PERMISSION_DENIED, f"{name} is no longer a member")
+        return peer
+
+    async def _accept(self, name: str, batches: AsyncIterator[peer_pb2.Batch], context: Any) -> None:
+        """Welcome a peer that has dialled us, and run the stream until it ends."""
+        first = await anext(batches, None)
+        if first is None:
+            return
         try:
-            directory.identify(context.auth_context())
-        except PeerAuthenticationFailed as error:
+            framed = self._greeting.hear(name, first)
+        except (PeerAuthenticationFailed, IncompatibleVersions) as error:
             self.refused += 1
-            self._log.warning("peer_refused", reason=str(error), address=context.peer())
-            await context.abort(grpc.StatusCode.UNAUTHENTICATED, str(error))
+            raise _Refusal(grpc.StatusCode.FAILED_PRECONDITION, str(error)) from error
+        await context.write(self._greeting.welcome(self._membership.notes(first.membership), self.last_signed(name)))
+        self._member(name).returned.set()
+        if first.HasField("signed"):
+            self._deliver(name, peer_pb2.Envelope(cosignatures=first.signed))
+        await self._deliver_all(name, first.envelopes)
+        peer = self._member(name)
+        peer.calls_us = True
+        if not framed:
+            async for batch in batches:
+                self._member(name).calls_us = True
+                await self._deliver_all(name, batch.envelopes)
+            return
 
-    def _refusal_reason(self, name: str, batch: peer_pb2.Batch, *, first: bool) -> str | None:
-        if batch.sender != name:
-            return f"batch claims to be from {batch.sender[:64]!r}, the certificate names {name!r}"
-        if first and batch.network != self._network:
-            return "another network: genesis records differ"
-        return None
+        async def write(frame: peer_pb2.Frame | None, _: Sequence[peer_pb2.Envelope]) -> int:
+            welcome = peer_pb2.Welcome(frame=frame)
+            await context.write(welcome)
+            return welcome.ByteSize()
+
+        async def read() -> None:
+            async for batch in batches:
+                await self._take_frame(peer, stream, batch.frame)
+
+        stream = peer.accepted = Stream(Link(self._clock.monotonic_s()))
+        await self._operate(peer, stream, write, read)
 
 
-async def _status_of(call: Any) -> str:
-    """Return a finished call's status code and details as text."""
-    return f"{(await call.code()).name}: {await call.details()}"
+def _ignore_outcome(task: asyncio.Future[None]) -> None:
+    """Retrieve the error of a task whose stream has already ended for another reason."""
+    if not task.cancelled():
+        task.exception()
 
 
 class _Servicer(peer_pb2_grpc.PeerServicer):

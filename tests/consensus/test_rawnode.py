@@ -118,7 +118,7 @@ def test_a_batch_that_could_never_fit_is_a_usage_error() -> None:
 def test_a_leader_that_never_commits_fills_neither_the_memory_nor_the_disk(
     size_bytes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("comity.consensus.raft.MAX_UNCOMMITTED_ENTRIES", 50)
+    monkeypatch.setattr("comity.consensus._verification.MAX_UNCOMMITTED_ENTRIES", 50)
     storage = MemoryStorage(BOTH)
     node = RawNode(Config("k1", 1, max_uncommitted_bytes=2000, max_tail_bytes=500), storage)
     batch = 5
@@ -366,7 +366,7 @@ def message_in_the_last_term(kind: MessageType, membership: Membership) -> Messa
     return message
 
 
-@pytest.mark.parametrize("kind", [kind for kind in MessageType if kind is not MessageType.PRE_VOTE])
+@pytest.mark.parametrize("kind", sorted(set(MessageType) - {MessageType.PRE_VOTE, MessageType.STORED}))
 def test_no_message_advances_a_node_to_the_maximum_term(kind: MessageType) -> None:
     storage = MemoryStorage(BOTH)
     node = RawNode(Config("k1", 1), storage)

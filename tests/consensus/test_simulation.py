@@ -9,6 +9,7 @@ from unittest.mock import patch
 import pytest
 
 from comity.consensus import ChangeAction, ChangeRefused, ConfigurationChange, begin_change, leave_joint
+from comity.consensus._early_commit import StoredReports
 from comity.consensus.configuration import ConfigurationHistory
 from comity.consensus.leadership import Leadership
 from comity.consensus.log import Log
@@ -106,6 +107,20 @@ def count_own_disk_before_sync() -> object:
         self._match[self._raft.id] = self._raft.log.last_index
 
     return patch.object(Leadership, "_append", append)
+
+
+def follower_assumes_the_leaders_disk() -> object:
+    original = StoredReports.committed_index
+
+    def committed_index(self: StoredReports, leader: str) -> int:
+        self._stored[leader] = self._raft.log.last_index
+        return original(self, leader)
+
+    return patch.object(StoredReports, "committed_index", committed_index)
+
+
+def answer_reads_before_what_followers_may_have_executed() -> object:
+    return patch.object(ReadIndexQueue, "_read_index", lambda self: self._raft.log.committed)
 
 
 def vote_for_any_log() -> object:
@@ -221,7 +236,7 @@ def forget_changes_at_a_restart() -> object:
     def read_history(storage: MemoryStorage, membership: Membership) -> ConfigurationHistory:
         return ConfigurationHistory(storage.first_index() - 1, membership)
 
-    return patch("comity.consensus.raft._read_history", read_history)
+    return patch("comity.consensus.raft.read_history", read_history)
 
 
 def forget_changes_that_are_compacted() -> object:
@@ -358,6 +373,8 @@ PLANTED: list[tuple[str, Callable[[], object], int, int]] = [
     ("commit_by_half", commit_by_half, 0, 250),
     ("count_old_terms", count_old_terms, 0, 250),
     ("count_own_disk_before_sync", count_own_disk_before_sync, 45, 250),
+    ("follower_assumes_the_leaders_disk", follower_assumes_the_leaders_disk, 0, 250),
+    ("answer_reads_behind_a_follower", answer_reads_before_what_followers_may_have_executed, 0, 250),
     ("vote_for_any_log", vote_for_any_log, 0, 250),
     ("cut_the_log_at_every_append", cut_the_log_at_every_append, 0, 250),
     ("follow_any_commit_index", follow_any_commit_index, 0, 250),

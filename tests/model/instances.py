@@ -240,8 +240,21 @@ JOINT_IN_A_TERM = replace(
     shows="all voters of both sides replaced, through a joint configuration that is left, under one leader",
 )
 
+TWO_AND_TWO = Instance(
+    "two and two",
+    nodes="k1 k2 c1 c2",
+    genesis="k1 k2 c1 c2",
+    max_term=1,
+    max_log=2,
+    max_data=1,
+    max_crashes=1,
+    size=2,
+    shows="the usual network, in which followers execute before the leader knows of the commit",
+)
+
 INSTANCES = (
     CRASH_OF_TWO,
+    TWO_AND_TWO,
     CRASH,
     GROW_IN_A_TERM,
     JOINT_IN_A_TERM,
@@ -299,6 +312,22 @@ PLANTED = (
         Scenario((("k1", "c1"), ("w1", "c1"), ("k1", "c1"), ("w1", "c1")), longest={"c1": 1}),
         size=2,
         shows="figure 3.7 of the thesis",
+    ),
+    Planted(
+        "the leader's disk is assumed",
+        _TWO,
+        ("OnADiskOfEach",),
+        "leader_disk_assumed",
+        shows="a follower counts the leader for an entry that the leader has sent but not synced",
+    ),
+    Planted(
+        "followers count older terms",
+        replace(CRASH, max_term=4, max_crashes=0),
+        ("LeaderCompleteness", "CommittedForEver"),
+        "followers_count_older_terms",
+        Scenario((("k1", "c1"), ("w1", "c1"), ("k1", "c1"), ("w1", "c1")), longest={"c1": 1}),
+        size=2,
+        shows="figure 3.7, counted by a follower",
     ),
     Planted(
         "an authority may go",

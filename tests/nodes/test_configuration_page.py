@@ -29,6 +29,9 @@ WHOLE = {
 [further]
 policy = "further.policy"
 interval_s = 5
+[line]
+dial = false
+leader = "cn-gacc"
 [tuning]
 tick_ms = 50
 [tracing]
@@ -104,7 +107,11 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
 @pytest.mark.parametrize(
     ("name", "part", "tables"),
     [
-        ("validator.toml", VALIDATOR, {"listen", "keys", "authorities", "peers", "further", "tuning", "tracing"}),
+        (
+            "validator.toml",
+            VALIDATOR,
+            {"listen", "keys", "authorities", "peers", "line", "further", "tuning", "tracing"},
+        ),
         (
             "gateway.toml",
             GATEWAY,

@@ -31,6 +31,7 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
 from comity.nodes.provisioning.rehearsal_network import Network, init_network, load_network
 from comity.nodes.validator import Validator
+from tests.nodes.line_support import Line
 from tests.nodes.network import (
     AUTHORITIES,
     ORIGIN,
@@ -102,12 +103,14 @@ def second_release(tmp_path: Path) -> Release:
 
 
 @asynccontextmanager
-async def network_of(program: Path, directory: Path) -> AsyncIterator[Processes]:
+async def network_of(program: Path, directory: Path, line: Line | None = None) -> AsyncIterator[Processes]:
     """A network made and run by another release; killed at the end."""
     options = json.dumps({"origin": ORIGIN, "authorities": AUTHORITIES})
     command = [sys.executable, "-c", MAKE, str(directory), options]
     await asyncio.to_thread(subprocess.run, command, **sources_in(program), check=True, timeout=60)
     processes = Processes(load_network(directory))
+    if line is not None:
+        line.connect(processes.network)
     processes.start(program=program)
     try:
         await wait_ready(processes.network, processes.running)
@@ -261,8 +264,8 @@ async def check_gateway(client: AsyncClient, statement: Statement) -> None:
     assert result.state == "final"
 
 
-async def upgraded_and_one_put_back(before: Release, directory: Path) -> None:
-    async with network_of(before.program, directory) as processes:
+async def upgraded_and_one_put_back(before: Release, directory: Path, line: Line | None = None) -> None:
+    async with network_of(before.program, directory, line) as processes:
         names = [validator.name for validator in processes.network.validators]
         async with Client(processes.network, names[0]) as client:
             # Whatever leads now goes last, so that the present release follows an old leader as well as leading old
@@ -302,10 +305,11 @@ async def upgraded_and_one_put_back(before: Release, directory: Path) -> None:
 
 
 @pytest.mark.processes
-async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way(
+async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way_over_a_slow_line(
     second_release: Release, tmp_path: Path
 ) -> None:
-    await upgraded_and_one_put_back(second_release, tmp_path / "net")
+    with Line(round_trip_ms=200, bits_per_s=2_000_000) as line:
+        await upgraded_and_one_put_back(second_release, tmp_path / "net", line)
 
 
 @pytest.mark.processes

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from comity.consensus._early_commit import StoredReports
 from comity.consensus.leadership import Leadership
 from comity.consensus.log import Log
 from comity.consensus.messages import Entry, EntryType, HardState, Message, MessageType
@@ -35,8 +36,11 @@ from comity.nodes.membership.roster import Roster
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.peer_messages import PeerMessageRouter
+from comity.nodes.transport._link import Lane, Link
+from tests.simulation.line import LineSpeed
+from tests.simulation.links import SimulatedTransport
 from tests.simulation.simulation import simulate
-from tests.simulation.world import S, Violation
+from tests.simulation.world import MS, S, Violation
 
 Patch = tuple[type, str, Any]
 PERSIST = "persist, then answer"
@@ -352,6 +356,44 @@ def a_leader_answers_reads_unasked() -> list[Patch]:
         return began
 
     return [(ReadIndexQueue, "begin", wrong)]
+
+
+# --- the line -------------------------------------------------------------------------------------------------------
+
+LINE = LineSpeed(200 * MS, 2_000_000)
+
+
+@_bug(5, "a slow line never costs the leader", season="slow_line", shape=PAIR, line=LINE, trouble_us=15 * S)
+def sends_without_flow_control() -> list[Patch]:
+    """Heartbeats wait behind blocks, which are sent as fast as they come."""
+
+    def everything_at_once(self: Link, frame: Any, now_s: float) -> int:
+        return self._lanes[Lane.LOG].move_to(frame, 2**30)
+
+    return [
+        (Link, "_add_bulk", everything_at_once),
+        (SimulatedTransport, "links", lambda self: {}),
+    ]
+
+
+@_bug(40, "commit rule", shape="kz-kgd:1 cn-gacc:1", line=LINE, season="full_disks", trouble_us=12 * S)
+def follower_assumes_the_leaders_disk() -> list[Patch]:
+    """A follower takes an append for proof that the leader has synced it."""
+
+    committed_index = StoredReports.committed_index
+
+    def wrong(self: StoredReports, leader: str) -> int:
+        self._stored[leader] = self._raft.log.last_index
+        return committed_index(self, leader)
+
+    return [(StoredReports, "committed_index", wrong)]
+
+
+@_bug(20, "reads see what was acknowledged", shape=UNEVEN, line=LINE, season="standstill")
+def reads_ignore_what_followers_executed() -> list[Patch]:
+    """A read does not wait for entries that followers may have executed."""
+
+    return [(ReadIndexQueue, "_read_index", lambda self: self._raft.log.committed)]
 
 
 # --- the membership -------------------------------------------------------------------------------------------------

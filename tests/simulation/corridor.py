@@ -213,6 +213,7 @@ def corridor(shape: str) -> Corridor:
     (root / "genesis.cbor").write_bytes(genesis.encode())
     for name, pem in ca_pems.items():
         (root / f"{name}.pem").write_bytes(pem)
+        (root / f"{name}.key").write_bytes(_pem(cas[name]))
     for name, key in log_keys.items():
         (root / f"{name}.policy").write_text(policy_text(genesis, name))
         (root / f"{name}.log").write_bytes(key.to_pem())
@@ -270,7 +271,7 @@ def _config(
         service_address=nowhere,
         http_address=None,
         certificate=root / f"{party}.pem",
-        certificate_key=root / f"{authorities[0]}.log",
+        certificate_key=root / f"{party}.key",
         cosigner_key=None if neutral else root / f"{name}.cosigner",
         log_key=None if neutral else root / f"{party}.log",
         authorities=tuple(AuthorityEntry(each, COUNTRIES.get(each, "ZZ"), root / f"{each}.pem") for each in known),

@@ -57,6 +57,9 @@ class Season:
     changes: tuple[str, ...] = ()
     # Whether an authority loses all its machines in the middle of it.
     burns: bool = False
+    # Whether a slow line joins the parties, and whether load on it is the only trouble, which must not cost the leader.
+    on_line: bool = False
+    steady: bool = False
 
 
 SEASONS = {
@@ -146,6 +149,12 @@ SEASONS = {
     ),
     # Much of what is sent never arrives.
     "losses": Season(("cut_link", "crash", "pause"), Weather(drop=0.15), 1500 * MS, {}),
+    # Nothing fails, but the line is slow and declarations come by the megabyte.
+    "slow_line": Season(
+        ("burst",), Weather(), 4 * S, {"tick_ms": 50, "election_timeout_ticks": 20}, on_line=True, steady=True
+    ),
+    # Leaders send entries that their own disks do not take, to followers that may execute before they are told to.
+    "full_disks": Season(("disk_full",) * 3 + ("crash_at", "hand_over"), Weather(), 800 * MS, {}, on_line=True),
 }
 # So long, and looking so often, a fault waits for a change of the membership to be joint.
 JOINT_WITHIN_US = 2 * S
@@ -172,6 +181,8 @@ class Faults:
         self.may_lose: Callable[[str], bool] = lambda _: False
         # And what is in force by the log of a validator.
         self.in_force: Callable[[str], InForce | None] = lambda _: None
+        # Makes a declarant of an authority lodge many large declarations.
+        self.burst: Callable[[str], None] = lambda _: None
         for node in nodes.values():
             node.on_ended = self.ended
 
@@ -350,6 +361,9 @@ class Faults:
         others = [name for name in self.nodes if name != node.name]
         some = self.world.rng.sample(others, self.world.rng.randrange(1, len(others) + 1))
         self._block({(node.name, other) if self.world.rng.random() < 0.5 else (other, node.name) for other in some})
+
+    def _burst(self, node: Node) -> None:
+        self.burst(node.authority)
 
     def _storm(self, node: Node) -> None:
         self.links.weather = Weather.draw(self.world.rng)

@@ -3,12 +3,13 @@
 Each validator has a stream to every other, as in `nodes.transport.peers`: messages are serialised and parsed. A stream
 breaks when its other end dies or after a few seconds of partition, loses the messages in flight, and reconnects after a
 pause. Unlike over TCP, envelopes may also be dropped, duplicated and reordered, which Raft and anti-entropy must
-tolerate anyway.
+tolerate anyway. With a `Line`, streams between parties first cross it, and then meet the same faults.
 """
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import random
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -17,8 +18,12 @@ from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.nodes.config import PeerEntry, ValidatorConfig
 from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import IncompatibleVersions, VersionAnnouncement
+from comity.nodes.transport._fetch_tunnel import FetchTunnel
+from comity.nodes.transport._link import LinkStatus
+from comity.nodes.transport._streams import PeerStatus
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from comity.nodes.transport.peers import FETCH_IDLE_S, SILENCE_S, MembershipExchange, ServeFetch
+from tests.simulation.line import Crossing, Line
 from tests.simulation.world import MS, NodeLoop, S, World
 
 # How long a partition lasts before the ends of a stream notice.
@@ -62,6 +67,8 @@ class Links:
         self.streams: dict[tuple[str, str], int] = {}
         self._arrived_us: dict[tuple[str, str], int] = {}
         self._numbers = 0
+        self.line: Line | None = None
+        self.crossings: dict[tuple[str, str], Crossing] = {}
         # What is watched: sender, receiver, envelope. And what a liar turns an envelope into before it leaves.
         self.on_sent: Callable[[str, str, peer_pb2.Envelope], None] = lambda *_: None
         self.on_received: Callable[[str, str, peer_pb2.Envelope], None] = lambda *_: None
@@ -143,15 +150,29 @@ class Links:
             self._later(end, other, self.world.rng.randrange(*RECONNECT_US))
             return
         self._numbers += 1
-        self.streams[stream] = self._numbers
+        number = self.streams[stream] = self._numbers
+        if self.line is not None and end.party != theirs.party:
+            self.crossings[stream] = Crossing(
+                self.line,
+                (end.party, theirs.party),
+                lambda: self.streams.get(stream) == number,
+                lambda data: self._disturb(stream, self.world.now_us, data),
+            )
         theirs.loop.call_soon(theirs.heard_from, end.name, end.announcement)
         end.loop.call_soon(end.connected_to, other, theirs.announcement, notes)
 
     # --- envelopes --------------------------------------------------------------------------------------------------
 
     def carry(self, sender: SimulatedTransport, to: str, data: bytes) -> None:
-        world, weather, rng = self.world, self.weather, self.world.rng
         stream = (sender.name, to)
+        crossing = self.crossings.get(stream)
+        if crossing is None:
+            self._disturb(stream, sender.loop.local_us(), data)
+        else:
+            self.world.at(sender.loop.local_us(), lambda: crossing.put(peer_pb2.Envelope.FromString(data)))
+
+    def _disturb(self, stream: tuple[str, str], sent_us: int, data: bytes) -> None:
+        world, weather, rng = self.world, self.weather, self.world.rng
         if stream in self.blocked:
             world.faults["message into a partition"] += 1
             return
@@ -164,7 +185,7 @@ class Links:
             copies = 2
         number = self.streams[stream]
         for _ in range(copies):
-            arrival_us = sender.loop.local_us() + rng.randrange(200, 200 + weather.delay_us)
+            arrival_us = sent_us + rng.randrange(200, 200 + weather.delay_us)
             if weather.late and rng.random() < weather.late:
                 world.faults["message late"] += 1
                 arrival_us += rng.randrange(weather.late_us)
@@ -243,7 +264,7 @@ class SimulatedTransport:
         membership: MembershipExchange,
     ) -> None:
         self.membership = membership
-        self.links = links
+        self.network_links = links
         self.loop = loop
         self.name = config.name
         self.party = config.authority
@@ -263,44 +284,46 @@ class SimulatedTransport:
         # No certificates are shown here.
         self.certificate_ends: dict[str, int] = {}
         self._heard: dict[str, float] = {}
+        self._tunnel = FetchTunnel(self.send, serve_fetch, links.world.now_us)
 
     async def start(self) -> None:
-        self.links.attach(self)
+        self.network_links.attach(self)
 
     async def stop(self) -> None:
-        self.links.detach(self)
+        self.network_links.detach(self)
+        await self._tunnel.close()
 
     def send(self, name: str, envelope: peer_pb2.Envelope) -> bool:
-        if self.loop.dead or (self.name, name) not in self.links.streams:
+        if self.loop.dead or (self.name, name) not in self.network_links.streams:
             return False
-        lie = self.links.lies.get(self.name)
+        lie = self.network_links.lies.get(self.name)
         if lie is not None:
             changed = lie(name, envelope)
             if changed is None:
                 return True
             envelope = changed
-        self.links.on_sent(self.name, name, envelope)
-        self.links.carry(self, name, envelope.SerializeToString())
+        self.network_links.on_sent(self.name, name, envelope)
+        self.network_links.carry(self, name, envelope.SerializeToString())
         return True
 
     def set_peers(self, peers: Iterable[PeerEntry], callers: Mapping[str, str], cas: Mapping[str, bytes]) -> None:
         before, self.peers = self.peers, [peer.name for peer in peers]
         self.callers = set(callers)
-        if self.links.ends.get(self.name) is not self:
+        if self.network_links.ends.get(self.name) is not self:
             return
         for name in before:
             if name not in self.peers:
-                self.links.disconnect((self.name, name))
+                self.network_links.disconnect((self.name, name))
         for name in self.peers:
             if name not in before:
-                self.links._later(self, name, self.links.world.rng.randrange(1 * MS, 50 * MS))
+                self.network_links._later(self, name, self.network_links.world.rng.randrange(1 * MS, 50 * MS))
 
     def broadcast(self, envelope: peer_pb2.Envelope) -> None:
         for name in self.peers:
             self.send(name, envelope)
 
     def connected(self) -> list[str]:
-        return [name for name in self.peers if (self.name, name) in self.links.streams]
+        return [name for name in self.peers if (self.name, name) in self.network_links.streams]
 
     def unreachable(self) -> dict[str, str]:
         return {}
@@ -308,8 +331,23 @@ class SimulatedTransport:
     def reachable(self, name: str) -> bool:
         heard_s = self._heard.get(name)
         return (
-            heard_s is not None and (self.name, name) in self.links.streams and self.loop.time() - heard_s < SILENCE_S
+            heard_s is not None
+            and (self.name, name) in self.network_links.streams
+            and self.loop.time() - heard_s < SILENCE_S
         )
+
+    def links(self) -> dict[str, LinkStatus]:
+        network, found = self.network_links, {}
+        for name in self.connected() if network.line is not None else ():
+            crossing, other = network.crossings.get((self.name, name)), network.ends.get(name)
+            if crossing is None:
+                found[name] = LinkStatus(self.party, True, False, 0.001, 1024 * 1024)
+            elif other is not None:
+                found[name] = crossing.sender.status(other.party)
+        return found
+
+    def statuses(self) -> list[PeerStatus]:
+        return []
 
     def queued(self) -> int:
         return 0
@@ -317,8 +355,13 @@ class SimulatedTransport:
     async def fetch(self, name: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
         """The stream of a snapshot, piece by piece over the same bad network; the other end runs on its own loop."""
         request.network = self.network
+        if (self.name, name) in self.network_links.crossings and name not in self.network_links.altered:
+            async with contextlib.aclosing(self._tunnel.fetch(name, request)) as tunnelled:
+                async for each in tunnelled:
+                    yield each
+            return
         pieces: asyncio.Queue[bytes | str] = asyncio.Queue()
-        self.links.fetch(self, name, request.SerializeToString(), pieces.put_nowait)
+        self.network_links.fetch(self, name, request.SerializeToString(), pieces.put_nowait)
         try:
             while True:
                 async with asyncio.timeout(FETCH_IDLE_S):
@@ -334,7 +377,7 @@ class SimulatedTransport:
     # --- from the links ---------------------------------------------------------------------------------------------
 
     def connected_to(self, name: str, announcement: VersionAnnouncement, notes: Sequence[bytes]) -> None:
-        if self._meets(name, announcement) and (self.name, name) in self.links.streams:
+        if self._meets(name, announcement) and (self.name, name) in self.network_links.streams:
             if notes:
                 self.membership.learn(name, notes)
             self._on_connected(name)
@@ -351,7 +394,7 @@ class SimulatedTransport:
         if self._meets(name, announcement):
             self._heard[name] = self.loop.time()
             # It is there again, so there is nothing to wait for.
-            self.links._later(self, name, 1 * MS)
+            self.network_links._later(self, name, 1 * MS)
 
     def _meets(self, name: str, announcement: VersionAnnouncement) -> bool:
         try:
@@ -362,19 +405,21 @@ class SimulatedTransport:
         return True
 
     def disconnected(self, name: str) -> None:
+        self._tunnel.disconnected(name)
         self._on_unreachable(name)
 
     def receive(self, name: str, data: bytes) -> None:
         why = self.cut_off(name)
         if why:
-            self.links.world.note(f"{self.name} cuts {name} off: {why}")
-            self.links.disconnect((name, self.name))
+            self.network_links.world.note(f"{self.name} cuts {name} off: {why}")
+            self.network_links.disconnect((name, self.name))
             return
         if name not in self.peers:
             # Whoever left meanwhile: it connects anew, and is told so.
-            self.links.disconnect((name, self.name))
+            self.network_links.disconnect((name, self.name))
             return
         self._heard[name] = self.loop.time()
         envelope = peer_pb2.Envelope.FromString(data)
-        self.links.on_received(name, self.name, envelope)
-        self._deliver(name, envelope)
+        self.network_links.on_received(name, self.name, envelope)
+        if not self._tunnel.take(name, envelope):
+            self._deliver(name, envelope)

@@ -80,6 +80,8 @@ class Oracle:
         # By which term at the latest each was: who was elected in an earlier one and stood still need not have it.
         self._committed_by: dict[int, int] = {}
         self.highest_commit = 0
+        # Set where nothing fails: once anything is committed, there must be no other election.
+        self.leader_must_stay = False
         # Ledger
         self.roots: dict[int, bytes] = {}
         self._times: dict[int, int] = {}
@@ -133,6 +135,19 @@ class Oracle:
         for entry in entries:
             if entry.type is EntryType.CONFIGURATION:
                 self.key(entry)
+        if node.validator is not None and not node.lies:
+            self._check_early_commit(node, node.validator.ordering._node._raft)
+
+    def _check_early_commit(self, node: Node, core: Any) -> None:
+        """A follower that knows of a commit before any leader has announced it must be right about it."""
+        index, log = core.log.committed, self.logs[node.name]
+        if core.leadership is not None or index <= self.highest_commit or index not in log.entries:
+            return
+        if core.log.first_index <= index <= core.log.stable_index and log.entries[index][0] == core.log.term(index):
+            self.world.faults["commit found by a follower"] += 1
+            if index not in self.committed:
+                self._check_commit(node, log, index, log.entries[index])
+            self.highest_commit = index
 
     def check_change(self, node: Node, key: Key) -> None:
         """Both authorities signed what is done, it is the next change, and each authority keeps a voter."""
@@ -292,6 +307,8 @@ class Oracle:
             return
         if kind == "raft":
             self._raft(node, to, envelope.raft)
+            if envelope.raft.HasField("reference"):
+                self.world.faults["entries passed on at home"] += 1
         elif kind == "cosignatures":
             self._cosigned(node, envelope.cosignatures)
 
@@ -341,6 +358,8 @@ class Oracle:
             leader = self._leaders.get(term)
             if leader is None:
                 self._leaders[term] = name
+                if self.leader_must_stay and self.committed:
+                    self.fail("a slow line never costs the leader", f"{name} is elected in term {term}")
                 self.world.note(f"{name} leads term {term}")
                 self.event("lead", name, term=term)
                 for index, by in sorted(self._committed_by.items()):
@@ -374,7 +393,7 @@ class Oracle:
                 self.fail("persist, then answer", f"{name} votes for {candidate}, on its disk is {durable.vote}")
         # Of an earlier term than the disk knows, it is as good as late: whoever asked for a vote since was held against
         # the entry, and the leader of the new term has replaced it.
-        accepts = kind == MessageType.APPEND_RESPONSE and not raft.reject and term == durable.term
+        accepts = kind in (MessageType.APPEND_RESPONSE, MessageType.STORED) and not raft.reject and term == durable.term
         if accepts and raft.index > log.durable_last():
             self.fail("persist, then answer", f"{name} has entry {raft.index}, on its disk is {log.durable_last()}")
         if kind == MessageType.APPEND_RESPONSE and not raft.reject:

@@ -17,6 +17,7 @@ import contextlib
 import dataclasses
 import gc
 import logging
+import random
 import sys
 import traceback
 import warnings
@@ -26,9 +27,11 @@ from typing import Any
 
 import structlog
 
+from tests.simulation.bulk import BulkSender
 from tests.simulation.clients import Client, Errand
 from tests.simulation.corridor import Corridor, corridor
 from tests.simulation.faults import KINDS, SEASONS, Faults
+from tests.simulation.line import Line, LineSpeed
 from tests.simulation.links import Links, Weather
 from tests.simulation.loss import Loss
 from tests.simulation.memo import forget, remembering
@@ -63,6 +66,9 @@ SEASONAL = 0.25
 SILENT = 0.3
 # The part in which the membership changes.
 CHANGING = 0.4
+# With `lines`: the part in which a slow line joins the parties, and the part of those that have a season of the line.
+SLOW_LINES = 0.35
+LINE_SEASONS = 0.3
 
 
 @dataclass
@@ -98,11 +104,16 @@ class Simulation:
         silent: bool | None = None,
         changing: bool | None = None,
         at_work: bool = False,
+        lines: bool = False,
+        line: LineSpeed | None = None,
     ) -> None:
+        """`line` puts that line between the parties; with `lines`, the seed decides whether there is one."""
+        line, season = _draw_line(seed, line, season, lines=lines)
         self.world = World(seed)
         rng = self.world.rng
         self.corridor: Corridor = corridor(shape or rng.choice(SHAPES))
         self.links = Links(self.world)
+        self.links.line = None if line is None else Line(self.world, line)
         tick_ms, timeout_ticks = rng.choice(((50, 20), (50, 10), (100, 10)))
         changes: dict[str, Any] = {
             "tick_ms": tick_ms,
@@ -114,7 +125,7 @@ class Simulation:
             "block_max_statements": rng.choice((2, 400)),
         }
         if season is None and rng.random() < SEASONAL:
-            season = rng.choice(sorted(SEASONS))
+            season = rng.choice(sorted(name for name, each in SEASONS.items() if not each.on_line))
         self.season_name, self.season = season, SEASONS[season] if season is not None else None
         # Whether nobody wants anything any more once the trouble is over: what is there must be settled all the same.
         self.silent = silent if silent is not None else rng.random() < SILENT
@@ -142,6 +153,10 @@ class Simulation:
         ]
         # People who tell whole crossings, beside the clients that send one statement after the other.
         self.shift = Shift(self.world, self.corridor, self.oracle, self.clients[0].nodes) if at_work else None
+        self.bulk = {client.authority: BulkSender(client) for client in self.clients}
+        self.steady = self.season is not None and self.season.steady
+        if self.steady:
+            changing = False
         self.operators: Operators | None = None
         seasonal = self.season.changes if self.season is not None else ()
         if seasonal or (changing if changing is not None else rng.random() < CHANGING):
@@ -158,11 +173,16 @@ class Simulation:
             for client in self.clients:
                 client.reads = self.season.reads
             self.links.weather = self.links.climate = self.season.climate
+        if line is not None and not self.steady:
+            kinds = (*kinds, *("burst",) * (1 + len(kinds) // 10))
         self.faults = Faults(self.world, self.links, self.nodes, pace_us=pace_us, kinds=kinds)
+        self.faults.burst = self._burst
         self.faults.is_removed = self.oracle.is_removed
         self.faults.in_force = self.oracle.in_force_at
         self.faults.may_lose = self.operators.may_lose if self.operators is not None else self._may_lose
         self.trouble_us = trouble_us if trouble_us is not None else rng.choice((3, 5, 10)) * S
+        if line is not None and trouble_us is None:
+            self.trouble_us += 10 * line.round_trip_us  # the first election alone takes about as long
         from tests.simulation.liars import SHAPES as LIARS_SHAPES
         from tests.simulation.liars import tell_lies
 
@@ -170,11 +190,15 @@ class Simulation:
             # All the time, so that what is late meets what came after it.
             self.links.weather = self.links.climate = Weather(overtake=1.0, double=0.1, late=0.2, delay_us=20 * MS)
         # All who are left have to agree: one who does not keeps the network down, and is for people to find.
-        may_lie = self.corridor.shape in LIARS_SHAPES and self.loss is None
+        may_lie = self.corridor.shape in LIARS_SHAPES and self.loss is None and not self.steady
         if may_lie and (liar is not None or rng.random() < LIARS):
             tell_lies(self, liar)
             # Who was lied to may be in doubt until something new becomes final.
             self.silent = False
+
+    def _burst(self, authority: str) -> None:
+        if authority in self.bulk:
+            self.bulk[authority].burst(40 if self.steady else self.world.rng.choice((2, 6)))
 
     def _started(self, node: Node) -> None:
         self.oracle.started(node)
@@ -197,6 +221,10 @@ class Simulation:
         """Raises Violation."""
         world = self.world
         world.note(f"seed {world.seed} {self.corridor.shape}")
+        if self.links.line is not None:
+            world.note(f"{self.links.line.speed}")
+            world.faults["slow line"] += 1
+        self.oracle.leader_must_stay = self.steady
         for node in self.nodes.values():
             world.after(world.rng.randrange(200 * MS), node.start)
         for client in self.clients:
@@ -308,6 +336,18 @@ class Simulation:
                 f"final {validator.finality.final_size}/{validator.chain.size} {validator.report.readiness()[1]}"
             )
         return "; ".join(parts)
+
+
+def _draw_line(
+    seed: int, line: LineSpeed | None, season: str | None, *, lines: bool
+) -> tuple[LineSpeed | None, str | None]:
+    """Return the line and the season. These draws are apart from the others, so runs without a line stay the same."""
+    rng = random.Random(f"line {seed}")
+    if line is None and ((season is not None and SEASONS[season].on_line) or (lines and rng.random() < SLOW_LINES)):
+        line = LineSpeed.draw(rng)
+        if season is None and rng.random() < LINE_SEASONS:
+            season = rng.choice(sorted(name for name, each in SEASONS.items() if each.on_line))
+    return line, season
 
 
 def _sound(node: Node) -> bool:

@@ -15,6 +15,7 @@ from comity.api.gateway.expiry import ExpiryTime, expiring_soon
 from comity.api.gateway.network_models import Health, NetworkStatus
 from comity.api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
+from comity.api.proto import validator_pb2
 from comity.api.tokens import audience_of
 
 router = APIRouter(tags=["status"])
@@ -47,6 +48,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
                 "final_size": status.final_size if status else 0,
                 "halted": status.halted if status else "",
                 "state": redact_state(status.state) if reachable and status else "",
+                "peers": [_peer(each) for each in status.peers] if reachable and status else [],
             }
         )
     authorities = [
@@ -98,6 +100,16 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
 def _no_validator_state(gateway: Gateway) -> str:
     why = "; ".join(f"{name}: {reason}" for name, reason in sorted(gateway.pool.unreachable.reasons.items()))
     return f"no validator of {gateway.config.authority} answers this gateway{' (' + why + ')' if why else ''}"
+
+
+def _peer(peer: validator_pb2.PeerConnection) -> dict[str, Any]:
+    return {
+        "validator": peer.validator,
+        "direction": peer.direction,
+        "round_trip_ms": peer.round_trip_ms if peer.HasField("round_trip_ms") else None,
+        "sent_bytes": peer.sent_bytes,
+        "received_bytes": peer.received_bytes,
+    }
 
 
 def _unreachable(gateway: Gateway) -> list[dict[str, str]]:

@@ -88,6 +88,10 @@ class Simulation:
             node.storage,
         )
         node.raw.set_passive(node.passive)
+        if self.seed % 2:
+            # As on a long line: followers find commits by themselves, and windows are small.
+            node.raw.report_stored_to(self.nodes)
+            node.raw.limit_appends(dict.fromkeys(self.nodes, 30))
         node.outstanding, node.synced = None, False
         node.seen_commit, node.seen_term, node.seen_leading = 0, 0, None
         self.world.inspect_membership(node)

@@ -22,7 +22,7 @@ def _made(asked: list[str], **ordering: Any) -> LeadershipTransfer:
         "disk_health": SimpleNamespace(shall_hand_over=lambda: False),
         "transfer_leadership": asked.append,
     }
-    transport: Any = SimpleNamespace(connected=lambda: OTHERS)
+    transport: Any = SimpleNamespace(connected=lambda: OTHERS, links=dict)
     roster: Any = SimpleNamespace(voters=lambda: dict.fromkeys(OTHERS))
     return LeadershipTransfer(SimpleNamespace(**known | ordering), transport, roster, HandClock(0))  # type: ignore[arg-type]
 

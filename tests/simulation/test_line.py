@@ -1,0 +1,109 @@
+"""Two countries on a slow line, in virtual time: the figures do not depend on the machine.
+
+In every test the oracle also checks all invariants, and fails if there is an election.
+"""
+
+from __future__ import annotations
+
+from statistics import median
+
+import pytest
+
+from tests.simulation.line import LineSpeed
+from tests.simulation.line_support import CN, KZ, USUAL, two_sites
+from tests.simulation.simulation import simulate
+from tests.simulation.world import MS, S
+
+
+@pytest.mark.parametrize(("round_trip_ms", "near", "far"), [(80, 1.4, 2.4), (200, 1.15, 2.15), (1000, 1.05, 2.05)])
+def test_final_takes_one_round_trip_from_the_leaders_side_and_two_from_the_other(
+    round_trip_ms: int, near: float, far: float
+) -> None:
+    with two_sites(LineSpeed(round_trip_ms * MS, 2_000_000)) as sites:
+        for number in (1, 2):
+            for authority, limit in ((KZ, near), (CN, far)):
+                sites.use(f"{authority}-{number}")
+                assert median(sites.round_trips_to_final(authority) for _ in range(3)) <= limit
+
+
+def test_an_idle_network_uses_little_of_the_line() -> None:
+    with two_sites() as sites:
+        before = sites.line.carried.total()
+        sites.run(5 * S)
+        assert sites.line.carried.total() - before < 5 * 8000
+
+
+@pytest.mark.parametrize("speed", [USUAL, LineSpeed(1000 * MS, 1_000_000)], ids=["usual", "worst"])
+def test_forty_large_declarations_cross_the_line_once_in_each_direction_that_they_must(speed: LineSpeed) -> None:
+    with two_sites(speed) as sites:
+        for authority in (KZ, CN):
+            before = sites.line.carried.copy()
+            sites.lodge(authority, 40)
+            carried, payload = sites.line.carried - before, sites.accepted_bytes(authority)
+            assert payload > 1_000_000
+            assert carried[KZ, CN] < payload
+            assert carried[CN, KZ] < (payload if authority == CN else payload / 5)
+
+
+def test_under_overload_senders_are_pushed_back_the_line_is_full_and_small_statements_pass() -> None:
+    with two_sites() as sites:
+        for authority in (KZ, CN):
+            sites.simulation.bulk[authority].burst(100)
+        sites.run(2 * S)
+        before, began_us = sites.accepted_bytes(KZ) + sites.accepted_bytes(CN), sites.world.now_us
+        assert max(sites.round_trips_to_final(KZ) for _ in range(8)) < 5
+        assert max(sites.round_trips_to_final(CN) for _ in range(8)) < 7
+        payload = sites.accepted_bytes(KZ) + sites.accepted_bytes(CN) - before
+        assert payload * 8 * S / (sites.world.now_us - began_us) > 0.8 * USUAL.bits_per_s
+        for node in sites.nodes.values():
+            assert node.validator is None or len(node.validator.proposals) < 90
+        errands = [errand for sender in sites.simulation.bulk.values() for errand in sender.errands]
+        assert any(errand.attempts > 1 for errand in errands)
+        sites.wait(lambda: all(errand.accepted_at is not None for errand in errands))
+
+
+def test_a_lagging_validator_catches_up_at_home() -> None:
+    with two_sites() as sites:
+        away = sites.nodes[f"{CN}-2"]
+        away.crash(keep_unsynced=True)
+        sites.lodge(KZ, 30)
+        before, size = sites.line.carried[KZ, CN], sites.leader().validator.chain.size
+        away.start()
+        sites.wait(lambda: away.validator is not None and away.validator.chain.size == size)
+        assert sites.line.carried[KZ, CN] - before < sites.accepted_bytes(KZ) / 20
+
+
+@pytest.mark.parametrize("fault", ["dies", "keeps_entries", "alters_entries"])
+def test_a_validator_whose_colleague_fails_it_gets_the_entries_from_the_leader(fault: str) -> None:
+    def lie(_to: str, envelope):
+        if not envelope.HasField("relayed_entries"):
+            return envelope
+        envelope.relayed_entries.entries[0].data += b"!"
+        return envelope if fault == "alters_entries" else None
+
+    with two_sites() as sites:
+        sites.use(f"{CN}-2")
+        sites.simulation.bulk[KZ].burst(10)
+        sites.run(300 * MS)
+        if fault == "dies":
+            sites.nodes[f"{CN}-1"].crash(keep_unsynced=False)
+        else:
+            sites.simulation.links.lies[f"{CN}-1"] = lie
+        sites.round_trips_to_final(CN)
+        sites.wait(lambda: sites.accepted_bytes(KZ) > 250_000)
+        assert median(sites.round_trips_to_final(CN) for _ in range(3)) < 2.3
+
+
+def test_the_leadership_returns_to_the_preferred_side() -> None:
+    with two_sites() as sites:
+        sites.simulation.oracle.leader_must_stay = False
+        sites.leader().validator.ordering.transfer_leadership(f"{CN}-2")
+        sites.wait(lambda: sites.leader() is sites.nodes[f"{CN}-2"])
+        sites.wait(lambda: (leader := sites.leader()) is not None and leader.authority == KZ, 35 * S)
+
+
+def test_faults_on_a_slow_line_break_no_invariant_and_reach_the_new_paths() -> None:
+    results = [simulate(seed, line=USUAL, shape=f"{KZ}:2 {CN}:2", trouble_us=6 * S) for seed in range(3)]
+    assert [result.violation for result in results] == [None] * 3
+    for path in ("commit found by a follower", "entries passed on at home"):
+        assert sum(result.faults.get(path, 0) for result in results) > 0
