@@ -67,7 +67,7 @@ FINDING_KINDS = {
     "quantity": "a count or volume differs from an earlier reading or from the declarations",
     "excess": "more goods than the declarations have left",
     "tare": "the empty mass of the vehicle is unknown or impossible",
-    "unweighed": "never weighed, and counted as more than a vehicle carries",
+    "unweighed": "the mass of the goods is not known",
     "seal_broken": "a seal in force is broken",
     "seal_missing": "a seal in force was not found",
     "seal_unknown": "a seal was found that is not in force",

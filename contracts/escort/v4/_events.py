@@ -51,6 +51,8 @@ def load(ctx: Context, draft: Draft) -> None:
     read(draft)
     if "mass_g" not in ctx.payload and course.measure(c.GRAMS) is None:
         divide(draft, _documented_g(draft), anew=True)
+    if "estimate_g" in ctx.payload and not course.lots:
+        find(draft, "excess", seen=ctx.payload["estimate_g"])
     draft.changes["loaded_mass_g"], draft.undoable = ctx.payload.get("mass_g"), False
     if course.milestone == m.PLANNED:
         draft.move(m.LOADED, "loaded")

@@ -107,4 +107,8 @@ def missing_documents(draft: Draft, crossed_ms: int | None = None) -> Iterator[V
 
 
 def is_unweighed(draft: Draft) -> bool:
-    return draft.course.measure(c.GRAMS) is None and sum(lot.mass_g for lot in draft.aboard()) > MAX_UNWEIGHED_G
+    """Return whether the count is not credible: a whole lot that nobody weighed, or goods without any mass."""
+    measure, lots = draft.course.measure(c.GRAMS), draft.aboard()
+    if measure is None:
+        return sum(lot.mass_g for lot in lots) > MAX_UNWEIGHED_G
+    return bool(lots) and measure.latest <= 0

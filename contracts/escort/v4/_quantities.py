@@ -26,10 +26,10 @@ def tare_of(draft: Draft, mass_g: int) -> int:
     if more.tare_g is not None:
         return more.tare_g + boxes_g if more.empty else more.tare_g
     if course.assumed_tare_g is None:
-        # The tare of a container type is its upper bound. A container of unknown type may not have been weighed.
-        least_g = boxes_g * 3 // 4 if more.containers_g else 0
         over_g = mass_g - sum(_left_g(draft, lot) for lot in draft.aboard())
-        guess_g = over_g if least_g <= over_g <= boxes_g else boxes_g if more.containers_g or over_g > 0 else 0
+        # The tare of a container type is an upper bound. A container of unknown type may not have been weighed at all.
+        least_g, usual_g = (boxes_g * 3 // 4, boxes_g * 15 // 16) if more.containers_g else (0, 0)
+        guess_g = usual_g if over_g < least_g else min(over_g, boxes_g)
         course.assumed_tare_g = mass_g if more.empty else guess_g
     return course.assumed_tare_g
 
