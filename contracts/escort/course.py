@@ -9,6 +9,7 @@ append fields, but never reorder them. No field holds a boolean, because the enc
 
 from __future__ import annotations
 
+import struct
 from dataclasses import dataclass, field, fields
 from functools import lru_cache
 from operator import attrgetter
@@ -19,7 +20,7 @@ from comity.ledger.cbor import encode, encode_sequence, head
 
 # Entries kept per list: the first half and the latest half. The log has all of them.
 MAX_ENTRIES_KEPT = 128
-ENCODING_CACHE_SIZE = 16_384
+ENCODING_CACHE_SIZE = 4096
 
 # Phases.
 PLANNED = "planned"
@@ -250,6 +251,7 @@ class Course:
     weighed_by: str = ""  # the authority of the last weighing without a finding
     count_is_final: int = 0  # 1 once the receiving side has weighed and accepted the goods
     finding_count: int = 0
+    has_its_keys: int = 0  # 1 if the indexes name it for its vehicle and all its containers and seals
     undo: Undo | None = None
     custody: tuple[CustodyPeriod, ...] = ()
     lots: tuple[Lot, ...] = ()
@@ -262,7 +264,12 @@ class Course:
     rulings: tuple[Ruling, ...] = ()
     breaches: tuple[Breach, ...] = ()
     notes: tuple[Note, ...] = ()
+    # Caches, which are not stored.
     encoded: bytes = field(default=b"", compare=False, repr=False)
+    encoded_lists: tuple[bytes, ...] = field(default=(), compare=False, repr=False)
+    # The record's other fields, with its encoding before and after the part that a position report changes.
+    frame: tuple[Any, bytes, bytes] | None = field(default=None, compare=False, repr=False)
+    claims: list[str] | None = field(default=None, compare=False, repr=False)
 
     def __hash__(self) -> int:
         return hash(self.encoded)
@@ -270,18 +277,23 @@ class Course:
     def copy(self) -> Course:
         return Course(*_values(self))
 
-    def freeze(self) -> Course:
-        """Cache the encoding, which every later position report writes again."""
-        parts = [_START, encode_sequence(_scalars(self)), _NULL if self.undo is None else _encode_entry(self.undo)]
-        for entries in _lists(self):
-            parts.append(_LIST_HEADS[len(entries)])
-            if entries:
-                parts += map(_encode_entry, entries)
-        self.encoded = b"".join(parts)
+    def freeze(self, earlier: Course | None = None) -> Course:
+        """Cache the encoding. Entries that an earlier course has encoded are not encoded again."""
+        if earlier is None or not earlier.encoded:
+            lists = [_encode_list(entries, (), b"") if entries else _LIST_HEADS[0] for entries in _lists(self)]
+        else:
+            lists = [
+                raw if entries is old else _encode_list(entries, old, raw)
+                for entries, old, raw in zip(_lists(self), _lists(earlier), earlier.encoded_lists, strict=True)
+            ]
+        before, after = _encode_settings(_settings(self))
+        undo = _NULL if self.undo is None else encode(tuple(self.undo))
+        self.encoded_lists = tuple(lists)
+        self.encoded = b"".join((before, head(0, self.moved_ms), after, undo, *lists))
         return self
 
     def open_findings(self) -> tuple[Finding, ...]:
-        return tuple(each for each in self.findings if not each.verdict)
+        return self.findings and tuple(each for each in self.findings if not each.verdict)
 
     def measure(self, unit: str) -> Measure | None:
         for each in self.measures:
@@ -314,19 +326,41 @@ _LIST_TYPES: dict[str, Any] = {
     "breaches": Breach,
     "notes": Note,
 }
-_NAMES = tuple(each.name for each in fields(Course) if each.name != "encoded")
+_NAMES = tuple(each.name for each in fields(Course) if each.compare)
 _SCALAR_COUNT = _NAMES.index("undo")
 _values = attrgetter(*_NAMES)
-_scalars = attrgetter(*_NAMES[:_SCALAR_COUNT])
+_settings = attrgetter(*(name for name in _NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
 _lists = attrgetter(*_LIST_TYPES)
 _START = head(4, len(_NAMES))
 _NULL = encode(None)
+_STEP_END = struct.Struct(">2s32sBQBQB")
 _LIST_HEADS = tuple(head(4, length) for length in range(4 * MAX_ENTRIES_KEPT))
 
 
 @lru_cache(ENCODING_CACHE_SIZE)
-def _encode_entry(entry: tuple[Any, ...]) -> bytes:
+def _encode_settings(values: tuple[Any, ...]) -> tuple[bytes, bytes]:
+    """Encode the fields before and after `moved_ms`. Most movements have the same values."""
+    return _START + encode_sequence(values[:2]), encode_sequence(values[2:])
+
+
+@lru_cache(ENCODING_CACHE_SIZE)
+def _encode_step_start(words: tuple[str, ...]) -> bytes:
+    return head(4, len(Step._fields)) + encode_sequence(words)
+
+
+def _encode_entry(entry: Any) -> bytes:
+    """Encode an entry. The usual step, with a statement and two times of eight bytes, takes a shorter way."""
+    if type(entry) is Step and entry.statement and not entry.void and min(entry[5:7]) >> 32:
+        return _encode_step_start(entry[:4]) + _STEP_END.pack(b"\x58\x20", entry[4], 27, entry[5], 27, entry[6], 0)
     return encode(tuple(entry))
+
+
+def _encode_list(entries: tuple[Any, ...], old: tuple[Any, ...], old_encoded: bytes) -> bytes:
+    kept = len(old)
+    if not kept or entries[:kept] != old:
+        return _LIST_HEADS[len(entries)] + b"".join(map(_encode_entry, entries))
+    new = b"".join(map(_encode_entry, entries[kept:]))
+    return _LIST_HEADS[len(entries)] + old_encoded[len(_LIST_HEADS[kept]) :] + new
 
 
 def _as_tuples(value: Any) -> Any:

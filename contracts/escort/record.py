@@ -268,6 +268,18 @@ class Movement:
 
     def encode(self) -> bytes:
         course = self.course
+        v2_fields = _v2_fields(self)
+        tracking = encode(_tracking(self) if v2_fields == _V2_DEFAULTS else _tracking(self) + v2_fields)
+        if course is None:
+            return tracking.join(self._encode_frame())
+        framed = _framed(self)
+        if course.frame is None or course.frame[0] != framed:
+            course.frame = (framed, *self._encode_frame())
+        return tracking.join(course.frame[1:])
+
+    def _encode_frame(self) -> tuple[bytes, bytes]:
+        """Return the encoding before and after the tracking part."""
+        course = self.course
         has_extension = course is not None or self.particulars is not None or self.before is not None
         parts = [
             _START if not has_extension else _START_WITH_EXTENSION if course is None else _START_WITH_COURSE,
@@ -283,15 +295,11 @@ class Movement:
             *map(_encoded, self.incidents),
             _encode_progress(_progress(self)),
         ]
-        v2_fields = _v2_fields(self)
-        parts.append(encode(_tracking(self) if v2_fields == _V2_DEFAULTS else _tracking(self) + v2_fields))
-        if has_extension:
-            known = _NULL if self.particulars is None else self.particulars.encoded
-            parts += [_EXTENSION_START, known]
-            parts += [_NULL] if self.before is None else [head(2, len(self.before)), self.before]
-            if course is not None:
-                parts.append(course.encoded)
-        return b"".join(parts)
+        if not has_extension:
+            return b"".join(parts), b""
+        after = [_EXTENSION_START, _NULL if self.particulars is None else self.particulars.encoded]
+        after += [_NULL] if self.before is None else [head(2, len(self.before)), self.before]
+        return b"".join(parts), b"".join(after if course is None else (*after, course.encoded))
 
 
 _PARTS = ("plan", "custody", "seals", "offer", "acceptance", "incidents")
@@ -303,6 +311,7 @@ _LATER_NAMES = ("particulars", "before", "course")
 _PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _LATER_NAMES)
 _amend = make_replacer(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
+_framed = attrgetter(*_PARTS, *_PROGRESS_NAMES, "particulars", "before")
 _tracking = attrgetter(*_TRACKING_NAMES)
 _v2_fields = attrgetter(*_V2_NAMES)
 _encoded = attrgetter("encoded")

@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.record import load_declaration
+from comity.contracts.escort.course import Course
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -169,7 +170,7 @@ def plan(ctx: Context) -> Movement:
     return record
 
 
-def new_record(ctx: Context) -> Movement:
+def new_record(ctx: Context, course: Course | None = None) -> Movement:
     """Return the record of a planned movement, without writing anything."""
     payload, mrn = ctx.payload, ctx.statement.sub
     declarations = [cast(Any, load_declaration(ctx.working, ucr)) for ucr in payload["declarations"]]
@@ -201,6 +202,7 @@ def new_record(ctx: Context) -> Movement:
         truck=payload.get("truck", ""),
         vehicle=payload["vehicle"],
         particulars=known,
+        course=course,
     )
 
 

@@ -125,16 +125,16 @@ class Draft:
         self._run_time_limit()
         self._derive_released_fields(state)
         book_goods(self)
+        update_claims(self)
         after = record.amended(
             plan=self.plan,
             seals=self.seals,
             truck=self.truck,
             vehicle=self.vehicle,
             particulars=None if self.more is EMPTY_EXTENSION else self.more,
-            course=course.freeze(),
+            course=course.freeze(self.before),
             **changes,
         )
-        update_claims(self, after)
         update_documents(self.working, self.parameters, self.time_ms, record, after)
         return after
 

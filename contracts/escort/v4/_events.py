@@ -10,6 +10,8 @@ from comity.contracts.escort.incidents import ABORTED, HELD, INCIDENTS_3
 from comity.contracts.escort.record import IncidentReport, Movement, Reading
 from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
+from comity.contracts.escort.v1_2.effects import position as timely_position
+from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.escort.v3 import effects as v3
 from comity.contracts.escort.v4._amendments import end_seals, manifest_of, restate, restate_declarations, restate_seals
 from comity.contracts.escort.v4._draft import Draft
@@ -25,12 +27,13 @@ from comity.contracts.kernel.notes import add_note
 
 def planned_record(ctx: Context) -> Movement:
     """Return the record that a plan begins with."""
-    record = v3.new_record(ctx)
-    plan = record.plan
     course = c.Course(c.PLANNED, m.PLANNED, ctx.time_ms)
-    course.custody = (c.CustodyPeriod(plan.departure, plan.carrier, ctx.statement.id, ctx.time_ms, ctx.time_ms),)
-    course.lots = tuple([c.Lot(ucr) for ucr, _ in plan.declarations])
-    return record.amended(course=course)
+    course.custody = (
+        c.CustodyPeriod(ctx.issuer.authority, ctx.payload["carrier"], ctx.statement.id, ctx.time_ms, ctx.time_ms),
+    )
+    course.lots = tuple([c.Lot(ucr) for ucr in ctx.payload["declarations"]])
+    course.claims = []
+    return v3.new_record(ctx, course)
 
 
 def plan(ctx: Context, draft: Draft) -> None:
@@ -391,3 +394,10 @@ def amend(ctx: Context, draft: Draft) -> None:
 
 def note(ctx: Context, draft: Draft) -> None:
     draft.course.notes = add_note(ctx, draft.course.notes)
+
+
+def position(ctx: Context) -> Movement:
+    """Record a position as version 3 does. Most are neither late nor odd, and take a shorter way."""
+    record, fix = ctx.record, ctx.payload.get("fix")
+    on_the_road = record.state in UNDER_WAY and record.truck == ctx.issuer.id
+    return timely_position(ctx) if on_the_road and (fix is None or fix["latitude_udeg"]) else v3.position(ctx)

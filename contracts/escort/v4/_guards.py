@@ -24,6 +24,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import load_authority, load_participant
 
 MAX_PARTED = 100  # declarations that have left one movement
+_NAME_DECLARATIONS = frozenset(("declarations", "taken_off", "shares", "by_declaration"))
 
 # Sides.
 
@@ -84,7 +85,7 @@ def declarations_fit(ctx: Context) -> Outcome | None:
             return Outcome.DECLARATION_HOME_DIFFERS
         if declaration.partner != destination:
             return Outcome.DECLARATION_PARTNER_DIFFERS
-    if record is None or not any(name in payload for name in ("declarations", "taken_off", "shares", "by_declaration")):
+    if record is None or _NAME_DECLARATIONS.isdisjoint(payload):
         return None
     aboard, named = {ucr for ucr, _ in record.plan.declarations}, {*payload.get("declarations", ())}
     may_add = course_of(record).phase in (c.PLANNED, c.DEPARTING, c.OFFERED)
@@ -96,9 +97,9 @@ def declarations_fit(ctx: Context) -> Outcome | None:
 
 
 _PARTIES = (
-    ("truck", (TRUCK,), Outcome.TRUCK_UNKNOWN),
-    ("carrier", (CARRIER,), Outcome.CARRIER_UNKNOWN),
-    ("receiver", (CARRIER, DECLARANT), Outcome.RECEIVER_UNKNOWN),
+    ("truck", {TRUCK}, Outcome.TRUCK_UNKNOWN),
+    ("carrier", {CARRIER}, Outcome.CARRIER_UNKNOWN),
+    ("receiver", {CARRIER, DECLARANT}, Outcome.RECEIVER_UNKNOWN),
 )
 
 
@@ -111,7 +112,7 @@ def parties_are_known(ctx: Context) -> Outcome | None:
     for name, roles, outcome in _PARTIES:
         if name in payload:
             party = load_participant(ctx.working, payload[name])
-            if party is None or not any(role in party.roles for role in roles):
+            if party is None or roles.isdisjoint(party.roles):
                 return outcome
         elif ctx.record is None and not payload.get("manned" if name == "truck" else "empty"):
             return outcome
@@ -146,6 +147,8 @@ def route_is_allowed(ctx: Context) -> Outcome | None:
 def new_seals_fit(ctx: Context) -> Outcome | None:
     """New seals close the movement's containers, their devices are enrolled, and there are not too many."""
     entries = new_seals(ctx)
+    if not entries:
+        return None
     if len({*(seal.id for seal in ctx.record.seals), *(each["id"] for each in entries)}) > MAX_SEALS:
         return Outcome.SEAL_LIMIT_REACHED
     containers = ctx.payload.get("containers", ctx.record.plan.containers)

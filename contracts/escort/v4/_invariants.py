@@ -13,13 +13,15 @@ from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration
 from comity.contracts.escort import course as c
 from comity.contracts.escort.required_documents import document_shortfall
 from comity.contracts.escort.v4._draft import Draft, Violation
-from comity.contracts.escort.v4._reservations import available_g, claims, other_holder
+from comity.contracts.escort.v4._reservations import available_g, other_holder, unsecured_claims
 from comity.contracts.governance.legal_basis import is_struck
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.registry.record import REVOKED, load_participant
 
 # An unweighed load counts as all that is left of its declarations. That is not credible above this mass.
 MAX_UNWEIGHED_G = 60_000_000
+_BEFORE_CROSSING = (c.PLANNED, c.DEPARTING, c.OFFERED)
 _IN_USE = {"container": Outcome.CONTAINER_IN_OTHER_MOVEMENT, "seal": Outcome.SEAL_ALREADY_USED}
 OUTCOMES = (
     Outcome.DECLARATION_NOT_RELEASED,
@@ -35,16 +37,16 @@ OUTCOMES = (
 def violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
     """Yield every rule that the draft breaks. With `crossed_ms`, recognition is judged at that earlier time."""
     course = draft.course
-    if course.phase in (c.PLANNED, c.DEPARTING, c.OFFERED) or crossed_ms is not None:
+    if crossed_ms is not None or (course.phase in _BEFORE_CROSSING and draft.event != "seal"):
         for lot in draft.aboard():
             yield from _declaration_violations(draft, lot, crossed_ms)
         for party in (draft.plan.carrier, draft.plan.receiver):
             participant = load_participant(draft.working, party)
-            if participant is not None and participant.keys and all(key.state == REVOKED for key in participant.keys):
+            if participant is not None and {key.state for key in participant.keys} == {REVOKED}:
                 yield Violation("liable", party, Outcome.LIABLE_PARTY_REVOKED)
     if course.phase in c.JOURNEY or draft.has_crossed:
         yield from excesses(draft, draft.aboard())
-    for key in claims(draft.preview()):
+    for key in unsecured_claims(draft):
         if (holder := other_holder(draft, key)) is not None:
             outcome = _IN_USE.get(key.partition("/")[0], Outcome.VEHICLE_IN_OTHER_MOVEMENT)
             yield Violation("in_use", key, outcome, f"on movement {holder}")
@@ -77,13 +79,13 @@ def excesses(draft: Draft, lots: list[c.Lot]) -> Iterator[Violation]:
     parameters, measure = draft.parameters, draft.course.measure(c.GRAMS)
     if not draft.plan.declarations and measure is not None and measure.latest > parameters.empty_tolerance_g:
         yield Violation("excess", "", Outcome.DECLARED_MASS_EXCEEDED, "goods on a vehicle without declarations")
-    total_g = sum(lot.mass_g for lot in lots)
     for lot in lots:
         left_g = available_g(draft, lot)
         if left_g is None or 0 < lot.mass_g <= left_g:
             continue
         declaration = draft.declaration(lot.ucr)
         # The scale errs by a share of the whole vehicle, and each lot bears its part of that.
+        total_g = sum(each.mass_g for each in lots)
         gross_g = total_g + (draft.more.tare_g or draft.course.assumed_tare_g or 0)
         scale_g = consignment.tolerance_g(gross_g, parameters) * lot.mass_g // max(1, total_g)
         allowed_g = max(scale_g, consignment.goods_tolerance_g(declaration, declaration.may_carry_g(), parameters))
@@ -101,6 +103,8 @@ def crossing_violations(draft: Draft, crossed_ms: int | None = None) -> Iterator
 
 
 def missing_documents(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
+    if not requirements(draft.working, draft.plan.departure, draft.plan.destination):
+        return
     found = document_shortfall(draft.working, draft.parameters, crossed_ms or draft.time_ms, draft.preview())
     if found is not None:
         yield Violation("document", "", *found)

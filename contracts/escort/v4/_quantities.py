@@ -42,7 +42,9 @@ def divided(draft: Draft, goods_g: int | None, *, anew: bool = False) -> list[c.
     """
     lots = draft.aboard()
     if len(lots) == 1 and goods_g is not None:
-        return [lots[0]._replace(mass_g=max(0, goods_g))]
+        return [c.Lot(lots[0].ucr, max(0, goods_g), *lots[0][2:])]
+    if len(lots) == 1 and anew:
+        return [c.Lot(lots[0].ucr, _left_g(draft, lots[0]), *lots[0][2:])]
     weights = [lot.mass_g for lot in lots]
     if "shares" in draft.payload:
         stated = {each["ucr"]: each["mass_g"] for each in draft.payload["shares"]}

@@ -140,7 +140,7 @@ def _compare_mass(draft: Draft, mass_g: int) -> int:
     elif is_first and (draft.more.tare_g is None if draft.more.empty else goods_g <= 0):
         differs = True
         find(draft, "tare", "", None, goods_g)
-    if differs or not course.count_is_final:
+    if differs or is_first or (not course.count_is_final and goods_g > sum(lot.mass_g for lot in draft.aboard())):
         for each in excesses(draft, divided(draft, goods_g, anew=is_first)):
             differs = True
             find(draft, "excess", each.subject, None, goods_g)

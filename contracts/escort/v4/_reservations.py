@@ -18,9 +18,8 @@ if TYPE_CHECKING:
     from comity.contracts.escort.v4._draft import Draft
 
 
-def claims(record: Movement) -> list[str]:
+def claims(record: Movement | Draft, course: c.Course) -> list[str]:
     """Return the index keys of what the movement has to itself at present."""
-    course = course_of(record)
     if course.phase in (c.ENDED, c.CLOSED):
         return []
     left = record.more.containers_left
@@ -43,20 +42,40 @@ def other_holder(draft: Draft, key: str) -> str | None:
     """Return the other movement that has this key. A plan loses its keys after `plan_lapse_s`."""
     row = draft.working.row(key)
     holder = None if row is None or row[0] == draft.plan.mrn else load_movement(draft.working, str(row[0]))
-    if holder is None or key not in claims(holder):
+    if holder is None or key not in claims(holder, course_of(holder)):
         return None
     lapsed = draft.time_ms - holder.since_ms > draft.parameters.plan_lapse_s * 1000
     return None if lapsed and course_of(holder).phase == c.PLANNED else holder.plan.mrn
 
 
-def update_claims(draft: Draft, after: Movement) -> None:
+def _earlier_claims(draft: Draft) -> list[str]:
+    if draft.before.claims is None:
+        draft.before.claims = claims(draft.record, draft.before)
+    return draft.before.claims
+
+
+def unsecured_claims(draft: Draft) -> list[str]:
+    """Return the keys that the draft needs and may not have. Only a plan can lose a key that it has taken."""
+    needed, before = claims(draft, draft.course), draft.before
+    draft.course.claims = needed
+    if not before.has_its_keys or (before.phase == c.PLANNED and draft.course.phase != c.PLANNED):
+        return needed
+    earlier = _earlier_claims(draft)
+    return [] if needed == earlier else [key for key in needed if key not in earlier]
+
+
+def update_claims(draft: Draft) -> None:
     """Take every free key that the movement needs, and release the others. A seal's key keeps its last movement."""
-    working, own = draft.working, (after.plan.mrn,)
-    needed = claims(after)
-    for key in needed:
-        if working.row(key) != own and other_holder(draft, key) is None:
+    working, course, own = draft.working, draft.course, (draft.plan.mrn,)
+    course.has_its_keys = 1
+    for key in unsecured_claims(draft):
+        row = working.row(key)
+        if row is None or (row != own and other_holder(draft, key) is None):
             working.put(key, own)
-    for key in claims(draft.record):
+        elif row != own:
+            course.has_its_keys = 0
+    needed, earlier = course.claims or (), _earlier_claims(draft)
+    for key in earlier if needed != earlier else ():
         if key not in needed and not key.startswith("seal/") and working.row(key) == own:
             working.put(key, None)
 
@@ -76,7 +95,7 @@ def due_booking(draft: Draft, lot: c.Lot) -> tuple[str, int]:
     if lot.place == c.DELIVERED and (lot.booked == crossed or c.FINDING not in course.flags):
         return crossed, lot.mass_g
     if course.phase in c.JOURNEY or c.FINDING in course.flags:
-        if draft.has_crossed or lot.mass_g == lot.booked_g:
+        if lot.mass_g == lot.booked_g or draft.has_crossed:
             return c.UNDER_WAY, lot.mass_g
         # An overloaded truck cannot cross, so it must not take what other trucks have loaded.
         most_g = consignment.loadable_g(draft.declaration(lot.ucr), draft.parameters, draft.plan.mrn)
@@ -101,17 +120,14 @@ def _stayed_abroad_g(draft: Draft, lot: c.Lot) -> int:
 
 def book_goods(draft: Draft) -> None:
     """Bring every declaration's count in line with the movement."""
-    if draft.course.phase == c.PLANNED and draft.before.phase == c.PLANNED:
+    course = draft.course
+    if course.phase == c.PLANNED and draft.before.phase == c.PLANNED:
         return
-    lots = []
-    for lot in draft.course.lots:
+    for at, lot in enumerate(course.lots):
         status, mass_g = due_booking(draft, lot)
-        if status == lot.booked and mass_g == lot.booked_g:
-            lots.append(lot)
-            continue
-        draft.working.put(declaration_key(lot.ucr), _rebooked(draft, lot, status, mass_g))
-        lots.append(c.Lot(lot.ucr, lot.mass_g, lot.place, lot.breached, status, mass_g))
-    draft.course.lots = tuple(lots)
+        if status != lot.booked or mass_g != lot.booked_g:
+            draft.working.put(declaration_key(lot.ucr), _rebooked(draft, lot, status, mass_g))
+            course.lots = (*course.lots[:at], c.Lot(*lot[:4], status, mass_g), *course.lots[at + 1 :])
 
 
 def _rebooked(draft: Draft, lot: c.Lot, status: str, mass_g: int) -> Declaration:

@@ -26,7 +26,6 @@ from comity.contracts.escort.record import Movement
 from comity.contracts.escort.v1_2 import guards as guard_2
 from comity.contracts.escort.v1_2 import late_reports
 from comity.contracts.escort.v1_2 import sides as by
-from comity.contracts.escort.v3 import effects as do_3
 from comity.contracts.escort.v3 import guards as guard_3
 from comity.contracts.escort.v3 import sides as by_3
 from comity.contracts.escort.v3.contract import ESCORT_3
@@ -240,7 +239,7 @@ _RULING = (guard.reason_is_given, _rulings.ruling_is_possible)
 
 TRANSITIONS_4: Transitions = {
     **{place: row for event, entry in _TABLE.items() for place, row in _rows(event, *entry).items()},
-    **{(phase, "position"): Transition(by_3.TRUCKS, do_3.position, (phase,), _LATE_REPORT) for phase in _ALL[1:]},
+    **{(phase, "position"): Transition(by_3.TRUCKS, do.position, (phase,), _LATE_REPORT) for phase in _ALL[1:]},
     **{(phase, "control"): Transition(_ANY_CUSTOMS, control, (phase,)) for phase in _ALL},
     **{
         (phase, "rule"): Transition(_EITHER, _rulings.rule, tuple(dict.fromkeys((phase, *_RULED))), _RULING)
