@@ -15,6 +15,7 @@ import signal
 import sys
 import tempfile
 import time
+from collections.abc import Awaitable
 from dataclasses import dataclass, replace
 from importlib.metadata import version
 from pathlib import Path
@@ -24,6 +25,7 @@ from rich.console import Console
 
 from comity.ledger._folders import is_vacant
 from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE
+from comity.nodes.demo._farm_goods.run import FARM_GOODS, check_farm_goods, farm_goods_scenario, run_farm_goods
 from comity.nodes.demo._summary import next_steps, result_line
 from comity.nodes.demo.authoring.scaling import with_crossings
 from comity.nodes.demo.authoring.scenario import SHIPPED, Scenario, ScenarioTiming, shipped_scenario
@@ -106,6 +108,10 @@ def _scenario(options: DemoOptions) -> Scenario:
         raise _InvalidOptions("--bridge works only with the default scenario")
     if options.bridge and mosquitto_program() is None:
         raise _InvalidOptions("--bridge needs an MQTT broker: apt-get install mosquitto")
+    if _is_farm_goods(options):
+        if options.trucks is not None:
+            raise _InvalidOptions(f"--trucks does not work with {FARM_GOODS}")
+        return farm_goods_scenario()
     scenario = load_scenario(_scenario_file(options.scenario))
     if options.trucks is not None and not 1 <= options.trucks <= TRUCKS_MAX:
         raise _InvalidOptions(f"--trucks: expected 1 to {TRUCKS_MAX}, got {options.trucks}")
@@ -122,6 +128,10 @@ def _scenario(options: DemoOptions) -> Scenario:
         return with_crossings(scenario, trucks)
     except ValueError as error:
         raise _InvalidOptions(f"--trucks: {error}") from error
+
+
+def _is_farm_goods(options: DemoOptions) -> bool:
+    return options.scenario == Path(FARM_GOODS) and not Path(FARM_GOODS).is_file()
 
 
 def _scenario_file(named: Path | None) -> Path:
@@ -153,21 +163,22 @@ def _run_to_the_end(
     count = (
         f"{format_count(len(scenario.declarations), 'declaration')}, {format_count(len(scenario.crossings), 'truck')}"
     )
-    board = Dashboard(title=f"{scenario.title}: {count}")
+    board = Dashboard(title=scenario.title if _is_farm_goods(options) else f"{scenario.title}: {count}")
     display = choose_display(board, console, silent=options.json, verbose=options.verbose)
     seed = options.seed if options.seed is not None else random.SystemRandom().getrandbits(32)
     run = DemoRun(
         scenario, write_script(scenario), places, board, display, StepRecorder(display.step), random.Random(seed)
     )
     run.bridged = options.bridge
+    online, offline = (run_farm_goods, check_farm_goods) if _is_farm_goods(options) else (run_online, run_offline)
     status, why = EXIT_FAILED, ""
     try:
         # On SIGTERM, stop the child processes as on Ctrl-C.
         signal.signal(signal.SIGTERM, signal.default_int_handler)
         with display:
-            network = asyncio.run(_online_until_told_to_end(run))
+            network = asyncio.run(_online_until_told_to_end(online(run)))
             signal.signal(signal.SIGTERM, signal.default_int_handler)  # closing the loop removed its handler
-            run_offline(run, network)
+            offline(run, network)
         status = EXIT_PASSED if run.steps.held else EXIT_FAILED
     except StepFailed as error:
         why = f"step {error.step.name} failed: {error.step.detail}"
@@ -193,11 +204,11 @@ def _run_to_the_end(
     return status
 
 
-async def _online_until_told_to_end(run: DemoRun) -> Network:
+async def _online_until_told_to_end(online: Awaitable[Network]) -> Network:
     task = asyncio.current_task()
     if task is not None:
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, task.cancel)
-    return await run_online(run)
+    return await online
 
 
 def _document(run: DemoRun, seed: int, status: int, why: str, seconds: float) -> dict[str, Any]:
@@ -250,6 +261,8 @@ def _print_details(console: Console, run: DemoRun, document: dict[str, Any]) -> 
     if len(run.timelines) > TIMELINES_SHOWN and not lines:
         console.print(f"\nand {len(run.timelines) - TIMELINES_SHOWN} more timelines in the report")
     console.print()
+    if not run.records.deliveries:
+        return
     calm, whole = document["latency"].values()
     for what, figures in (("outside the outage", calm), ("the outage included", whole)):
         console.print(

@@ -3,31 +3,27 @@
 from __future__ import annotations
 
 import asyncio
-import secrets
 import time
 from pathlib import Path
-from typing import Any
 
 import pytest
 from click.testing import CliRunner
 
-from comity.api.client.http import Client, NotFound, RejectedStatement, TokenSigner
+from comity.api.client.http import NotFound, RejectedStatement
 from comity.api.problems import problem_from_rejection
 from comity.contracts.replay import ContractReplay
-from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit.run import audit_archive
-from comity.ledger.statement import sign_statement
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.cli import comity
 from comity.nodes.cli.connection import rejection_advice
 from comity.nodes.config import ConfigError
 from comity.nodes.provisioning.rehearsal_network import Network, contracts_of, newest_contracts
 from tests.nodes.documented_commands_support import ROOT, documented_commands
-from tests.nodes.network import ORIGIN, gateway_of, running
+from tests.nodes.network import gateway_of, running
+from tests.nodes.people_support import DECLARANT, People
 
 NUMBER, UCR = "KZ/2026-004711", "26KZBKT/000123"
-DECLARANT = "kz/declarant/agro"
 CONTENT = {
     "consignor": "Agro LLP",
     "consignee": "Mill Co",
@@ -37,37 +33,6 @@ CONTENT = {
     "goods": [{"hs": "100199", "description": "wheat", "mass_g": 24_000_000}],
     "containers": [],
 }
-
-
-class People:
-    """Who signs: officers and registrars of both sides with the keys that the network made, and a declarant."""
-
-    def __init__(self, network: Network) -> None:
-        self.keys = {
-            f"{authority.name}/{role}": PrivateKey.from_pem(authority.key(role).read_bytes())
-            for authority in network.authorities
-            for role in ("registrar", "officer")
-        }
-        self.keys[DECLARANT] = PrivateKey.generate(EDDSA)
-
-    def client(self, url: str, name: str) -> Client:
-        return Client(url, signer=TokenSigner(self.keys[name], participant=name, origin=ORIGIN))
-
-    def say(self, client: Client, kind: str, issuer: str, subject: str, payload: dict[str, Any]) -> None:
-        statement = sign_statement(
-            self.keys[issuer],
-            kind=kind,
-            iss=issuer,
-            sub=subject,
-            iat_s=int(time.time()),
-            cti=secrets.token_bytes(16),
-            payload=payload,
-        )
-        client.submit(statement.raw, wait="final")
-
-    def enrol(self, client: Client, name: str, registrar: str, role: str) -> None:
-        payload = {"key": self.keys[name].public.cose_key, "roles": [role]}
-        self.say(client, "registry.enrol", registrar, name, payload)
 
 
 def certificates(url: str, network: Network, archive: Path) -> None:

@@ -119,7 +119,7 @@ def _read_goods(consignment: Element, certificate: SpsCertificate) -> None:
     lines = certificate.fields["goods"] = [_goods_line(item) for item in items]
     without_mass = [str(number) for number, line in enumerate(lines, 1) if "mass_g" not in line]
     if not without_mass or total_g:
-        certificate.fields["mass_g"] = total_g if without_mass else sum(line["mass_g"] for line in lines)
+        certificate.fields["mass_g"] = total_g or sum(line["mass_g"] for line in lines)
     else:
         certificate.open_fields["mass_g"] = f"goods line {', '.join(without_mass)} has no NetWeightMeasure"
     if not all("hs" in line for line in lines):

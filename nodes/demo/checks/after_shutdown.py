@@ -31,7 +31,7 @@ def run_offline(run: DemoRun, network: Network) -> None:
     verify_crossing_documents(run, network)
     verify_disclosure(run)
     verify_batches(run)
-    _audit(run, network)
+    audit_archive(run, network)
     export_formats(run)
     _count(run)
     _rows(run)
@@ -68,7 +68,7 @@ def _check_forgery_fails(run: DemoRun, network: Network) -> None:
     require(ended.status == 1, f"the proof of {first.name} was accepted for {last.name}: status {ended.status}")
 
 
-def _audit(run: DemoRun, network: Network) -> None:
+def audit_archive(run: DemoRun, network: Network) -> None:
     with run.steps.step("audit", "The archive is audited offline, every block executed again") as step:
         policy = str(run.places.policy(network.authorities[0].name))
         size = archive_size(run.places.archive)

@@ -49,10 +49,10 @@ PROVED_KINDS: Final = {
 
 async def run_online(run: DemoRun) -> Network:
     """Start the network, run every step that needs it, and stop all its processes."""
-    network = _make_network(run)
+    network = make_network(run)
     run.places.logs.mkdir()
     async with RunningNetwork(network, run.places.logs, run.board, run.display.refresh) as running:
-        await _start(run, running)
+        await start_nodes(run, running)
         watching = asyncio.create_task(running.watch())
         try:
             async with bridged_fleet(run, running) as fleet, _devices(run, running, fleet.trucks) as stage:
@@ -73,15 +73,15 @@ async def run_online(run: DemoRun) -> Network:
                 await fetch_crossing_documents(run, running, stage)
                 await open_and_disclose(run, running, stage, private)
                 await mirror_and_check(run, network, running, stage)
-                await _export(run, network, running)
+                await export_archive(run, network, running)
                 await compare_dwell_times(run, running)
         finally:
             watching.cancel()
-        _stop(run, running)
+        stop_nodes(run, running)
     return network
 
 
-def _make_network(run: DemoRun) -> Network:
+def make_network(run: DemoRun) -> Network:
     with run.steps.step("network", "Keys, certificates and genesis of two authorities") as step:
         network = init_network(
             run.places.work / "network",
@@ -113,7 +113,7 @@ def _make_network(run: DemoRun) -> Network:
     return network
 
 
-async def _start(run: DemoRun, running: RunningNetwork) -> None:
+async def start_nodes(run: DemoRun, running: RunningNetwork) -> None:
     with run.steps.step("start", "Validators and gateways start as processes on loopback") as step:
         running.processes.start()
         await running.until_ready(running.processes.processes)
@@ -382,7 +382,7 @@ async def _save_proofs(run: DemoRun, running: RunningNetwork, stage: ScriptPlaye
         step.detail = f"{format_count(count, 'proof')} of {format_count(len(run.script.crossings), 'crossing')}"
 
 
-async def _export(run: DemoRun, network: Network, running: RunningNetwork) -> None:
+async def export_archive(run: DemoRun, network: Network, running: RunningNetwork) -> None:
     home = network.authorities[0]
     with run.steps.step("export", f"The archive is exported from the gateway of {home.name}") as step:
         ended = await asyncio.to_thread(
@@ -403,7 +403,7 @@ async def _export(run: DemoRun, network: Network, running: RunningNetwork) -> No
         step.detail = "tiles, checkpoint and policy"
 
 
-def _stop(run: DemoRun, running: RunningNetwork) -> None:
+def stop_nodes(run: DemoRun, running: RunningNetwork) -> None:
     with run.steps.step("stop", "All processes stop") as step:
         statuses = running.processes.stop()
         bad = {name: status for name, status in statuses.items() if status != 0}

@@ -1,0 +1,236 @@
+"""The participants of the scenario, and the routine steps by which a declaration or a truck gets on."""
+
+from __future__ import annotations
+
+import asyncio
+import datetime
+import secrets
+import time
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Any, Final, TypeVar
+
+from comity.api.attachments.kinds import PHOTO
+from comity.api.client.http import AsyncClient, NotCopied, NotFound, RejectedStatement, TokenSigner
+from comity.contracts.kernel.identifiers import iso6346_check_digit
+from comity.contracts.official_documents.ids import document_id
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.ledger.binding import genesis_sha256_of
+from comity.ledger.statement import CTI_BYTES, sign_statement
+from comity.nodes.demo.authoring.custom_stories import recognition_of
+from comity.nodes.demo.checks.archive import run_comity
+from comity.nodes.demo.context import DemoRun
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.pictures import hash_of, picture
+from comity.nodes.demo.steps import CheckFailed, require
+from comity.nodes.provisioning.rehearsal_network import document_statements
+
+KZ, CN = "kz-kgd", "cn-gacc"
+KZ_OFFICER, CN_OFFICER = f"{KZ}/officer", f"{CN}/officer"
+GRAIN_TRADER, MEAT_TRADER = "kz/astyk-agro", "kz/dala-meat"
+CARRIER, RECEIVER = "kz/zhetysu-trans", "cn/tacheng-logistics"
+KZ_GATE, CN_GATE = "kz/terminal/bakhty", "cn/terminal/baketu"
+KZ_PLANTS, KZ_VETS, KZ_ROADS = "kz/agency/plant-health", "kz/agency/veterinary", "kz/agency/transport"
+CN_QUARANTINE = "cn/agency/quarantine"
+TONNE_G: Final = 1_000_000
+
+_ENROLMENTS: Final[dict[str, dict[str, Any]]] = {
+    **{name: {"roles": ["declarant"]} for name in (GRAIN_TRADER, MEAT_TRADER)},
+    **{name: {"roles": ["carrier"]} for name in (CARRIER, RECEIVER)},
+    **{name: {"roles": ["terminal"]} for name in (KZ_GATE, CN_GATE)},
+    **{name: {"roles": ["customs.officer"]} for name in (KZ_OFFICER, CN_OFFICER)},
+    KZ_PLANTS: {"roles": ["agency"], "document_kinds": ["phytosanitary"]},
+    KZ_VETS: {"roles": ["agency"], "document_kinds": ["veterinary", "producer"]},
+    KZ_ROADS: {"roles": ["agency"], "document_kinds": ["road_permit"]},
+    CN_QUARANTINE: {"roles": ["agency"], "document_kinds": ["phytosanitary", "veterinary", "producer"]},
+}
+_PATIENCE_S: Final = 60.0
+_POLL_S: Final = 0.2
+_T = TypeVar("_T")
+
+
+def side_of(participant: str) -> str:
+    return KZ if participant.startswith("kz") else CN
+
+
+async def eventually(what: str, ask: Callable[[], Awaitable[_T]], holds: Callable[[_T], object] = bool) -> _T:
+    """Ask until the answer is the expected one. Lists and copied files follow the log with a short delay."""
+    deadline_s = time.monotonic() + _PATIENCE_S
+    while True:
+        try:
+            answer = await ask()
+            if holds(answer):
+                return answer
+            got = repr(answer)
+        except (NotCopied, NotFound) as error:
+            got = str(error)
+        if time.monotonic() > deadline_s:
+            raise CheckFailed(f"expected {what}, got {got:.300}")
+        await asyncio.sleep(_POLL_S)
+
+
+class Corridor:
+    """Signs and reads as any participant, at the gateway of its own side."""
+
+    def __init__(self, run: DemoRun, running: RunningNetwork) -> None:
+        self.run = run
+        self.running = running
+        self._ledger = genesis_sha256_of(running.network.genesis.read_bytes())
+        self._clients: dict[str, AsyncClient] = {}
+        self._today = datetime.datetime.now(datetime.UTC).date()
+        self._serial = 0
+
+    async def aclose(self) -> None:
+        for client in self._clients.values():
+            await client.close()
+
+    def client(self, who: str) -> AsyncClient:
+        if who not in self._clients:
+            side = side_of(who)
+            signer = TokenSigner(self.run.keys[who], participant=who, origin=self.run.scenario.origin, authority=side)
+            self._clients[who] = AsyncClient(self.running.url(side), signer=signer)
+        return self._clients[who]
+
+    async def say(self, who: str, kind: str, subject: str, payload: Mapping[str, Any] | None = None) -> str:
+        """Sign a statement, wait until it is final, and return its id."""
+        members: Any = payload or {}
+        statement = sign_statement(
+            self.run.keys[who],
+            kind=kind,
+            iss=who,
+            sub=subject,
+            iat_s=int(time.time()),
+            cti=secrets.token_bytes(CTI_BYTES),
+            payload=members,
+            genesis_sha256=self._ledger,
+        )
+        client = self.client(who)
+        await client.submit(statement.raw, wait="committed")
+        await client.proof(statement.id_hex, wait_s=_PATIENCE_S)
+        return statement.id_hex
+
+    async def expect_rejection(self, outcome: str, who: str, kind: str, subject: str) -> None:
+        try:
+            await self.say(who, kind, subject)
+        except RejectedStatement as error:
+            require(error.outcome == outcome, f"{kind}: expected {outcome}, got {error.outcome}")
+            return
+        raise CheckFailed(f"{kind} of {subject} was accepted: expected {outcome}")
+
+    async def command(self, who: str, *arguments: str) -> None:
+        """Run `comity` as a participant."""
+        key = self.run.places.work / f"{who.replace('/', '-')}.key"
+        key.write_bytes(self.run.keys[who].to_pem())
+        caller = ("--gateway", self.running.url(side_of(who)), "--as", who, "--key", str(key))
+        ended = await asyncio.to_thread(run_comity, *arguments, *caller)
+        require(ended.status == 0, f"comity {arguments[0]} exited with status {ended.status}: {ended.said()}")
+
+    async def enrol(self) -> int:
+        statements = list(document_statements(self.running.network))
+        for name, enrolment in _ENROLMENTS.items():
+            key = self.run.keys.setdefault(name, PrivateKey.generate(EDDSA))
+            statements.append((side_of(name), "registry.enrol", name, {**enrolment, "key": key.public.cose_key}))
+        await asyncio.gather(*(self.say(f"{side}/registrar", *statement) for side, *statement in statements))
+        return len(_ENROLMENTS)
+
+    # Documents.
+
+    async def issue(self, who: str, kind: str, number: str, recognised_by: str = "", **fields: Any) -> str:
+        """Issue a Kazakh document, have it recognised if `recognised_by` is given, and return its id."""
+        document = document_id(kind, "KZ", number)
+        await self.say(who, "document.issue", document, {"number": number, "partner": CN, **fields})
+        if recognised_by:
+            await self.say(recognised_by, "document.recognise", document)
+        return document
+
+    async def document(self, document: str) -> dict[str, Any]:
+        return dict((await self.client(CN_OFFICER).record("document", document))["record"])
+
+    async def work(self, who: str, contract: str) -> list[dict[str, Any]]:
+        return [each async for each in self.client(who).work(contract)]
+
+    # Declarations.
+
+    def _next_serial(self) -> int:
+        self._serial += 1
+        return self._serial
+
+    async def lodge(self, trader: str, ucr: str, item: Mapping[str, Any], certificate: tuple[str, str]) -> None:
+        """Lodge one goods item that cites a certificate by its kind and number, and have Kazakhstan accept it."""
+        kind, number = certificate
+        content = {
+            "consignor": trader,
+            "consignee": "Tacheng Foods Co",
+            "origin": "KZ",
+            "destination": "CN",
+            "gross_mass_g": item["mass_g"],
+            "goods": [item],
+            "containers": [],
+            "documents": [{"kind": kind, "number": number, "certificate": kind}],
+        }
+        await self.say(trader, "declaration.lodge", ucr, {"home": KZ, "partner": CN, "content": content})
+        await self.say(KZ_OFFICER, "declaration.register", ucr)
+        national = f"51804/{self._today:%d%m%y}/{self._next_serial():07}"
+        await self.say(KZ_OFFICER, "declaration.accept", ucr, {"number": national})
+
+    async def lacking(self, trader: str, ucr: str) -> list[str]:
+        """Return the kinds of document that a declarant is told are lacking."""
+        coverage = await self.client(trader).required_documents("declarations", ucr)
+        return [each["kind"] for each in coverage["kinds"] if each["problems"]]
+
+    async def recognise(self, ucr: str) -> None:
+        recognition = recognition_of(self.run.scenario, 1, f"Released by {KZ}")
+        number = f"9405{self._today.year}1{self._next_serial():09}"
+        await self.say(CN_OFFICER, "declaration.recognise", ucr, {**recognition, "number": number})
+
+    # Trucks.
+
+    async def load(self, ucr: str, mass_g: int) -> str:
+        """Plan, load and seal a truck, and return its MRN."""
+        serial = self._next_serial()
+        stem = f"{self._today:%y}KZBKT{serial:09}J"
+        mrn = f"{stem}{iso6346_check_digit(stem)}"
+        places = [post.place for post in self.run.scenario.posts.values()]
+        plan = {
+            "declarations": [ucr],
+            "manned": True,
+            "vehicle": f"fleet/BKT-{serial:04}",
+            "carrier": CARRIER,
+            "receiver": RECEIVER,
+            "containers": [],
+            "exit_post": places[0],
+            "entry_post": places[1],
+            "route": places,
+            "corridor_m": 150,
+            "limit_to_border_s": 5_400,
+            "limit_to_destination_s": 5_400,
+        }
+        await self.say(KZ_OFFICER, "escort.plan", mrn, plan)
+        await self.say(KZ_GATE, "escort.load", mrn, {"containers": [], "mass_g": mass_g})
+        seals = [{"id": f"HS{serial:08}", "class": "H"}]
+        await self.say(KZ_GATE, "escort.seal", mrn, {"seals": seals, "photo_sha256": await self._photo("seal", mrn)})
+        return mrn
+
+    async def _photo(self, name: str, mrn: str) -> bytes:
+        photo = picture(name, mrn)
+        await self.client(KZ_GATE).put_attachment(PHOTO.media_type, photo)
+        return hash_of(photo)
+
+    async def offer(self, mrn: str) -> None:
+        await self.read(KZ_GATE, "offer", mrn, photo_sha256=await self._photo("gate", mrn))
+
+    async def movement(self, mrn: str) -> dict[str, Any]:
+        return dict((await self.client(KZ_OFFICER).movement(mrn))["record"])
+
+    async def read(self, who: str, event: str, mrn: str, **more: Any) -> None:
+        """Send a reading that finds the truck as it was loaded."""
+        record = await self.movement(mrn)
+        seals = [{"id": seal["id"], "state": "intact"} for seal in record["seals"]]
+        await self.say(who, f"escort.{event}", mrn, {"seals": seals, "mass_g": record["goods_g"], **more})
+
+    async def finish(self, mrn: str) -> None:
+        """Take a truck that Kazakhstan has offered across the border, and unload it."""
+        await self.read(CN_GATE, "accept", mrn)
+        await self.say(CN_GATE, "escort.arrive", mrn)
+        await self.read(CN_OFFICER, "unload", mrn, as_declared=True)
+        state = (await self.movement(mrn))["state"]
+        require(state == "discharged", f"{mrn}: expected discharged, got {state}")

@@ -1,0 +1,64 @@
+"""Runs the scenario `farm-goods` with the network, the steps and the report of every other demo."""
+
+from __future__ import annotations
+
+import contextlib
+from dataclasses import replace
+from typing import Final
+
+from comity.nodes.demo._farm_goods.corridor import CN, Corridor
+from comity.nodes.demo._farm_goods.story import tell
+from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.checks.after_shutdown import audit_archive
+from comity.nodes.demo.checks.archive import run_comity
+from comity.nodes.demo.checks.online import export_archive, make_network, start_nodes, stop_nodes
+from comity.nodes.demo.context import DemoRun
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.steps import require
+from comity.nodes.provisioning.rehearsal_network import Network
+
+FARM_GOODS: Final = "farm-goods"
+
+
+def farm_goods_scenario() -> Scenario:
+    """Return the default corridor without its cast: this scenario is a program, and brings its own."""
+    return replace(
+        load_scenario(shipped_scenario()),
+        name=FARM_GOODS,
+        title="Wheat and frozen beef cross with their certificates",
+        origin=f"comity.example/{FARM_GOODS}",
+        participants={},
+        declarations={},
+        crossings=(),
+        parameters={"effect_lead_blocks": 1},
+        contracts=("escort:4",),
+    )
+
+
+async def run_farm_goods(run: DemoRun) -> Network:
+    """Start the network, play the scenario, export the archive and stop all processes."""
+    network = make_network(run)
+    run.places.logs.mkdir()
+    async with RunningNetwork(network, run.places.logs, run.board, run.display.refresh) as running:
+        await start_nodes(run, running)
+        async with contextlib.aclosing(Corridor(run, running)) as corridor:
+            await tell(corridor)
+        await export_archive(run, network, running)
+        stop_nodes(run, running)
+    return network
+
+
+def check_farm_goods(run: DemoRun, network: Network) -> None:
+    """Verify the saved files and audit the archive, with every server stopped."""
+    with run.steps.step("verify", "Status proofs and crossing certificates verify offline") as step:
+        files = sorted(run.places.papers.iterdir())
+        ended = run_comity("verify", *map(str, files), "--policy", str(run.places.policy(CN)), "--json")
+        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
+        summaries = {file.name: each["summary"] for file, each in zip(files, ended.report()["proofs"], strict=True)}
+        certificate = summaries["phytosanitary.status-proof"]
+        require("exhausted" in certificate, f"the proof of the plant certificate says: {certificate}")
+        run.report["papers"] = {"files": [f"papers/{name}" for name in summaries], "printed": None}
+        step.detail = f"{len(files)} files; {certificate}"
+        step.summary = f"{len(files)} status proofs and crossing certificates verify offline"
+    audit_archive(run, network)

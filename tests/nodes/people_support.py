@@ -1,0 +1,46 @@
+"""Signs statements on a running test network, as its officers, its registrars and a declarant."""
+
+from __future__ import annotations
+
+import secrets
+import time
+from typing import Any
+
+from comity.api.client.http import Client, TokenSigner
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.ledger.statement import sign_statement
+from comity.nodes.provisioning.rehearsal_network import Network
+from tests.nodes.network import ORIGIN
+
+DECLARANT = "kz/declarant/agro"
+
+
+class People:
+    """Who signs: officers and registrars of both sides with the keys that the network made, and a declarant."""
+
+    def __init__(self, network: Network) -> None:
+        self.keys = {
+            f"{authority.name}/{role}": PrivateKey.from_pem(authority.key(role).read_bytes())
+            for authority in network.authorities
+            for role in ("registrar", "officer")
+        }
+        self.keys[DECLARANT] = PrivateKey.generate(EDDSA)
+
+    def client(self, url: str, name: str) -> Client:
+        return Client(url, signer=TokenSigner(self.keys[name], participant=name, origin=ORIGIN))
+
+    def say(self, client: Client, kind: str, issuer: str, subject: str, payload: dict[str, Any]) -> None:
+        statement = sign_statement(
+            self.keys[issuer],
+            kind=kind,
+            iss=issuer,
+            sub=subject,
+            iat_s=int(time.time()),
+            cti=secrets.token_bytes(16),
+            payload=payload,
+        )
+        client.submit(statement.raw, wait="final")
+
+    def enrol(self, client: Client, name: str, registrar: str, role: str) -> None:
+        payload = {"key": self.keys[name].public.cose_key, "roles": [role]}
+        self.say(client, "registry.enrol", registrar, name, payload)
