@@ -148,6 +148,7 @@ lock: setup
 	$(LOCK) $(AS_TESTED) $(IMAGE_EXTRAS:%=--extra %) pyproject.toml -o requirements/image.txt
 	echo 'pip>=25' | $(LOCK) $(AS_TESTED) $(BUNDLE_EXTRAS:%=--extra %) pyproject.toml - -o requirements/bundle.txt
 	$(LOCK) $(AS_TESTED) --extra bridge pyproject.toml -o requirements/bridge.txt
+	$(LOCK) $(AS_TESTED) --extra connect pyproject.toml -o requirements/connect.txt
 	$(LOCK) $(AS_TESTED) pyproject.toml -o requirements/auditor.txt
 	echo 'python-pkcs11>=0.10' | $(LOCK) $(AS_TESTED) - -o requirements/pkcs11.txt
 	$(LOCK) $(AS_TESTED) --extra tracing pyproject.toml -o requirements/tracing.txt

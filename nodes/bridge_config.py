@@ -8,7 +8,6 @@ from __future__ import annotations
 import datetime
 from functools import partial
 from pathlib import Path
-from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo
 
 from comity.api.bridge import jt808, seals, vda5050
@@ -25,6 +24,7 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_participa
 from comity.contracts.queries.route_deviation import positions_of
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.keys.loader import KeyLocation, parse_key_location
+from comity.nodes._config_url import read_url as read_url
 from comity.nodes._device_settings import read_login, read_tls_files
 from comity.nodes.config import _read, _Table, parse_address
 
@@ -69,18 +69,6 @@ def load_fleet_config(path: str | Path) -> FleetConfig:
     pace = {name: table.number(name, *limit) for name, limit in limits.items() if name in table}
     table.end()
     return FleetConfig(file, ledger, data, broker, tuple(sources), rules, trucks, keys, interface, maps, **pace)
-
-
-def read_url(table: _Table, key: str, *begins: str) -> str:
-    url = table.text(key)
-    try:
-        parts = urlsplit(url)
-        is_valid = url.lower().startswith(begins) and bool(parts.hostname) and parts.port != 0
-    except ValueError:  # the port is not a number
-        is_valid = False
-    if not is_valid:
-        raise table.fault(key, f"expected a URL that begins with {' or '.join(begins)}, got {url!r}")
-    return url
 
 
 def read_topics(table: _Table) -> tuple[str, ...]:

@@ -88,6 +88,7 @@ SUBJECTS: dict[str, str] = {
     "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
     " nodes.config:MAX_CONFIG_BYTES ledger.parsing.*",
     "between validators": "nodes.transport._link:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
+    "connector": "api.connect.* nodes._connect_config",
 }
 # Limits on queues, output and stored data, on what nodes of one authority send each other, and copies of limits above.
 INTERNAL = """

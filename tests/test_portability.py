@@ -10,7 +10,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parent.parent
 # Servers and bridges run on Linux only.
-LINUX_ONLY = ("bridge", "demo", "gateway", "network", "restore", "storage", "up", "validator")
+LINUX_ONLY = ("bridge", "connect", "demo", "gateway", "network", "restore", "storage", "up", "validator")
 
 
 def run_like_windows(program, *arguments, folder):

@@ -404,10 +404,13 @@ class AsyncClient:
         """Return a tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
         return await self._run(self._driver.tile(path))
 
-    async def events(self, *, first: int = 0, subject: str = "", kinds: Sequence[str] = ()) -> AsyncIterator[Event]:
+    async def events(
+        self, *, first: int = 0, subject: str = "", kinds: Sequence[str] = (), until: int | None = None
+    ) -> AsyncIterator[Event]:
         """Yield final statements from log index `first` onwards as they arrive, optionally for one `subject`.
 
-        `kinds` selects kinds of statement, such as `escort.incident` or `escort.*`.
+        `kinds` selects kinds of statement, such as `escort.incident` or `escort.*`. With `until`, the iteration
+        ends before that index.
 
         Reconnects and resumes by itself, and raises the last error after `Retry.attempts` failures in a row. An event's
         content is read from its signed bytes. Verify its `proof` to know that it is final; nothing proves that no event
@@ -431,7 +434,10 @@ class AsyncClient:
                         raise exchange.problem_of(await _read(response))
                     async for chunk in response.aiter_bytes():
                         for event in parser.feed(chunk):
-                            yield event
+                            if until is None or event.index < until:
+                                yield event
+                        if until is not None and parser.resume_at >= until:
+                            return
                         failures = 0
             except httpx.HTTPError as cause:
                 no_reply_of(cause)

@@ -479,10 +479,13 @@ class Client:
         """Return a tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
         return self._run(self._driver.tile(path))
 
-    def events(self, *, first: int = 0, subject: str = "", kinds: Sequence[str] = ()) -> Iterator[Event]:
+    def events(
+        self, *, first: int = 0, subject: str = "", kinds: Sequence[str] = (), until: int | None = None
+    ) -> Iterator[Event]:
         """Yield final statements from log index `first` onwards as they arrive, optionally for one `subject`.
 
-        `kinds` selects kinds of statement, such as `escort.incident` or `escort.*`.
+        `kinds` selects kinds of statement, such as `escort.incident` or `escort.*`. With `until`, the iteration
+        ends before that index.
 
         Reconnects and resumes by itself, and raises the last error after `Retry.attempts` failures in a row. An event's
         content is read from its signed bytes. Verify its `proof` to know that it is final; nothing proves that no event
@@ -505,7 +508,9 @@ class Client:
                     if response.status_code != 200:
                         raise exchange.problem_of(_read(response))
                     for chunk in response.iter_bytes():
-                        yield from parser.feed(chunk)
+                        yield from (each for each in parser.feed(chunk) if until is None or each.index < until)
+                        if until is not None and parser.resume_at >= until:
+                            return
                         failures = 0
             except httpx.HTTPError as cause:
                 no_reply_of(cause)

@@ -94,6 +94,7 @@ class Event:
     raw: bytes
     version: int | None = None
     state: str | None = None
+    states: tuple[tuple[str, str], ...] = ()  # pairs of a state machine and its state
 
     @property
     def statement(self) -> Statement:
@@ -196,6 +197,7 @@ def event_of(document: Mapping[str, Any], subject: str = "") -> Event:
     statement = _statement_in(document)
     if subject:
         _require_equal("event: subject that was asked for", subject, statement.sub)
+    states = member(document, "states", dict) if "states" in document else {}
     return Event(
         member(document, "index", int),
         statement.id_hex,
@@ -207,6 +209,7 @@ def event_of(document: Mapping[str, Any], subject: str = "") -> Event:
         statement.raw,
         None if document.get("version") is None else member(document, "version", int),
         None if document.get("state") is None else member(document, "state", str),
+        tuple((name, member(states, name, str)) for name in states),
     )
 
 

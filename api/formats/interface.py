@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import uuid
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -45,6 +46,12 @@ class WriteOptions:
     tables: CodeTables = field(default_factory=CodeTables)
     version: str = ""  # one of `Format.versions`; empty for the first
     created: datetime.datetime | None = None  # for formats that record when a file was made
+    reference: uuid.UUID | None = None  # the id of the message, which answers repeat
+
+
+def short_reference(reference: uuid.UUID) -> str:
+    """Return a message's id for formats that have only 18 characters for it."""
+    return f"C{reference.hex[-17:].upper()}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -26,6 +26,7 @@ from comity.nodes.exit_status import EXIT_UNAVAILABLE
 # All extras that a command needs beyond the light install, for commands that need more than `client`.
 _EXTRAS_OF_COMMAND: Final[dict[str, str]] = {
     "bridge": "bridge",
+    "connect": "connect",
     "demo": "node,gateway",
     "gateway": "gateway",
     "restore": "node",
@@ -44,6 +45,8 @@ _EXTRA_OF_MODULE: Final[dict[str, str]] = {
     "pylopdf_fonts_zh_cn": "certificate",
     "distributed": "dask",
     "dask": "dask",
+    "pika": "connect",
+    "standardwebhooks": "connect",
     "paho": "bridge",
     "asyncua": "bridge",
 }

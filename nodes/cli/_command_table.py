@@ -20,6 +20,9 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "attachment": CommandEntry(
             "files.attachments:attachment", "Upload, fetch and copy files that statements name by hash."
         ),
+        "connect": CommandEntry(
+            "_connect.commands:connect", "Connect a customs system, a broker or a carrier to the ledger."
+        ),
         "crossing": CommandEntry("proofs.crossing:crossing", "Create and print a crossing certificate."),
         "disclosure": CommandEntry("files.envelope:disclosure", "Disclose selected private fields to a third party."),
         "dismiss": CommandEntry("declarations._dismiss:dismiss", "Close all open work of a suspended declarant."),

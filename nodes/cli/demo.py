@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 from pathlib import Path
 
 import click
@@ -22,6 +23,7 @@ from comity.nodes.cli import require_extras
 @click.option("--short", is_flag=True, help="Fewer trucks, but every kind of crossing.")
 @click.option("--seed", type=int, help="Random seed that decides when devices resend. New for each run if not given.")
 @click.option("--bridge", is_flag=True, help="Driverless trucks use VDA 5050, and `comity bridge` signs for them.")
+@click.option("--connect", is_flag=True, help="Add two national systems that exchange XML through `comity connect`.")
 @click.option("--verbose", "-v", is_flag=True, help="Print every check, the timeline of each truck, and latencies.")
 @click.option("--json", "as_json", is_flag=True, help="Print only the report, as JSON.")
 def demo(
@@ -33,6 +35,7 @@ def demo(
     bridge: bool,
     as_json: bool,
     verbose: bool = False,
+    connect: bool = False,
 ) -> None:
     """Run a complete corridor once: two authorities, trucks that cross, and a proof that you can verify offline.
 
@@ -40,9 +43,19 @@ def demo(
     exit status is 0 only if every step succeeded.
     """
     require_extras("demo")
+    if connect:
+        importlib.import_module("comity.api.connect._service")  # so that a missing extra is reported first
     from comity.nodes.demo import DemoOptions, run_demo
 
     options = DemoOptions(
-        scenario=scenario, out=out, trucks=trucks, json=as_json, short=short, seed=seed, bridge=bridge, verbose=verbose
+        scenario=scenario,
+        out=out,
+        trucks=trucks,
+        json=as_json,
+        short=short,
+        seed=seed,
+        bridge=bridge,
+        verbose=verbose,
+        connect=connect,
     )
     raise SystemExit(run_demo(options))

@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from comity.api._payload_json import HEX_FIELD as HEX_FIELD
+from comity.api._payload_json import payload_from_json as payload_from_json
 from comity.ledger import cbor
 from comity.ledger.errors import LedgerError
 from comity.ledger.parsing.json_text import JsonText, parse_json_text
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_USAGE
-
-HEX_FIELD = "hex"
 
 
 def payload_of_file(path: Path) -> dict[str | int, cbor.Value]:
@@ -34,22 +34,6 @@ def json_payload(path: Path) -> Any:
 def is_cbor(data: bytes) -> bool:
     """Return whether the data starts with a CBOR array or map. No text starts with such a byte."""
     return 0x80 <= int.from_bytes(data[:1]) < 0xC0
-
-
-def payload_from_json(value: Any, field: str = "") -> Any:
-    if isinstance(value, dict):
-        if set(value) == {HEX_FIELD} and isinstance(value[HEX_FIELD], str):
-            try:
-                return bytes.fromhex(value[HEX_FIELD])
-            except ValueError as error:
-                digits = value[HEX_FIELD][:40]
-                raise ValueError(f"{field}: expected two hexadecimal digits for each byte, got {digits!r}") from error
-        return {name: payload_from_json(member, f"{field}.{name}".lstrip(".")) for name, member in value.items()}
-    if isinstance(value, list):
-        return [payload_from_json(member, f"{field}[{number}]") for number, member in enumerate(value)]
-    if isinstance(value, float):
-        raise ValueError(f"expected integers only, got {value}")
-    return value
 
 
 def field_location(source: Path | None, field: str) -> str:

@@ -84,3 +84,4 @@ class DemoRun:
     outage: OutageObservations | None = None
     report: dict[str, Any] = field(default_factory=dict)
     bridged: bool = False
+    connected: bool = False

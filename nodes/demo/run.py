@@ -71,6 +71,7 @@ class DemoOptions:
     seed: int | None = None
     bridge: bool = False
     verbose: bool = False
+    connect: bool = False
 
 
 class _InvalidOptions(Exception):
@@ -106,6 +107,8 @@ def run_demo(options: DemoOptions) -> int:
 def _scenario(options: DemoOptions) -> Scenario:
     if options.bridge and options.scenario is not None:
         raise _InvalidOptions("--bridge works only with the default scenario")
+    if options.connect and options.scenario is not None:
+        raise _InvalidOptions("--connect works only with the default scenario")
     if options.bridge and mosquitto_program() is None:
         raise _InvalidOptions("--bridge needs an MQTT broker: apt-get install mosquitto")
     if _is_farm_goods(options):
@@ -169,7 +172,7 @@ def _run_to_the_end(
     run = DemoRun(
         scenario, write_script(scenario), places, board, display, StepRecorder(display.step), random.Random(seed)
     )
-    run.bridged = options.bridge
+    run.bridged, run.connected = options.bridge, options.connect
     online, offline = (run_farm_goods, check_farm_goods) if _is_farm_goods(options) else (run_online, run_offline)
     status, why = EXIT_FAILED, ""
     try:

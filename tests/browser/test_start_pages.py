@@ -2,13 +2,15 @@
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from tests.browser.corridor import KZ
+from tests import installed
+from tests.browser.corridor import CN, KZ
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 
@@ -33,13 +35,24 @@ def follow(corridor, tmp_path):
     return run
 
 
-def test_a_carrier_verifies_a_certificate_and_an_integrator_lists_a_movement(corridor, follow):
-    trip = next(trip for trip in iter(corridor.trip, None) if trip.truck.id == "kz/truck/t-002")
+def test_a_carrier_gets_from_a_plate_to_a_verified_certificate(corridor, follow):
+    trip = next(trip for trip in iter(corridor.trip, None) if trip.truck.vehicle == "KZ/123ABC18")
     corridor.crossed(trip)
-    output = follow("carrier", MRN=trip.mrn)
-    assert f"escort/{trip.mrn}" in output
-    assert re.search(r"^trip.crossing: .*: holds$", output, re.MULTILINE)
-    assert '"mrn"' in follow("integrator")
+    assert re.search(rf"^trips/{trip.mrn}.crossing: .*: holds$", follow("carrier"), re.MULTILINE)
+
+
+def test_an_integrator_gets_from_the_installed_package_to_an_answered_declaration(corridor, follow, tmp_path):
+    wheel = installed.build("wheel", installed.ROOT, tmp_path / "dist")
+    programs = installed.empty_environment(tmp_path / "env", "connect")
+    installed.pip(programs, "install", f"{wheel}[connect]")
+    shutil.copy(DOCS / "examples" / "wheat-r055.xml", tmp_path)
+    china = corridor.running.console(CN).removesuffix("/console/")
+    output = follow("integrator", GATEWAY_CN=china, PATH=f"{programs}:{os.defpath}")
+    assert "in.customs: 2 done" in output
+    assert '"state":"recognised"' in output
+    assert '"declarant":"kz/abai-agro"' in output
+    (draft,) = (tmp_path / "to-china").iterdir()
+    assert "<DeclTotal>8745</DeclTotal>" in draft.read_text(encoding="utf-8")
 
 
 def test_a_declarant_gets_the_other_countrys_draft(follow, tmp_path):

@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 from comity.api.formats import model
 from comity.api.formats.decmessage import _form as form
 from comity.api.formats.decmessage._form import CHINA, national_name
-from comity.api.formats.interface import Draft, MissingField, WriteOptions
+from comity.api.formats.interface import Draft, MissingField, WriteOptions, short_reference
 from comity.api.formats.model import plain
 
 _Fields = dict[str, str]
@@ -109,6 +109,7 @@ class _Writer:
     def __init__(self, declaration: model.Declaration, options: WriteOptions) -> None:
         self._declaration = declaration
         self._tables = options.tables
+        self._signature = {"ClientSeqNo": short_reference(options.reference)} if options.reference else {}
         self._own = declaration.country == CHINA
         if self._own and declaration.direction in form.DIRECTIONS:
             self._importing = declaration.direction == "import"
@@ -146,7 +147,7 @@ class _Writer:
             self._add_list(root, f"{group}s", group, names, filter(None, rows))
         ElementTree.SubElement(root, "DecUsers")
         self._add(root, "DecFreeTxt", form.FREE_TEXT, _restored(national, form.FREE_TEXT))
-        self._add(root, "DecSign", form.SIGNATURE, {})
+        self._add(root, "DecSign", form.SIGNATURE, self._signature)
         self._missing.append(MissingField("DecSign", "operation, card and ClientSeqNo: the sending program adds them"))
         for link in self._origin_links:
             self._add(root, "EcoRelation", form.ORIGIN_LINK, link)

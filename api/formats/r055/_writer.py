@@ -33,6 +33,7 @@ class _Writer:
         self._declaration = declaration
         self._tables = options.tables
         self._created = options.created
+        self._reference = options.reference
         self._tree = Tree(options.version or next(iter(schema.WRITTEN_VERSIONS)))
         self._own = declaration.country in schema.MEMBER_STATES
         self._direction = self._draft_direction()
@@ -43,7 +44,8 @@ class _Writer:
     def write(self) -> Draft:
         declaration, root = self._declaration, self._tree.root
         root.add("csdo:EDocCode", "R.055")
-        root.add("csdo:EDocId", uuid.uuid5(uuid.NAMESPACE_OID, f"R.055 {declaration.ucr} {self._created}"))
+        derived_id = uuid.uuid5(uuid.NAMESPACE_OID, f"R.055 {declaration.ucr} {self._created}")
+        root.add("csdo:EDocId", self._reference or derived_id)
         created = self._created and self._created.isoformat(timespec="seconds")
         root.add("csdo:EDocDateTime", created, "the time at which the file was made")
         self._number(root)

@@ -17,6 +17,7 @@ from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
 from comity.nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
 from comity.nodes.demo.authority_outage import end_outage, start_outage, wait_for_outage_start
+from comity.nodes.demo.checks._connectors import Connectors
 from comity.nodes.demo.checks._national import NationalDeclarations
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.checks.attachments import mirror_and_check
@@ -73,7 +74,10 @@ async def run_online(run: DemoRun) -> Network:
                 await fetch_crossing_documents(run, running, stage)
                 await open_and_disclose(run, running, stage, private)
                 await mirror_and_check(run, network, running, stage)
+                connectors = Connectors(run, running)
+                await connectors.exchange()
                 await export_archive(run, network, running)
+                await connectors.reconcile()
                 await compare_dwell_times(run, running)
         finally:
             watching.cancel()

@@ -1,0 +1,23 @@
+"""Reads a payload from JSON data, where {"hex": "00ff"} stands for bytes."""
+
+from __future__ import annotations
+
+from typing import Any
+
+HEX_FIELD = "hex"
+
+
+def payload_from_json(value: Any, field: str = "") -> Any:
+    if isinstance(value, dict):
+        if set(value) == {HEX_FIELD} and isinstance(value[HEX_FIELD], str):
+            try:
+                return bytes.fromhex(value[HEX_FIELD])
+            except ValueError as error:
+                digits = value[HEX_FIELD][:40]
+                raise ValueError(f"{field}: expected two hexadecimal digits for each byte, got {digits!r}") from error
+        return {name: payload_from_json(member, f"{field}.{name}".lstrip(".")) for name, member in value.items()}
+    if isinstance(value, list):
+        return [payload_from_json(member, f"{field}[{number}]") for number, member in enumerate(value)]
+    if isinstance(value, float):
+        raise ValueError(f"expected integers only, got {value}")
+    return value

@@ -1,0 +1,118 @@
+"""The settings of a connector. `nodes._connect_config` reads them from a TOML file."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from comity.ledger.keys.loader import KeyLocation
+
+CLOUDEVENTS = "cloudevents"
+CERTIFICATE_FILE = "crossing"
+SIDES = ("home", "partner")
+
+
+@dataclass(frozen=True, slots=True)
+class Folder:
+    path: Path
+    # An incoming file must stay unchanged for this long. One that is not well-formed gets `incomplete_s` instead.
+    settle_s: float = 1.0
+    incomplete_s: float = 600.0
+
+
+@dataclass(frozen=True, slots=True)
+class Webhook:
+    """A URL to post to. With several secrets, each one signs, so that the receiver can change its own."""
+
+    url: str
+    secrets: tuple[str, ...] = field(repr=False)
+    ca_certificate: Path | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Listener:
+    """An address at which webhooks are received. Any of the secrets may have signed them."""
+
+    host: str
+    port: int
+    secrets: tuple[str, ...] = field(repr=False)
+    certificate: Path | None = None
+    certificate_key: Path | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Amqp:
+    """A queue, or for outputs an exchange, at an AMQP 0-9-1 broker."""
+
+    url: str
+    password: str = field(repr=False)
+    queue: str = ""
+    exchange: str = ""
+    ca_certificate: Path | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Output:
+    name: str
+    transport: Folder | Webhook | Amqp
+    kinds: frozenset[str]
+    format: str = CLOUDEVENTS
+    subjects: tuple[str, ...] = ()  # shell patterns
+    side: str = ""  # only declarations of which our authority is this side
+    first: int | None = 0  # None: from where the ledger ends when this output is first used
+    opens: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class CodeStep:
+    """One statement that a code stands for. It is left out unless `side` and `when`, if given, apply to the record."""
+
+    kind: str
+    payload: Mapping[str, Any] = field(default_factory=dict)
+    side: str = ""
+    when: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Input:
+    name: str
+    transport: Folder | Listener | Amqp
+    kinds: frozenset[str]  # that its messages may lead to
+    codes: Mapping[str, tuple[CodeStep, ...]] = field(default_factory=dict)
+    paths: Mapping[str, str] = field(default_factory=dict)  # where a decision in the sender's own format has each value
+    defaults: Mapping[str, Any] = field(default_factory=dict)  # for fields that a message lacks
+    declarants: Mapping[str, str] = field(default_factory=dict)  # participant ids by business number; `*` for others
+    carrier: str = ""
+    amends: bool = False
+    openings: Path | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Tables:
+    """The tables for analysts. Without `postgres`, a libpq connection string, they are only in SQLite."""
+
+    postgres: str = field(default="", repr=False)
+    schema: str = "comity"
+    sealed_values: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectorConfig:
+    path: Path
+    gateway: str
+    policy: Path
+    participant: str
+    key: KeyLocation
+    data: Path
+    dead_letters: Path
+    outputs: tuple[Output, ...] = ()
+    inputs: tuple[Input, ...] = ()
+    tables: Tables | None = None
+    envelope_keys: tuple[Path, ...] = ()
+    code_tables: Path | None = None
+    metrics: tuple[str, int] | None = None
+    poll_s: float = 0.5
+    # How long an early answer, or a message whose envelope has not arrived, waits before it is a dead letter.
+    patience_s: float = 72 * 3600.0

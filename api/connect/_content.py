@@ -1,0 +1,104 @@
+"""Opens the sealed fields and the goods list of a declaration's content, and the values of an import's figures."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from hashlib import sha256
+from typing import Any
+
+from comity.api._payload_json import payload_from_json
+from comity.api.attachments.envelope import EnvelopePrivateKey, find_box, open_envelope, parse_envelope
+from comity.api.attachments.sealing import unseal_content, unseal_figures
+from comity.api.client.errors import NotCopied, NotFound, ProblemError
+from comity.api.client.http import Client
+from comity.api.connect._errors import BadMessageError, NotYetError
+from comity.api.formats.lodging import differences
+from comity.contracts.declaration.goods_list import LISTED, unfold
+from comity.contracts.declaration.private_fields import ENVELOPE
+from comity.ledger import cbor
+from comity.ledger.errors import LedgerError
+
+# Few and briefly, so that memory is bounded and an erasure soon takes effect.
+_CACHED_CONTENTS = 64
+_CACHE_S = 60.0
+_GONE = "the envelope or goods list was erased, has expired, or is not for this participant"
+_REFUSALS = ("not_yours_to_open", "envelope_key_not_held", "attachment_deleted", "not_found")
+
+
+@dataclass(frozen=True, slots=True)
+class Opened:
+    """`status`: `open` if nothing was sealed, `opened`, `opened_by_gateway`, or `sealed` with the reason in `note`."""
+
+    content: Mapping[str, Any]
+    status: str
+    note: str = ""
+
+
+class ContentOpener:
+    """Opens with the connector's own envelope keys, which also checks the commitments; without any, asks the gateway.
+
+    For one thread. Raises NotYetError while a file is being copied, and BadMessageError if it does not match.
+    """
+
+    def __init__(self, client: Client, keys: Sequence[EnvelopePrivateKey]) -> None:
+        self._client = client
+        self._keys = keys
+        self._cache: dict[bytes, Opened] = {}
+        self._cleared_s = time.monotonic()
+
+    def open(self, ucr: str, signed: Mapping[str, Any], statement: bytes | None, *, figures: bool = False) -> Opened:
+        """Open a content, or `figures`, of the statement with this id."""
+        if ENVELOPE not in signed and LISTED not in signed:
+            return Opened(signed, "open")
+        if len(self._cache) >= _CACHED_CONTENTS or time.monotonic() - self._cleared_s > _CACHE_S:
+            self._cache, self._cleared_s = {}, time.monotonic()
+        key = sha256(cbor.encode([ucr, dict(signed.items())])).digest()
+        if key not in self._cache:
+            self._cache[key] = self._open(ucr, signed, statement.hex() if statement else None, figures)
+        return self._cache[key]
+
+    def _open(self, ucr: str, signed: Mapping[str, Any], statement: str | None, figures: bool) -> Opened:
+        content = signed
+        try:
+            goods = self._file(signed[LISTED]["sha256"], statement) if LISTED in signed else None
+            content = signed if figures else unfold(ucr, signed, goods)
+            if ENVELOPE not in signed:
+                return Opened(content, "open")
+            if not self._keys and figures:
+                return Opened(content, "sealed", "the connector has no envelope key")
+            if not self._keys:
+                return self._by_gateway(ucr, content, statement)
+            envelope = parse_envelope(self._file(signed[ENVELOPE], statement))
+            if envelope.subject != ucr:
+                raise BadMessageError(f"expected an envelope about {ucr}, got one about {envelope.subject}")
+            openings = open_envelope(envelope, find_box(envelope.boxes, self._keys)[1])
+            opened = unseal_figures(signed, openings) if figures else unseal_content(ucr, signed, openings, goods)
+            return Opened(opened, "opened")
+        except NotCopied as error:
+            raise NotYetError(f"the gateway has not copied the sealed content yet: {error.detail}") from error
+        except ProblemError as error:
+            if error.code not in _REFUSALS:
+                raise
+            return Opened(content, "sealed", _GONE if error.code == "not_found" else error.detail)
+        except LedgerError as error:
+            raise BadMessageError(f"the sealed content cannot be opened: {error}") from error
+
+    def _file(self, digest: bytes, statement: str | None) -> bytes:
+        try:
+            return self._client.attachment(digest.hex(), statement_id=statement)
+        except NotFound as error:
+            # Only with its statement does the gateway tell a file that is on its way from one that was erased.
+            if self._keys and statement is None:
+                raise NotYetError(f"the gateway does not have the file {digest.hex()} yet") from error
+            raise
+
+    def _by_gateway(self, ucr: str, content: Mapping[str, Any], statement: str | None) -> Opened:
+        answer = self._client.open_content(ucr)
+        if statement not in (None, answer["statement"]):
+            return Opened(content, "sealed", "the gateway opens only the present version")
+        opened = payload_from_json(answer["content"])
+        if different := differences(opened, content):
+            raise BadMessageError(f"the gateway opened another content: it differs in {different[0]}")
+        return Opened(opened, "opened_by_gateway")

@@ -1,0 +1,199 @@
+"""Turns the messages of the inbox into statements. A message is done once the verified log has all of them."""
+
+from __future__ import annotations
+
+import logging
+import sqlite3
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+
+from comity.api.client.errors import ClientError, MalformedStatement, ProblemError, RejectedStatement
+from comity.api.client.exchange import is_temporary_error
+from comity.api.client.responses import Receipt
+from comity.api.connect._config import ConnectorConfig, Input
+from comity.api.connect._dead_letters import DeadLetters, plain_file_name
+from comity.api.connect._documents import read_documents
+from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s
+from comity.api.connect._inbox import DEAD, DONE, Inbox, Received
+from comity.api.connect._ledger import Ledger
+from comity.api.connect._planning import Plan, Planner
+from comity.api.connect._records import Intent, Records
+from comity.api.connect._signing import Signed, Signer
+from comity.api.connect._timing import OWN_FAULTS, is_early
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.errors import MissingExtraError
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.reference.advice import advice_of
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
+from comity.ledger.keys.token import KeyUnavailable
+
+_BATCH_MESSAGES = 32
+_LONGEST_RETRY_S = 300.0
+_FINAL_WAIT_MS = 5_000
+_RESEND_S = 60.0
+_ON_THE_LOG = (Outcome.CTI_REUSED, Outcome.ALREADY_ACCEPTED)
+
+_log = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True, slots=True)
+class _Outgoing:
+    message: Received
+    intent: Intent
+    signed: Signed
+
+
+@dataclass(frozen=True, slots=True)
+class Judge:
+    """Plans, signs and tries out the next statement of a message. It sends nothing, so `--dry-run` uses it too."""
+
+    records: Records
+    planner: Planner
+    signer: Signer
+    tables: CodeTables
+
+    def plan(self, source: Input, name: str, body: bytes, digest: bytes) -> Plan:
+        return self.planner.plan(source, read_documents(source, name, body, self.tables), digest)
+
+    def sign(self, intent: Intent) -> Signed | None:
+        """Return the statement if the contracts would accept it, or None if it would change nothing."""
+        signed = self.signer.sign(intent, self.records.cti(intent))
+        outcome, detail = self.records.try_out(signed.statement, time.time_ns() // 1_000_000)
+        if outcome is Outcome.NOTHING_CHANGES:
+            return None
+        if outcome is not Outcome.ACCEPTED:
+            raise self.rejection(intent, outcome, detail)
+        return signed
+
+    def rejection(self, intent: Intent, outcome: Outcome, detail: str) -> Exception:
+        reason = f"{intent.kind} about {intent.subject}: {outcome.fact}" + (f" ({detail})" if detail else "")
+        if outcome in OWN_FAULTS:
+            return NotTakenError(reason, f"registry/{self.records.me.id}")
+        if is_early(intent.kind, intent.payload, self.records.get(intent.key), outcome):
+            return NotYetError(f"too early for {reason}", intent.key)
+        return BadMessageError(f"{reason}. {advice_of(outcome).do}")
+
+
+class Decider:
+    """`catch_up` waits, for a short time, until the follower has read the log past an index."""
+
+    def __init__(
+        self,
+        config: ConnectorConfig,
+        ledger: Ledger,
+        inbox: Inbox,
+        judge: Judge,
+        catch_up: Callable[[int], None],
+    ) -> None:
+        self._inputs: Mapping[str, Input] = {each.name: each for each in config.inputs}
+        self._patience_s = config.patience_s
+        self._dead_letters = DeadLetters(config.dead_letters)
+        self._client = ledger.client
+        self._inbox = inbox
+        self._judge = judge
+        self._catch_up = catch_up
+        # For each record: our statement that the validators have taken and the follower has yet to see, and until when.
+        self._in_flight: dict[str, tuple[Intent, float]] = {}
+
+    def close(self) -> None:
+        """Nothing stays open."""
+
+    def step(self) -> bool:
+        """Send the next statement of each ready message, at most one about a record. Return whether any was ready."""
+        self._in_flight = {
+            key: (intent, until_s)
+            for key, (intent, until_s) in self._in_flight.items()
+            if time.monotonic() < until_s and not self._judge.records.is_signed(intent)
+        }
+        ready = self._inbox.ready(_BATCH_MESSAGES)
+        batch: dict[str, _Outgoing] = {}
+        for message in ready:
+            try:
+                self._prepare(message, batch)
+            except (BadMessageError, NotYetError) as error:
+                self._put_aside(message, error)
+            except (ClientError, OSError, sqlite3.Error, KeyUnavailable, MissingExtraError):
+                raise
+            except Exception as error:
+                # A bug that one message triggers must not stop all the others.
+                _log.exception("%s: cannot handle %s", message.input, message.name)
+                self._put_aside(
+                    message, BadMessageError(f"the connector failed on it: {type(error).__name__}: {error}")
+                )
+        if batch:
+            self._submit(list(batch.values()))
+        return bool(ready)
+
+    def _prepare(self, message: Received, batch: dict[str, _Outgoing]) -> None:
+        source = self._inputs.get(message.input)
+        if source is None:
+            raise BadMessageError(f"the configuration no longer has the input {message.input}")
+        plan = self._judge.plan(source, message.name, self._inbox.body(message), message.digest)
+        intent = plan.next
+        if intent is not None and (intent.key in batch or intent.key in self._in_flight):
+            raise NotTakenError(f"waits until the last statement about {intent.key} is final", intent.key)
+        signed = None if intent is None else self._judge.sign(intent)
+        if intent is None or signed is None:
+            self._finish(message, plan.done)
+            return
+        self._inbox.add_ctis(message, [signed.statement.cti])
+        if signed.openings and source.openings is not None:
+            name = plain_file_name(f"{intent.subject}.{signed.statement.id_hex[:16]}.openings")
+            replace_file(source.openings / name, signed.openings, PRIVATE_FILE_MODE)
+        try:
+            for upload in signed.uploads:
+                self._client.put_attachment(upload.kind.media_type, upload.data)
+        except ProblemError as error:
+            raise _refusal(error, intent) from error
+        batch[intent.key] = _Outgoing(message, intent, signed)
+
+    def _finish(self, message: Received, done: list[bytes]) -> None:
+        if done:
+            self._inbox.add_ctis(message, done)
+        self._inbox.settle(message, DONE)
+        _log.info("%s: %s is done", message.input, plain_file_name(message.name))
+
+    def _submit(self, batch: list[_Outgoing]) -> None:
+        raws = [each.signed.statement.raw for each in batch]
+        results = self._client.submit_many(raws, wait="final", timeout_ms=_FINAL_WAIT_MS)
+        # Also after a rejection: it may mean that the record has moved on, and is judged by the record as it is.
+        final = [each.index for each in results if isinstance(each, Receipt) and each.final]
+        self._catch_up(max(final, default=-1))
+        for each, result in zip(batch, results, strict=True):
+            outcome = _outcome(result)
+            if isinstance(result, Receipt) or outcome in _ON_THE_LOG:
+                self._in_flight[each.intent.key] = each.intent, time.monotonic() + _RESEND_S
+            elif outcome is Outcome.NOTHING_CHANGES:
+                self._finish(each.message, [])
+            elif outcome is not None:
+                self._put_aside(each.message, self._judge.rejection(each.intent, outcome, result.detail))
+            else:
+                self._put_aside(each.message, _refusal(result, each.intent))
+
+    def _put_aside(self, message: Received, error: Exception) -> None:
+        if isinstance(error, NotYetError) and error.may_wait(message.attempts, message.received_s, self._patience_s):
+            self._inbox.park(message, backoff_s(message.attempts, _LONGEST_RETRY_S), str(error), error.awaited)
+            return
+        waited = f"it has waited for {self._patience_s / 3600:g} hours: " if isinstance(error, NotYetError) else ""
+        name = f"{message.digest.hex()[:8]}-{plain_file_name(message.name)[-120:]}"
+        self._dead_letters.put(message.input, name, self._inbox.body(message), f"{waited}{error}")
+        self._inbox.settle(message, DEAD, str(error))
+
+
+def _outcome(result: Receipt | ProblemError) -> Outcome | None:
+    with suppress(ValueError):
+        if isinstance(result, RejectedStatement):
+            return Outcome(result.outcome_code)
+    return None
+
+
+def _refusal(error: ProblemError, intent: Intent) -> Exception:
+    """Classify a gateway's refusal that is not an outcome known to this release."""
+    reason = f"{intent.kind} about {intent.subject}: {error}"
+    if is_temporary_error(error) or error.status == 401:
+        return NotTakenError(reason)
+    if isinstance(error, MalformedStatement | RejectedStatement) or error.status in (400, 403, 413, 422):
+        return BadMessageError(reason)
+    return NotYetError(reason)

@@ -1,0 +1,159 @@
+"""Recognises an incoming message by its content, and reads it. Nothing here looks at the ledger."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from itertools import islice
+from typing import Any, cast
+
+from comity.api._payload_json import payload_from_json
+from comity.api.connect._config import Input
+from comity.api.connect._errors import BadMessageError
+from comity.api.formats import decmessage, registry, xml
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.decmessage.receipts import is_receipt, message_references
+from comity.api.formats.errors import FormatError, MissingExtraError
+from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity.api.formats.report import Report
+from comity.api.inbound.inputs import DeclarationFile, ReceiptFile, read_input
+from comity.ledger.parsing.json_text import parse_json_text
+from comity.ledger.parsing.text import UnparsableInput, decode_text
+
+MAX_DECISION_BYTES = 1024 * 1024
+_MEMBERS = ("id", "kind", "code", "subject", "reference", "payload")
+
+
+@dataclass(frozen=True, slots=True)
+class Decision:
+    """A statement by its `kind`, or a `code` that stands for some. `values` are for their payloads.
+
+    Its record is `subject`, or the one that `reference` or the value `number` leads to.
+    """
+
+    kind: str = ""
+    code: str = ""
+    subject: str = ""
+    reference: str = ""
+    id: str = ""
+    values: Mapping[str, Any] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True)
+class Export:
+    """A declaration to lodge. It is read when the network is known."""
+
+    file: InputFile
+
+
+Document = Decision | Export | DeclarationFile | ReceiptFile
+
+
+def _looks_like_json(data: bytes) -> bool:
+    # Without NUL bytes and byte order marks, UTF-16 begins like UTF-8.
+    return data[:256].translate(None, b"\x00\xef\xbb\xbf\xff\xfe").lstrip()[:1] in (b"{", b"[")
+
+
+def is_incomplete(data: bytes) -> bool:
+    """Return whether this may be the beginning of a message that is still being written."""
+    if len(data) > MAX_FILE_BYTES:
+        return False
+    try:
+        if _looks_like_json(data):
+            json.loads(decode_text(data))
+        elif xml.looks_like_xml(data):
+            xml.parse(data, Report())
+        else:
+            return not decode_text(data[:64].rstrip(b"\x00")).strip()
+    except FormatError as error:
+        return error.code != "too_large"
+    except (ValueError, RecursionError):
+        return _looks_like_json(data) or len(data) < 4
+    return False
+
+
+def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) -> list[Document]:
+    """Return what a message has: usually one document. Raises BadMessageError."""
+    file = InputFile(data, name)
+    try:
+        if _looks_like_json(data):
+            return [_json_decision(source, data)]
+        if is_receipt(file):
+            return list(read_input(file, ReadOptions(tables)))
+        if registry.is_wco(file):
+            return [Export(file)]
+        if source.paths and file.xml_outline and not any(each.detect(file) for each in registry.formats().values()):
+            root = xml.parse(data, Report())
+            return [_mapped_decision(source, {name: _xml_value(root, path) for name, path in source.paths.items()})]
+        if registry.read(file, ReadOptions(tables), Report())[1].direction == "import":
+            (declared,) = read_input(file, ReadOptions(tables))
+            return [replace(cast(DeclarationFile, declared), references=references_in(file))]
+    except MissingExtraError:
+        raise
+    except (FormatError, UnparsableInput, ValueError) as error:
+        raise BadMessageError(str(error)) from error
+    return [Export(file)]
+
+
+def references_in(file: InputFile) -> frozenset[str]:
+    """Return the ids by which answers name a national declaration before it has a customs number."""
+    if not file.xml_outline:
+        return frozenset()
+    if decmessage.FORMAT.detect(file):
+        return message_references(file)
+    ids = (each.text for each in xml.parse(file.data, Report()).walk() if each.name == "EDocId" and each.text)
+    return frozenset(islice(ids, 1))
+
+
+def _json_decision(source: Input, data: bytes) -> Decision:
+    if len(data) > MAX_DECISION_BYTES:
+        raise BadMessageError(f"too large: expected JSON of at most {MAX_DECISION_BYTES} bytes")
+    document = parse_json_text(data)
+    if isinstance(document, dict) and "specversion" in document and isinstance(document.get("data"), dict):
+        identity = {"id": f"{document.get('source')} {document['id']}"} if "id" in document else {}
+        document = identity | document["data"]
+    if not isinstance(document, dict):
+        raise BadMessageError("expected one JSON object, got a list: send each decision as a message of its own")
+    if source.paths and (code := source.paths.get("code")) and _json_value(document, code) is not None:
+        return _mapped_decision(source, {name: _json_value(document, path) for name, path in source.paths.items()})
+    if unknown := sorted(document.keys() - set(_MEMBERS)):
+        raise BadMessageError(f"expected only the members {', '.join(_MEMBERS)}, got {unknown[0]!r:.60}")
+    values = payload_from_json(document.pop("payload", {}), "payload")
+    if not isinstance(values, dict):
+        raise BadMessageError("payload: expected an object")
+    decision = Decision(**{name: _text(name, value) for name, value in document.items()}, values=values)
+    if bool(decision.kind) == bool(decision.code):
+        raise BadMessageError("expected either kind, such as declaration.release, or code")
+    return decision
+
+
+def _text(name: str, value: Any) -> str:
+    if isinstance(value, bool) or not isinstance(value, str | int):
+        raise BadMessageError(f"{name}: expected text, got {value!r:.60}")
+    return str(value).strip()
+
+
+def _mapped_decision(source: Input, found: Mapping[str, Any]) -> Decision:
+    values = {name: value for name, value in found.items() if value not in (None, "")}
+    if "code" not in values:
+        raise BadMessageError(f"expected a declaration, a receipt, or a decision with a code at {source.paths['code']}")
+    named = {name: _text(name, values.pop(name)) for name in _MEMBERS if name in values}
+    return Decision(**named, values=values)
+
+
+def _xml_value(root: xml.Element, path: str) -> str | None:
+    """Return the text at a path below the root, such as `Head/Code` or `Head/@code`."""
+    steps, _, attribute = path.partition("@")
+    elements = root.find_all(steps.strip("/")) if steps.strip("/") else [root]
+    if len(elements) > 1:
+        raise BadMessageError(f"{path}: expected one value, got {len(elements)}: send one decision in each message")
+    if not elements:
+        return None
+    return elements[0].attribute(attribute).text if attribute else elements[0].text
+
+
+def _json_value(document: Any, path: str) -> Any:
+    for name in path.split("/"):
+        document = document.get(name) if isinstance(document, dict) else None
+    return document

@@ -1,0 +1,53 @@
+"""Shows what a connector would do now. It works on a copy of the data, sends nothing and takes no message."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import closing
+from functools import partial
+from hashlib import sha256
+
+from comity.api.connect._config import Folder, Input
+from comity.api.connect._decider import Judge
+from comity.api.connect._errors import BadMessageError, NotYetError
+from comity.api.connect._events import RecordEvent
+from comity.api.connect._folders import read_limited, waiting_files
+from comity.api.connect._review import Progress, scratch_store
+from comity.api.connect._session import Session
+from comity.api.connect._store import FILE_NAME, Store
+from comity.api.connect._workers import start_outputs
+
+
+def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
+    """Yield an `action` (send, sign, wait, refuse or none) for each message, with `channel`, `name` and `detail`."""
+    config = session.config
+    with scratch_store() as store:
+        if (config.data / FILE_NAME).exists():
+            with closing(Store(config.data)) as real:
+                real.copy_into(store)
+        session.claim(store)
+        start_outputs(session, store, progress)
+        checkpoint = session.ledger.checkpoint()
+        for position in session.follower(store, partial(session.route, store)).follow(checkpoint):
+            progress(position, checkpoint.size)
+        for channel, raw in store.stream("SELECT output, event FROM outbox ORDER BY output, seq"):
+            event = RecordEvent.decode(raw)
+            detail = f"{event.kind} about {event.subject}"
+            yield {"channel": channel, "name": event.sequence, "action": "send", "detail": detail}
+        judge = session.judge(store)
+        for source in config.inputs:
+            for path, _ in waiting_files(source.transport.path) if isinstance(source.transport, Folder) else ():
+                action, detail = _judged(judge, source, path.name, read_limited(path))
+                yield {"channel": source.name, "name": path.name, "action": action, "detail": detail}
+
+
+def _judged(judge: Judge, source: Input, name: str, body: bytes) -> tuple[str, str]:
+    try:
+        intent = judge.plan(source, name, body, sha256(body).digest()).next
+        if intent is None or judge.sign(intent) is None:
+            return "none", "nothing to sign"
+    except NotYetError as error:
+        return "wait", str(error)
+    except BadMessageError as error:
+        return "refuse", str(error)
+    return "sign", f"{intent.kind} about {intent.subject}"

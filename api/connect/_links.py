@@ -1,0 +1,84 @@
+"""Finds the declaration that a national system means by its own references and numbers.
+
+China's receipts show why this takes several steps: the result names the single window's reference, only the first
+response ties that to the sender's, and only the declaration ties that to the UCR. They may arrive in any order.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from comity.api.connect._errors import BadMessageError
+from comity.api.connect._store import Store
+from comity.api.formats.interface import short_reference
+
+# What an unresolved message waits for, in place of a record.
+UNLINKED = "#links"
+_CLOSURE = """
+WITH RECURSIVE reached (name) AS (
+    SELECT ? UNION SELECT other FROM links JOIN reached ON reference = name WHERE name LIKE 'reference:%' LIMIT 1000)
+SELECT name FROM reached
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class Linked:
+    ucr: str = ""
+    number: str = ""
+    version: int | None = None
+
+
+def version_reference(ucr: str, version: int) -> uuid.UUID:
+    """Return the id under which a version is sent, so that an answer can name it."""
+    return uuid.uuid5(uuid.NAMESPACE_URL, f"urn:comity:declaration:{ucr}:{version}")
+
+
+def _node(reference: str) -> str:
+    return f"reference:{reference.lower()}"
+
+
+class Links:
+    def __init__(self, store: Store) -> None:
+        self._store = store
+
+    def add(self, references: Collection[str], linked: Linked) -> None:
+        """Note that the references, and whatever `linked` has, belong together."""
+        names = [_node(each) for each in references]
+        facts = [f"{name}:{value}" for name in ("ucr", "number", "version") if (value := getattr(linked, name))]
+        pairs = [(name, other) for name in names for other in (*names, *facts) if name != other]
+        if linked.ucr and linked.number:
+            pairs.append((f"number:{linked.number}", f"ucr:{linked.ucr}"))
+        with self._store.transaction():
+            if sum(self._store.run("INSERT OR IGNORE INTO links VALUES (?, ?)", *pair) for pair in pairs):
+                self._store.run(
+                    "UPDATE inbox SET not_before_s = 0, attempts = 0 WHERE status = 'waiting' AND record = ?", UNLINKED
+                )
+
+    def add_version(self, ucr: str, version: int) -> None:
+        reference = version_reference(ucr, version)
+        if (
+            self._store.value("SELECT 1 FROM links WHERE reference = ? AND other > 'version:'", _node(str(reference)))
+            is None
+        ):
+            for text in (str(reference), short_reference(reference)):
+                self.add([text], Linked(ucr, version=version))
+
+    def resolve(self, references: Collection[str], given: Linked) -> Linked:
+        """Complete `given` with what the references lead to. Raises BadMessageError if that is ambiguous."""
+        names = {name for each in references for (name,) in self._store.rows(_CLOSURE, _node(each))}
+        number = given.number or _only(names, "number")
+        if number and not given.ucr and not _only(names, "ucr"):
+            rows = self._store.rows("SELECT other FROM links WHERE reference = ?", f"number:{number}")
+            names.update(name for (name,) in rows)
+        ucr = _only(names | ({f"ucr:{given.ucr}"} if given.ucr else set()), "ucr")
+        version = _only(names, "version")
+        return Linked(ucr, number, int(version) if version else None)
+
+
+def _only(names: Collection[str], fact: str) -> str:
+    values = sorted(name.removeprefix(f"{fact}:") for name in names if name.startswith(f"{fact}:"))
+    if len(values) > 1:
+        raise BadMessageError(f"its references lead to more than one {fact}: {values[0]} and {values[1]}")
+    return values[0] if values else ""

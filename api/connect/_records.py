@@ -1,0 +1,79 @@
+"""The follower's verified state, as the planner and the decider read it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from comity.api.attachments.documents import Document
+from comity.api.connect._store import Store
+from comity.api.formats.importing import ImportResult
+from comity.contracts.catalogue import read_record
+from comity.contracts.declaration.record import number_key
+from comity.contracts.execute import BlockExecution, contract_key
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.working_set import row_of
+from comity.contracts.registry.record import Participant
+from comity.ledger.binding import bound_cti
+from comity.ledger.statement import Statement
+
+
+@dataclass(frozen=True, slots=True)
+class Intent:
+    """A statement to sign. Its payload is still open. `seed` is the same whenever its message is planned."""
+
+    kind: str
+    subject: str
+    seed: bytes
+    payload: Mapping[str, Any] = field(default_factory=dict)
+    imported: tuple[ImportResult, Document] | None = None  # the national file that the payload was made from
+
+    @property
+    def key(self) -> str:
+        return f"{self.kind.partition('.')[0]}/{self.subject}"
+
+
+class Records:
+    """`is_complete` says that the store has the whole state, and not only this participant's records."""
+
+    def __init__(self, store: Store, me: Participant, ledger: bytes, *, is_complete: bool) -> None:
+        self._store = store
+        self._ledger = ledger
+        self._is_complete = is_complete
+        self.me = me
+        self.authority = me.authority
+
+    def get(self, key: str) -> Any:
+        raw = self._store.get(key)
+        return None if raw is None else read_record(key.partition("/")[0], raw)[1]
+
+    def _row(self, key: str) -> int | str | None:
+        raw = self._store.get(key)
+        return None if raw is None else row_of(key, raw)[0]
+
+    def ucr_of(self, number: str) -> str:
+        """Return the declaration that has this number of our own country, or nothing."""
+        return str(self._row(number_key(self.me.country, number)) or "") if number else ""
+
+    def contract_version(self, name: str) -> int | None:
+        version = self._row(contract_key(name))
+        return None if version is None else int(version)
+
+    def cti(self, intent: Intent) -> bytes:
+        return bound_cti(self._ledger, intent.subject, intent.seed)
+
+    def is_signed(self, intent: Intent) -> bool:
+        return self._store.value("SELECT 1 FROM signed WHERE cti = ?", self.cti(intent)) is not None
+
+    def try_out(self, statement: Statement, now_ms: int) -> tuple[Outcome, str]:
+        """Return what the contracts would say now, so that early answers do not use up our allowance of rejections.
+
+        Without the whole state, only the validators can tell: the statement is then taken to be accepted.
+        """
+        if not self._is_complete:
+            return Outcome.ACCEPTED, ""
+        with self._store.snapshot():
+            execution = BlockExecution(self._store, now_ms, self._store.meta("height", 0) + 1)
+            outcome = execution.execute(statement, lambda _statement, _key: None)
+        return outcome, execution.detail or ""

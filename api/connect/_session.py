@@ -1,0 +1,105 @@
+"""Puts the parts of a connector together, once a gateway has said who the participant is."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.connect._config import ConnectorConfig, Output
+from comity.api.connect._content import ContentOpener
+from comity.api.connect._decider import Judge
+from comity.api.connect._events import RecordEvent, is_wanted
+from comity.api.connect._exports import ExportPlanner
+from comity.api.connect._follower import EventSink
+from comity.api.connect._inbox import Inbox
+from comity.api.connect._ledger import Ledger, reads_whole_log
+from comity.api.connect._links import Links
+from comity.api.connect._log_follower import LogFollower
+from comity.api.connect._outbox import Outbox
+from comity.api.connect._planning import Planner
+from comity.api.connect._records import Records
+from comity.api.connect._rendering import Renderer
+from comity.api.connect._signing import Signer
+from comity.api.connect._store import DataMismatchError, Store
+from comity.api.connect._stream_follower import StreamFollower
+from comity.api.formats.codes import CodeTables
+from comity.contracts.registry.record import Participant
+from comity.ledger.algorithms import PrivateKey
+
+
+@dataclass(frozen=True, slots=True)
+class Secrets:
+    """What the files that the configuration names contain."""
+
+    trust: bytes
+    key: PrivateKey
+    envelope_keys: tuple[EnvelopePrivateKey, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    config: ConnectorConfig
+    secrets: Secrets
+    ledger: Ledger
+    me: Participant
+
+    @classmethod
+    def open(cls, config: ConnectorConfig, secrets: Secrets) -> Session:
+        """Raises the client's errors, and Untrue."""
+        ledger = Ledger.open(config.gateway, secrets.trust, config.participant, secrets.key)
+        try:
+            return cls(config, secrets, ledger, ledger.participant(config.participant))
+        except BaseException:
+            ledger.client.close()
+            raise
+
+    def close(self) -> None:
+        self.ledger.client.close()
+
+    @property
+    def reads_whole_log(self) -> bool:
+        return reads_whole_log(self.me)
+
+    def claim(self, store: Store) -> None:
+        """Raises DataMismatchError if the store was filled for another ledger or participant, or with other rights."""
+        store.claim(self.ledger.genesis_sha256, self.me.id)
+        reads = "the whole log" if self.reads_whole_log else "its own statements"
+        if (before := store.meta("reads", reads)) != reads:
+            raise DataMismatchError(f"{self.me.id} read {before}, and now reads {reads}: use a new folder for `data`")
+        store.set_meta("reads", reads)
+
+    def follower(self, store: Store, sink: EventSink) -> LogFollower | StreamFollower:
+        if self.reads_whole_log:
+            return LogFollower(self.ledger.client, store, self.me.id, sink)
+        return StreamFollower(self.ledger, store, self.me.id, sink)
+
+    def wanted(self, output: Output, events: Iterable[RecordEvent], first: int) -> list[RecordEvent]:
+        return [each for each in events if each.index >= first and is_wanted(output, each, self.me.authority)]
+
+    def route(self, store: Store, events: Sequence[RecordEvent]) -> None:
+        """Queue new events for the outputs, and wake the incoming messages that wait for their records."""
+        for output in self.config.outputs:
+            outbox = Outbox(store, output.name)
+            for event in self.wanted(output, events, store.meta(f"first/{output.name}", 0)):
+                outbox.put(event)
+        links, inbox = Links(store), Inbox(store)
+        for ucr, version in {(each.subject, each.version) for each in events if each.contract == "declaration"}:
+            if version is not None:
+                links.add_version(ucr, version)
+        for key in {each.key for each in events}:
+            inbox.wake(key)
+
+    def _opener(self) -> ContentOpener:
+        return ContentOpener(self.ledger.client, self.secrets.envelope_keys)
+
+    def renderer(self, output: Output) -> Renderer:
+        return Renderer(output, self.ledger, self._opener(), CodeTables(self.config.code_tables))
+
+    def judge(self, store: Store) -> Judge:
+        records = Records(store, self.me, self.ledger.genesis_sha256, is_complete=self.reads_whole_log)
+        links, tables = Links(store), CodeTables(self.config.code_tables)
+        exports = ExportPlanner(records, links, self._opener(), self.ledger.genesis, tables)
+        return Judge(
+            records, Planner(records, links, exports), Signer(self.ledger, self.me.id, self.secrets.key), tables
+        )

@@ -1,0 +1,90 @@
+"""How far a connector has come, for `comity connect status` and for Prometheus. All of it is read from the data."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import closing
+from typing import Any
+
+from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
+from prometheus_client.registry import Collector
+
+from comity.api.connect._config import ConnectorConfig
+from comity.api.connect._dead_letters import DeadLetters
+from comity.api.connect._inbox import DONE, WAITING
+from comity.api.connect._store import Store
+
+_SHOWN_REASONS = 10
+_PREFIX = "comity_connect_"
+_OUTBOX = "FROM outbox WHERE output = ?"
+_INBOX = f"FROM inbox WHERE status = '{WAITING}' AND input = ?"
+
+
+def read_status(config: ConnectorConfig, store: Store) -> dict[str, Any]:
+    with store.snapshot():
+        position = store.meta("position", 0)
+        return {
+            "position": position,
+            "lag_entries": max(0, store.meta("ledger_size", 0) - position),
+            "tables_lag_entries": config.tables and max(0, position - store.meta("tables_size", 0)),
+            "caught_up_s": store.meta("caught_up_s"),
+            "channels": [
+                *(_channel(config, store, "out", each.name) for each in config.outputs),
+                *(_channel(config, store, "in", each.name) for each in config.inputs),
+            ],
+        }
+
+
+def _channel(config: ConnectorConfig, store: Store, direction: str, name: str) -> dict[str, Any]:
+    rows, since, what = (_OUTBOX, "queued_s", "record") if direction == "out" else (_INBOX, "received_s", "name")
+    ((waiting, oldest_s),) = store.rows(f"SELECT count(*), min({since}) {rows}", name)
+    reasons = f"SELECT {what}, reason {rows} AND reason != '' ORDER BY seq LIMIT {_SHOWN_REASONS}"
+    return {
+        "name": name,
+        "direction": direction,
+        "done": store.meta(f"{DONE}/{name}", 0),
+        "waiting": waiting,
+        "oldest_waiting_s": 0.0 if oldest_s is None else round(max(0.0, time.time() - oldest_s), 3),
+        "dead_letters": DeadLetters(config.dead_letters).count(name),
+        "held_up": [{"what": each, "reason": reason} for each, reason in store.rows(reasons, name)],
+    }
+
+
+class StatusCollector(Collector):
+    """`troubles` returns the present failure of each part, or an empty text."""
+
+    def __init__(self, config: ConnectorConfig, store: Store, troubles: Callable[[], Mapping[str, str]]) -> None:
+        self._config = config
+        self._store = store
+        self._troubles = troubles
+
+    def collect(self) -> Iterator[Metric]:
+        with closing(self._store):  # each scrape has a thread, and so a connection, of its own
+            status = read_status(self._config, self._store)
+        yield GaugeMetricFamily(f"{_PREFIX}position", "Entries of the log that were read.", status["position"])
+        yield GaugeMetricFamily(f"{_PREFIX}lag_entries", "Final entries that were not read yet.", status["lag_entries"])
+        if self._config.tables is not None:
+            meaning = "Entries that were read and are not in the tables yet."
+            yield GaugeMetricFamily(f"{_PREFIX}tables_lag_entries", meaning, status["tables_lag_entries"])
+        meaning = "When the connector was last at the end of the log."
+        yield GaugeMetricFamily(f"{_PREFIX}caught_up_timestamp_seconds", meaning, status["caught_up_s"] or 0)
+        for family, name, member, meaning in (
+            (CounterMetricFamily, "messages", "done", "Messages that were delivered, or decided."),
+            (GaugeMetricFamily, "waiting_messages", "waiting", "Messages in the queue."),
+            (
+                GaugeMetricFamily,
+                "oldest_waiting_seconds",
+                "oldest_waiting_s",
+                "Age of the oldest message in the queue.",
+            ),
+            (GaugeMetricFamily, "dead_letters", "dead_letters", "Messages in the dead-letter folder."),
+        ):
+            metric = family(_PREFIX + name, meaning, labels=["direction", "channel"])
+            for channel in status["channels"]:
+                metric.add_metric([channel["direction"], channel["name"]], channel[member])
+            yield metric
+        failing = GaugeMetricFamily(f"{_PREFIX}failing", "1 while a part fails and retries.", labels=["part"])
+        for part, trouble in self._troubles().items():
+            failing.add_metric([part], bool(trouble))
+        yield failing

@@ -1,0 +1,19 @@
+"""Reads a URL from a configuration file."""
+
+from __future__ import annotations
+
+from urllib.parse import urlsplit
+
+from comity.nodes.config import _Table
+
+
+def read_url(table: _Table, key: str, *begins: str) -> str:
+    url = table.text(key)
+    try:
+        parts = urlsplit(url)
+        is_valid = url.lower().startswith(begins) and bool(parts.hostname) and parts.port != 0
+    except ValueError:  # the port is not a number
+        is_valid = False
+    if not is_valid:
+        raise table.fault(key, f"expected a URL that begins with {' or '.join(begins)}, got {url!r}")
+    return url

@@ -1,0 +1,1 @@
+"""The commands `comity connect`. The connector itself is `api.connect`."""

@@ -1,0 +1,136 @@
+"""The checks of `comity connect check`. They send and take no message, and create nothing."""
+
+from __future__ import annotations
+
+import os
+import ssl
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+
+from comity.api.client.errors import ClientError
+from comity.api.connect import _amqp
+from comity.api.connect._config import (
+    CERTIFICATE_FILE,
+    CLOUDEVENTS,
+    Amqp,
+    ConnectorConfig,
+    Folder,
+    Listener,
+    Tables,
+    Webhook,
+)
+from comity.api.connect._session import Secrets, Session
+from comity.api.connect._webhooks import WebhookSender
+from comity.contracts.catalogue import contract_of, kind_parts
+from comity.contracts.kernel.machine import OFFICER, SYSTEM
+from comity.contracts.payloads import SCHEMAS
+from comity.ledger.errors import LedgerError
+from comity.nodes.cli.bridges.check import BridgeCheckResult as Result
+from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
+
+# Fields that a message brings along without a path for them.
+_IMPLIED_FIELDS = ("number", "version")
+
+
+def check_connector(config: ConnectorConfig, secrets: Secrets) -> list[Result]:
+    results = [_creatable("data", config.data), _creatable("dead letters", config.dead_letters)]
+    results += _ledger(config, secrets)
+    results += (_transport(f"out.{each.name}", each.transport) for each in config.outputs)
+    results += (_transport(f"in.{each.name}", each.transport) for each in config.inputs)
+    if config.tables is not None and config.tables.postgres:
+        results.append(_postgres(config.tables))
+    return results
+
+
+def _postgres(tables: Tables) -> Result:
+    from comity.api.tables._postgres import PostgresCopy
+
+    what = "tables: PostgreSQL"
+    try:
+        with closing(PostgresCopy(tables.postgres, tables.schema)) as copy:
+            copy.check()
+    except (OSError, LedgerError) as error:
+        return Result(what, str(error), unavailable=isinstance(error, OSError))
+    return Result(what)
+
+
+def _creatable(what: str, folder: Path) -> Result:
+    existing = next(each for each in (folder, *folder.parents) if each.exists())
+    return Result(f"{what}: {folder}", _folder_trouble(existing))
+
+
+def _folder_trouble(folder: Path) -> str:
+    if not folder.is_dir():
+        return f"{folder} is not a folder: create it"
+    return "" if os.access(folder, os.R_OK | os.W_OK | os.X_OK) else f"this user may not write to {folder}"
+
+
+def _ledger(config: ConnectorConfig, secrets: Secrets) -> Iterator[Result]:
+    what = f"{config.participant} is enrolled at {config.gateway}, and the trust file confirms it"
+    try:
+        with closing(Session.open(config, secrets)) as session:
+            yield Result(what)
+            yield from _opening(session)
+            yield from _codes(session)
+            if config.tables is not None and not session.reads_whole_log:
+                yield Result("tables", "they need the key of customs or an auditor")
+    except ClientError as error:
+        yield Result(what, f"{error}{unknown_ca_hint(error)}", unavailable=is_retryable(error))
+    except LedgerError as error:
+        yield Result(what, str(error))
+
+
+def _opening(session: Session) -> Iterator[Result]:
+    config, me = session.config, session.me
+    if not config.envelope_keys:
+        drafts = [each.name for each in config.outputs if each.format not in (CLOUDEVENTS, CERTIFICATE_FILE)]
+        if drafts and not {OFFICER, SYSTEM, "declarant"} & set(me.roles):
+            yield Result(f"out.{drafts[0]}: drafts", f"sealed content is not opened for {me.id}")
+        return
+    shown = session.ledger.client.envelope_keys()["authorities"]
+    published = [key["public"] for each in shown if each["authority"] == me.authority for key in each["keys"]]
+    ours = {key.public.hex() for key in session.secrets.envelope_keys}
+    trouble = "" if published and published[-1] in ours else f"none of them is the newest that {me.authority} published"
+    yield Result("envelope_keys", trouble)
+
+
+def _codes(session: Session) -> Iterator[Result]:
+    for source in session.config.inputs:
+        troubles = []
+        for code, steps in source.codes.items():
+            for step in steps:
+                if not _roles_for(step.kind) & set(session.me.roles):
+                    troubles.append(f"{code}: no role of {session.me.id} may sign {step.kind}")
+                known = {*step.payload, *source.paths, *source.defaults, *_IMPLIED_FIELDS}
+                known |= {"reasons"} if "reason" in known else set()
+                lacking = [each.name for each in SCHEMAS[step.kind].fields if each.required and each.name not in known]
+                if lacking:
+                    troubles.append(f"{code}: {step.kind} needs {', '.join(lacking)}: give a path or a default")
+        if source.codes:
+            yield Result(f"in.{source.name}: {len(source.codes)} codes", "; ".join(troubles))
+
+
+def _roles_for(kind: str) -> set[str]:
+    name, event = kind_parts(kind)
+    contract = contract_of(name)
+    machines = () if contract is None else contract.machines
+    rows = (row for machine in machines for (_, each), row in machine.transitions.items() if each == event)
+    return {who.role for row in rows for who in row.who}
+
+
+def _transport(name: str, transport: Folder | Webhook | Listener | Amqp) -> Result:
+    if isinstance(transport, Folder):
+        return Result(f"{name}: folder", _folder_trouble(transport.path))
+    what = f"{name}: {'broker' if isinstance(transport, Amqp) else 'webhook'}"
+    try:
+        if isinstance(transport, Amqp):
+            _amqp.probe(transport)
+        elif isinstance(transport, Webhook):
+            with closing(WebhookSender(transport)) as sender:
+                sender.probe()
+        elif transport.certificate is not None:
+            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(transport.certificate, transport.certificate_key)
+    except OSError as error:
+        return Result(what, str(error), unavailable=isinstance(error, ConnectionError))
+    return Result(what)

@@ -1,0 +1,455 @@
+"""`comity connect` on a running network, as integrators use it."""
+
+import base64
+import datetime
+import json
+import multiprocessing
+import random
+import shutil
+import sqlite3
+import time
+from collections import Counter
+from contextlib import closing
+
+import httpx
+import pika
+import psycopg
+import pytest
+import standardwebhooks
+from click.testing import CliRunner
+from cloudevents.core.bindings import http as http_binding
+from cloudevents.core.bindings import rabbitmq as rabbitmq_binding
+from cloudevents.core.formats.json import JSONFormat
+from cloudevents.core.v1.event import CloudEvent
+from prometheus_client.parser import text_string_to_metric_families
+
+from comity.contracts.documents.certificate_check import check_certificate
+from comity.nodes.cli import comity
+from comity.nodes.demo._national_systems import ChineseSystem, KazakhSystem
+from tests.api.connect import rabbitmq_support
+from tests.api.connect.forked_support import run_connector
+from tests.api.connect.receiver_support import SECRET, receiver
+from tests.api.connect.world_support import BASIS, CN, EXAMPLES, KZ, TRADER, World, free_port, responds, until
+from tests.api.tables.postgres_support import running_postgres
+from tests.contracts import corridor as c
+
+pytestmark = pytest.mark.processes
+
+KZ_SYSTEM, CN_SYSTEM = f"{KZ}/system", f"{CN}/system"
+LATE_TRIP = 72
+WHEAT = (EXAMPLES / "wheat-r055.xml").read_bytes()
+INBOX = '[in.system]\nfolder = "in"\nsettle_s = 0\n'
+SINGLE_WINDOW = f'{INBOX}amend = true\ndeclarants = {{ "000140000017" = "{TRADER}" }}\n'
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory):
+    with World(tmp_path_factory.mktemp("world")).running() as running:
+        # The shortest time limit is a minute, which passes while the other tests run.
+        running.trip(LATE_TRIP, "start", limit_to_border_s=60)
+        yield running
+
+
+def decision(event, ucr, **payload):
+    return {"kind": f"declaration.{event}", "subject": ucr, "payload": payload}
+
+
+def summary(event):
+    data = event.get_data()
+    return event.get_type().removeprefix("comity.declaration."), data["version"], data["state"]
+
+
+def cloud_events(bodies):
+    return [JSONFormat().read(CloudEvent, body) for body in bodies]
+
+
+def test_a_single_window_lodges_and_amends_and_the_partner_gets_each_version_opened(world, tmp_path):
+    first = world.size()
+    window = world.connector(tmp_path / "kz", KZ_SYSTEM, SINGLE_WINDOW, keys=True)
+    tables = f'[out.events]\nfolder = "out"\nkinds = ["declaration.*"]\nfrom = {first}\n'
+    china = world.connector(tmp_path / "cn", CN_SYSTEM, tables + INBOX + f"[in.system.defaults]\n{BASIS}", keys=True)
+    window.drop("wheat.xml", WHEAT)
+    assert ": sign: declaration.lodge about KZ-" in window.command("run", "--dry-run").stdout
+    assert (window.folder / "in/wheat.xml").exists()
+    assert not (window.folder / "data").exists()
+    assert window.once()["system"]["done"] == 1
+    (ucr,) = {
+        event.sub for event in world.client(KZ_SYSTEM).events(first=first, kinds=["declaration"], until=world.size())
+    }
+    assert world.client(TRADER).declaration(ucr)["record"]["declarant"] == TRADER
+    assert world.record(ucr)["content"]["value"] is None
+
+    # Only a sealed price changes, and the amendment comes before the registration that it needs.
+    _, number, chinese_number = world.numbers()
+    window.drop("1.xml", WHEAT.replace(b"8745.00", b"9100.00"))
+    window.drop("2.json", decision("register", ucr))
+    window.once()
+    window.drop("3.json", decision("accept_amendment", ucr, number=number))
+    window.once()
+    world.seen_everywhere(world.size() - 1)
+    until(lambda: not china.once()["events"]["waiting"], "the envelopes at the other gateway")
+    bodies = china.take()
+    events = cloud_events(bodies)
+    assert [summary(event) for event in events] == [
+        ("lodge", 1, "lodged"),
+        ("register", 1, "registered"),
+        ("request_amendment", 1, "registered"),
+        ("accept_amendment", 2, "accepted"),
+        ("in_force", 2, "accepted"),
+    ]
+    data = [event.get_data() for event in events]
+    assert [each["content"]["fields"]["value"]["amount"] for each in data] == [874500] * 3 + [910000] * 2
+    assert data[2]["amendment"]["fields"]["value"]["amount"] == 910000
+    assert {each["content"]["status"] for each in data} == {"opened"}
+    assert [each["record"]["status"] for each in data] == [each["state"] for each in data]
+    streamed = world.client(TRADER).events(subject=ucr, until=world.size())
+    assert [(each.version, each.state) for each in streamed] == [summary(event)[1:] for event in events[:4]]
+
+    # An answer must say which version it is about.
+    answer = decision("recognise", ucr, number=chinese_number, reason="checked")
+    china.drop("unnamed.json", answer)
+    china.drop("stale.json", answer | {"reference": data[0]["reference"]})
+    china.once(status=1)
+    dead = china.dead_letters("system")
+    assert "has 2 versions" in dead["unnamed.json"]
+    assert "declaration_version_differs" in dead["stale.json"]
+    china.drop("right.json", answer | {"reference": data[-1]["reference"]})
+    china.once()
+    assert world.record(ucr)["recognition"]["in_force"]
+    china.take()
+
+    assert "6 messages are queued" in china.command("replay", "events", "--from", first).stdout
+    china.once()
+    assert china.take()[:5] == bodies
+    reconcile(world, china, tmp_path, lost=events[1].get_id())
+    erased_content_is_not_sent(world, china, ucr, first)
+
+
+def reconcile(world, china, tmp_path, lost):
+    archive = tmp_path / "archive"
+    export = [
+        "export",
+        str(archive),
+        "--gateway",
+        world.urls[CN],
+        "--as",
+        CN_SYSTEM,
+        "--key",
+        str(world.key(CN_SYSTEM)),
+    ]
+    assert CliRunner().invoke(comity, [*export, "--policy", str(world.trust(CN))]).exit_code == 0
+    assert "6 messages out, 1 statements in: they agree" in china.command("reconcile", archive).stdout
+    with closing(sqlite3.connect(china.folder / "data/connector.sqlite")) as database, database:
+        database.execute("DELETE FROM delivered WHERE id = ?", (lost,))
+    assert "declaration.register about" in china.command("reconcile", archive, "--repair", status=1).stdout
+    china.once()
+    assert [event.get_id() for event in cloud_events(china.take())] == [lost]
+    china.command("reconcile")
+
+    bundle = next((archive / "tile/entries").rglob("*[0-9].p/*"))
+    bundle.write_bytes(bundle.read_bytes().replace(b"checked", b"chucked"))
+    assert "log_differs" in china.command("reconcile", archive, status=1).stderr
+
+
+def erased_content_is_not_sent(world, china, ucr, first):
+    world.client(f"{CN}/officer").delete_attachment(world.record(ucr)["content"]["envelope_sha256"])
+    china.command("replay", "events", "--from", first)
+    china.once()
+    last = cloud_events(china.take())[-1].get_data()["content"]
+    assert (last["status"], "value" in last["fields"]) == ("sealed", False)
+
+
+def test_early_answers_wait_and_late_or_bad_ones_stop_nothing(world, tmp_path):
+    ucr, number, chinese_number = world.numbers()
+    tables = INBOX + "incomplete_s = 0\n"
+    home = world.connector(tmp_path / "kz", KZ_SYSTEM, tables)
+    partner = world.connector(tmp_path / "cn", CN_SYSTEM, f"{INBOX}[in.system.defaults]\nreason = 'ok'\n{BASIS}")
+    steps = [decision("release", ucr), decision("accept", ucr, number=number), decision("register", ucr)]
+    bad = {
+        "cut.json": (b'{"kind": "declara', "line 1"),
+        "scan.pdf": (b"%PDF-1.7 and so on", "PDF"),
+        "kind.json": (decision("relase", ucr), "expected a kind"),
+        "field.json": (decision("control", ucr, control="psychic"), "control"),
+        "float.json": (decision("control", ucr, control=1.5), "whole number"),
+        "code.json": ({"code": "42", "subject": ucr}, "no code '42'"),
+        "registry.json": ({"kind": "registry.revoke_all", "subject": TRADER}, "may not sign"),
+        "trader.xml": (WHEAT.replace(b"INV-412", b"INV-999"), "no participant for 000140000017"),
+    }
+    for place, step in enumerate(steps):
+        home.drop(f"{place}.json", step)
+    for name, (message, _) in bad.items():
+        home.drop(name, message)
+    partner.drop("answer.json", decision("recognise", ucr, number=chinese_number))
+    assert home.once(status=1)["system"]["waiting"] == 3
+    reasons = home.dead_letters("system")
+    assert {name: word in reasons[name] for name, (_, word) in bad.items()} == dict.fromkeys(bad, True), reasons
+
+    world.say("declaration.lodge", TRADER, ucr, {"home": KZ, "partner": CN, "content": c.content()})
+    assert "too early" in partner.once()["system"]["held_up"][0]["reason"]
+    assert home.once()["system"]["waiting"] == 0
+    world.seen_everywhere(world.size() - 1)
+    assert partner.once()["system"]["done"] == 1
+    assert world.kinds(ucr) == ["lodge", "register", "accept", "release", "recognise"]
+
+    # A second release is not kept for the day when an officer takes the first one back.
+    home.drop("again.json", decision("release", ucr) | {"id": "another"})
+    home.once(status=1)
+    assert "transition_not_allowed" in home.dead_letters("system")["again.json"]
+    world.say("declaration.reopen", f"{KZ}/officer", ucr, {"reason": "released by mistake"})
+    # Nor is the first one decided again by a connector that has lost its data.
+    shutil.rmtree(home.folder / "data")
+    home.drop("0.json", steps[0])
+    assert home.once()["system"]["done"] == 1
+    assert world.record(ucr)["status"] == "accepted"
+
+
+def test_an_answer_that_has_waited_too_long_is_a_dead_letter(world, tmp_path):
+    home = world.connector(tmp_path, KZ_SYSTEM, INBOX, settings="patience_hours = 0")
+    home.drop("orphan.json", decision("register", "KZ-NEVER-LODGED"))
+    with home.in_background():
+        reasons = until(lambda: home.dead_letters("system"), "the dead letter")
+        assert "another connector is running" in home.command("run", "--once", status=3).stderr
+    assert "declaration_unknown" in reasons["orphan.json"]
+
+
+def test_chinese_files_in_any_order_record_the_import(world, tmp_path):
+    ucr, number, _ = world.numbers()
+    world.say("declaration.lodge", TRADER, ucr, {"home": KZ, "partner": CN, "content": c.content()})
+    world.say("declaration.register", KZ_SYSTEM, ucr)
+    world.say("declaration.accept", KZ_SYSTEM, ucr, {"number": number})
+    china = world.connector(tmp_path, CN_SYSTEM, INBOX)
+    for path in sorted((EXAMPLES / "cn-receipts").iterdir(), reverse=True):
+        china.drop(path.name, path.read_bytes())
+    assert china.once()["system"]["waiting"]
+    note = f"<NoteS>UCR:{ucr}</NoteS></DecHead>".encode()
+    china.drop("import.xml", (EXAMPLES / "cn-import.xml").read_bytes().replace(b"</DecHead>", note))
+    assert china.once()["system"]["waiting"] == 0
+    (recorded,) = world.client(CN_SYSTEM).declaration(ucr)["record"]["imports"]
+    assert (recorded["number"], recorded["state"]) == ("940520261000000017", "cleared")
+    assert "envelope_sha256" in recorded["figures"]
+
+
+def test_webhooks_survive_a_receiver_that_is_down_and_messages_that_it_chokes_on(world, tmp_path):
+    first, port, listen, metrics = world.size(), free_port(), free_port(), free_port()
+    (tmp_path / "secret").write_text(SECRET)
+    tables = (
+        f'[out.hook]\nwebhook = "http://127.0.0.1:{port}/"\nsecret_file = "secret"\nfrom = {first}\n'
+        'subjects = ["KZ-TEST-*"]\n'
+        f'[in.system]\nlisten = "127.0.0.1:{listen}"\nsecret_file = "secret"\n'
+    )
+    home = world.connector(tmp_path, KZ_SYSTEM, tables, settings=f'metrics = "127.0.0.1:{metrics}"')
+    assert "NO  out.hook" in home.command("check", status=3).stdout
+    good, refused, choking = (world.lodged()[0] for _ in range(3))
+    statuses = {refused: 422, choking: 500}
+
+    def post(message, secret=SECRET, age_s=0):
+        body, when = json.dumps(message), datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=age_s)
+        signature = standardwebhooks.Webhook(secret).sign("m1", when, body)
+        headers = {"webhook-id": "m1", "webhook-timestamp": str(int(when.timestamp())), "webhook-signature": signature}
+        return httpx.post(f"http://127.0.0.1:{listen}/", content=body, headers=headers, trust_env=False).status_code
+
+    def metric(name, **labels):
+        families = text_string_to_metric_families(httpx.get(f"http://127.0.0.1:{metrics}/", trust_env=False).text)
+        samples = (sample for family in families for sample in family.samples)
+        return next(
+            (
+                each.value
+                for each in samples
+                if each.name == f"comity_connect_{name}" and labels.items() <= each.labels.items()
+            ),
+            None,
+        )
+
+    with home.in_background():
+        until(lambda: responds(f"http://127.0.0.1:{metrics}/") and metric("failing", part="out/hook"), "the failure")
+        forged = decision("reject", good, reasons=["forged"])
+        assert (post(forged, secret="whsec_" + "A" * 32), post(forged, age_s=600)) == (401, 401)
+        assert [post(decision("register", ucr)) for ucr in (choking, good, good)] == [202] * 3
+        until(lambda: metric("waiting_messages", channel="hook") == 5, "the queue")
+        assert metric("oldest_waiting_seconds", channel="hook") > 0
+        with receiver(port, lambda event: statuses.get(event["subject"], 204)) as taken:
+            until(lambda: len(taken) == 2 and metric("dead_letters", channel="hook") == 1, "the good messages")
+            del statuses[choking]
+            until(lambda: len(taken) == 4, "the rest")
+            assert "NO" not in home.command("check").stdout
+    events = [http_binding.from_http(http_binding.HTTPMessage(*each), JSONFormat()) for each in taken]
+    assert [(event.get_subject(), summary(event)[0]) for event in events] == [
+        (ucr, kind) for ucr in (good, choking) for kind in ("lodge", "register")
+    ]
+    assert [headers["webhook-id"] for headers, _ in taken] == [event.get_id() for event in events]
+    assert world.kinds(good) == ["lodge", "register"]
+
+
+@pytest.mark.skipif(rabbitmq_support.SERVER is None, reason="RabbitMQ is not installed")
+def test_queues_of_a_real_broker_that_is_down_at_first(world, tmp_path):
+    first = world.size()
+    ucr, number, _ = world.lodged()
+    (tmp_path / "password").write_text(rabbitmq_support.PASSWORD + "\n")
+    with rabbitmq_support.RabbitMq(tmp_path / "rabbitmq").prepared() as broker:
+        common = f'amqp = "{broker.url}"\npassword_file = "password"\n'
+        tables = (
+            f'[out.events]\n{common}queue = "events"\nsubjects = ["{ucr}"]\nfrom = {first}\n'
+            f'[out.drafts]\n{common}exchange = "amq.topic"\nformat = "cn-decmessage"\nfrom = {first}\n'
+            f'[in.system]\n{common}queue = "decisions"\n'
+        )
+        home = world.connector(tmp_path, KZ_SYSTEM, tables)
+        home.command("check", status=3)
+        with home.in_background() as connector:
+            until(lambda: "the broker cannot be used" in connector.log_tail(), "the connector to miss the broker")
+            broker.start()
+            connector.kill()
+            connector.start()
+            credentials = pika.PlainCredentials(rabbitmq_support.USER, rabbitmq_support.PASSWORD)
+            with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", broker.port, "/", credentials)) as link:
+                channel = link.channel()
+                for queue in ("events", "decisions", "drafts"):
+                    channel.queue_declare(queue, durable=True)
+                steps = (decision("accept", ucr, number=number), "no message", *[decision("register", ucr)] * 2)
+                for step in steps:
+                    channel.basic_publish("", "decisions", json.dumps(step).encode())
+                received = {}
+
+                def receive(queue):
+                    method, properties, body = channel.basic_get(queue, auto_ack=True)
+                    if method is not None:
+                        assert properties.delivery_mode == 2
+                        message = rabbitmq_binding.RabbitMQMessage(
+                            properties.headers or {}, properties.content_type, body
+                        )
+                        received[properties.message_id] = rabbitmq_binding.from_rabbitmq(message, JSONFormat())
+                    return method and body
+
+                until(lambda: receive("events") and len(received) == 3, "three events")
+                assert [summary(event)[0] for event in received.values()] == ["lodge", "register", "accept"]
+                # A message that no queue takes is kept, not dropped.
+                until(lambda: "no queue of the broker took" in home.command("status").stdout, "the unroutable draft")
+                channel.queue_bind("drafts", "amq.topic", "declaration.*")
+                assert b"<DecMessage" in until(lambda: receive("drafts"), "the draft")
+                assert list(received.values())[-1].get_type() == "comity.declaration.in_force"
+        assert len(home.dead_letters("system")) == 1
+        assert world.kinds(ucr) == ["lodge", "register", "accept"]
+        home.command("check")
+        (tmp_path / "password").write_text("wrong")
+        assert "ACCESS_REFUSED" in home.command("check", status=3).stdout
+
+
+def test_a_broker_lodges_under_its_own_key(world, tmp_path):
+    tables = f'{INBOX}openings = "openings"\n[out.events]\nfolder = "out"\nkinds = ["declaration"]\nfrom = "now"\n'
+    broker = world.connector(tmp_path, TRADER, tables)
+    broker.drop("wheat.xml", WHEAT.replace(b"INV-412", b"INV-413"))
+    broker.once()
+    (event,) = cloud_events(broker.take())
+    content = event.get_data()["content"]
+    assert (content["status"], content["fields"]["value"]["amount"]) == ("opened_by_gateway", 874500)
+    assert len(list((tmp_path / "openings").iterdir())) == 1
+    # The same declaration, saved differently, is no new one; another price is not dropped silently.
+    broker.drop("saved-again.xml", b"\xef\xbb\xbf" + WHEAT.replace(b"INV-412", b"INV-413").replace(b"\n", b"\r\n"))
+    broker.drop("price.xml", WHEAT.replace(b"INV-412", b"INV-413").replace(b"8745.00", b"1.00"))
+    assert broker.once(status=1)["system"]["done"] == 2
+    assert "differs in" in broker.dead_letters("system")["price.xml"]
+    assert world.kinds(event.get_subject()) == ["lodge"]
+    other = world.connector(tmp_path, "kz/declarant/other", tables)
+    assert "use a new folder" in other.command("run", "--once", status=2).stderr
+
+
+def test_sealed_values_reach_postgresql_on_request_and_an_erasure_takes_them_out(world, tmp_path):
+    first = world.size()
+    window = world.connector(tmp_path / "window", KZ_SYSTEM, SINGLE_WINDOW)
+    window.drop("wheat.xml", WHEAT.replace(b"INV-412", b"INV-414"))
+    window.once()
+    (lodged,) = world.client(KZ_SYSTEM).events(first=first, kinds=["declaration"], until=world.size())
+    query = "SELECT value_minor FROM {}versions WHERE ucr = '" + lodged.sub + "'"
+    plain = world.connector(tmp_path / "plain", "kz/auditor", "[tables]")
+    plain.once()
+    with closing(sqlite3.connect(plain.folder / "data/tables.sqlite")) as database:
+        assert database.execute(query.format("")).fetchall() == [(None,)]
+    assert "an auditor" in world.connector(tmp_path / "trader", TRADER, "[tables]").command("run", status=2).stderr
+    with running_postgres() as server, psycopg.connect(server.address, autocommit=True) as database:
+        tables = f'[tables]\npostgres = "{server.address}"\nsealed_values = true'
+        analyst = world.connector(tmp_path / "analyst", KZ_SYSTEM, tables, keys=True)
+        assert "ok  tables" in analyst.command("check").stdout
+        assert "tables: 0 entries behind" in analyst.command("run", "--once").stdout
+        assert database.execute(query.format("comity.")).fetchall() == [(874500,)]
+        officer = ["--gateway", world.urls[KZ], "--as", f"{KZ}/officer", "--key", str(world.key(f"{KZ}/officer"))]
+        erased = CliRunner().invoke(comity, ["erase", lodged.sub, "--yes", *officer])
+        assert erased.exit_code == 0, erased.output
+        analyst.once()
+        assert database.execute(query.format("comity.")).fetchall() == [(None,)]
+
+
+def test_nothing_is_lost_or_doubled_when_connectors_are_killed_at_any_moment(world, tmp_path):
+    rng, first, exports = random.Random(39), world.size(), 4
+    systems = [KazakhSystem(tmp_path / KZ, rng), ChineseSystem(tmp_path / CN, rng)]
+    for system, side, trader in zip(systems, (KZ, CN), (TRADER, "cn/declarant/mill"), strict=True):
+        files = {
+            "policy": world.trust(side),
+            "key": world.key(f"{side}/system"),
+            "envelope_key": world.key(f"{side}/envelope"),
+        }
+        system.configure(
+            files, c.BASIS, gateway=world.urls[side], participant=f"{side}/system", trader=trader, first=first
+        )
+        for _ in range(exports):
+            system.declare_export()
+    # A fork server has the program loaded, so that a connector spends its short life working.
+    context = multiprocessing.get_context("forkserver")
+    context.set_forkserver_preload(["tests.api.connect.forked_support"])
+
+    def lives():
+        events = world.client(KZ_SYSTEM).events(first=first, kinds=["declaration"], until=world.size())
+        return Counter((event.sub, event.kind) for event in events) if world.size() > first else Counter()
+
+    kills, progress, longest_s = 0, 0, 0.8
+    while progress < 2 * exports * 7:
+        assert kills < 400, lives()
+        connectors = [context.Process(target=run_connector, args=(each.config,)) for each in systems]
+        for connector in connectors:
+            connector.start()
+        for connector in rng.sample(connectors, 2):
+            until_s = time.monotonic() + rng.uniform(0, longest_s)
+            while time.monotonic() < until_s:
+                for system in systems:
+                    system.work()
+                time.sleep(0.02)
+            connector.kill()
+            connector.join()
+            kills += 1
+        # On a busy machine, lives grow until something gets done.
+        before, progress = progress, lives().total()
+        longest_s = 0.8 if progress > before else longest_s * 1.3
+    for system in systems:
+        result = CliRunner().invoke(comity, ["connect", "run", str(system.config), "--once", "--json"])
+        assert [(each["waiting"], each["dead_letters"]) for each in json.loads(result.stdout)["channels"]] == [
+            (0, 0)
+        ] * 2
+        system.work()
+        assert list(system.received.values()) == [1] * exports
+        assert not system.is_busy
+        assert CliRunner().invoke(comity, ["connect", "reconcile", str(system.config)]).exit_code == 0
+    assert list(lives().values()) == [1] * (2 * exports * 7)
+    assert kills >= 4
+
+
+def test_a_carrier_hears_of_a_stop_and_a_deadline_and_gets_its_certificate(world, tmp_path):
+    tables = '[out.trips]\nfolder = "out"\nkinds = ["escort.stopped", "escort.deadline", "escort.certificate"]\n'
+    carrier = world.connector(tmp_path / "carrier", "kz/carrier/steppe", tables)
+    stranger = world.connector(tmp_path / "stranger", "kz/declarant/other", tables)
+    customs = world.connector(tmp_path / "customs", CN_SYSTEM, tables)
+    ended = world.trip(71, "unload")
+    with carrier.in_background():
+        until(lambda: len(list((carrier.folder / "out").glob("[!.]*"))) >= 3, "the deadline")
+    heard = sorted(cloud_events(carrier.take()), key=CloudEvent.get_type)
+    assert [(event.get_type(), event.get_subject(), event.get_data()["state"]) for event in heard] == [
+        ("comity.escort.certificate", ended, "discharged"),
+        ("comity.escort.deadline", c.make_mrn(LATE_TRIP), "overdue"),
+        ("comity.escort.stopped", c.make_mrn(LATE_TRIP), "overdue"),
+    ]
+    certificate = base64.b64decode(heard[0].get_data()["certificate"])
+    assert check_certificate(world.trust(KZ).read_bytes(), certificate).holds
+    assert carrier.once()["trips"]["done"] == 3
+    carrier.command("reconcile")
+    assert stranger.once()["trips"]["done"] == 0
+    # Customs derive the same events, with the same ids, by executing the log.
+    world.seen_everywhere(world.size() - 1)
+    customs.once()
+    assert {event.get_id() for event in cloud_events(customs.take())} == {event.get_id() for event in heard}

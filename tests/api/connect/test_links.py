@@ -1,0 +1,42 @@
+"""References lead to their declaration in whichever order they become known."""
+
+from contextlib import closing
+from itertools import permutations
+
+import pytest
+
+from comity.api.connect._errors import BadMessageError
+from comity.api.connect._links import Linked, Links, version_reference
+from comity.api.connect._store import Store
+
+CHAIN = [(["client"], Linked("UCR-1", version=2)), (["client", "Seq"], Linked()), (["seq"], Linked(number="N1"))]
+
+
+@pytest.fixture
+def links(tmp_path):
+    with closing(Store(tmp_path, durable=False)) as store:
+        yield Links(store)
+
+
+@pytest.mark.parametrize("order", list(permutations(CHAIN)))
+def test_a_chain_of_receipts_is_followed(links, order):
+    for references, linked in order:
+        links.add(references, linked)
+    assert links.resolve(["seq"], Linked()) == links.resolve(["client"], Linked()) == Linked("UCR-1", "N1", 2)
+    assert links.resolve(["unknown"], Linked()) == Linked()
+
+
+def test_a_reference_that_was_used_for_two_declarations_decides_neither(links):
+    links.add(["1"], Linked("UCR-1"))
+    with pytest.raises(BadMessageError, match="more than one ucr"):
+        links.resolve(["1"], Linked("UCR-2"))
+    links.add(["1"], Linked("UCR-2"))
+    with pytest.raises(BadMessageError, match="more than one ucr"):
+        links.resolve(["1"], Linked())
+
+
+def test_two_versions_that_get_the_same_number_stay_apart(links):
+    for version in (1, 2):
+        links.add_version("UCR-1", version)
+        links.add([str(version_reference("UCR-1", version))], Linked(number="N1"))
+    assert links.resolve([str(version_reference("UCR-1", 1)).upper()], Linked()) == Linked("UCR-1", "N1", 1)

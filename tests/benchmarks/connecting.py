@@ -1,0 +1,111 @@
+"""`python -m tests.benchmarks.connecting`: how fast one connector delivers a backlog, and in how much memory.
+
+A real network first takes the statements of whole crossings. A new connector then reads, verifies and executes the log,
+and delivers each event, once for each transport. The time includes its start. The declarations have no sealed fields.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import sqlite3
+import sys
+import tempfile
+import time
+from contextlib import ExitStack, closing, suppress
+from pathlib import Path
+
+import psutil
+
+from comity.api.client.responses import Receipt
+from tests.api.connect import rabbitmq_support
+from tests.api.connect.receiver_support import SECRET, receiver
+from tests.api.connect.world_support import KZ, World, free_port
+from tests.benchmarks.machine import describe_commit, describe_machine
+from tests.benchmarks.signatures import measure_signatures
+from tests.benchmarks.workload import Workload
+
+TRANSPORTS = ("folder", "webhook", "amqp")
+LANES = 200
+MEBIBYTE = 2**20
+
+
+def fill(world, statements):
+    """Submit the first statements of each lane, and then rounds of one statement from each."""
+    workload = Workload(world.network, min(LANES, 2 * max(1, statements // 100)), seed=5)
+    client, taken = world.client(f"{KZ}/system"), 0
+    waves = iter([*workload.enrolments(), *workload.to_their_places()])
+    while wave := next(waves, None) or (taken < statements and workload.rounds(1)):
+        for result in client.submit_many(wave, wait="final"):
+            if not isinstance(result, Receipt):
+                raise result
+        taken += len(wave)
+    return taken
+
+
+def output_table(transport, folder, stack):
+    if transport == "folder":
+        return 'folder = "out"'
+    if transport == "webhook":
+        port = free_port()
+        stack.enter_context(receiver(port, keep=lambda _: None))
+        (folder / "secret").write_text(SECRET)
+        return f'webhook = "http://127.0.0.1:{port}/"\nsecret_file = "secret"'
+    broker = stack.enter_context(rabbitmq_support.RabbitMq(folder / "rabbitmq").prepared())
+    broker.start()
+    (folder / "password").write_text(rabbitmq_support.PASSWORD)
+    return f'amqp = "{broker.url}"\npassword_file = "password"\nqueue = "events"'
+
+
+def delivered(folder):
+    with (
+        suppress(sqlite3.Error),
+        closing(sqlite3.connect(f"file:{folder}/data/connector.sqlite?mode=ro", uri=True)) as data,
+    ):
+        return data.execute("SELECT coalesce(max(value), 0) FROM meta WHERE name = 'done/events'").fetchone()[0]
+    return 0
+
+
+def measure(world, transport, folder, messages):
+    folder.mkdir()
+    with ExitStack() as stack:
+        connector = world.connector(folder, f"{KZ}/system", f"[out.events]\n{output_table(transport, folder, stack)}\n")
+        began_s, samples = time.monotonic(), []
+        with connector.in_background() as process:
+            watched = psutil.Process(process.pid)
+            while not samples or samples[-1][0] < messages:
+                time.sleep(0.2)
+                if not process.running or time.monotonic() - began_s > 120 + messages / 10:
+                    raise TimeoutError(f"{samples[-1:]} of {messages} messages: {process.log_tail()}")
+                samples.append((delivered(folder), watched.memory_info().rss))
+            seconds, cpu_s = time.monotonic() - began_s, sum(watched.cpu_times()[:2])
+    return {
+        "messages": samples[-1][0],
+        "messages_per_s": round(samples[-1][0] / seconds, 1),
+        "cpu_us_a_message": round(cpu_s / samples[-1][0] * 1e6),
+        "rss_mb": {
+            "after_a_third": round(next(rss for count, rss in samples if count >= messages / 3) / MEBIBYTE),
+            "most": round(max(rss for _, rss in samples) / MEBIBYTE),
+            "at_the_end": round(samples[-1][1] / MEBIBYTE),
+        },
+    }
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.connecting", description=__doc__)
+    parser.add_argument("--statements", type=int, default=60_000)
+    parser.add_argument("--only", choices=TRANSPORTS, action="append")
+    arguments = parser.parse_args()
+    available = TRANSPORTS if rabbitmq_support.SERVER else TRANSPORTS[:2]
+    with tempfile.TemporaryDirectory() as name, World(Path(name)).running(enrolled=False) as world:
+        messages = fill(world, arguments.statements)
+        found = {each: measure(world, each, Path(name) / each, messages) for each in arguments.only or available}
+    check = measure_signatures(1.0)
+    for figures in found.values():
+        figures["checks_a_message"] = round(figures["cpu_us_a_message"] / check["one_check_us"], 2)
+    report = {"machine": describe_machine(), **describe_commit(), "bare_signature_checks": check, **found}
+    sys.stdout.write(json.dumps(report, indent=2) + "\n")
+
+
+if __name__ == "__main__":
+    main()
