@@ -29,17 +29,21 @@ SUBJECTS: dict[str, str] = {
     "declaration, versions 1 and 2": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS,MAX_DECLARED_CONTAINERS,"
     "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT contracts.declaration.v1.payloads"
     " contracts.declaration.private_fields",
-    "declaration, version 3": "contracts.declaration.v3.payloads contracts.declaration.additions",
+    "declaration, version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
+    " contracts.declaration.v3._crossings",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.documents.disclosure",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
-    "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards",
+    "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards"
+    " contracts.escort.v4.* contracts.escort.course",
+    "notes on a record": "contracts.kernel.notes",
     "official document": "contracts.document_contract.* contracts.official_documents.*"
     " api.gateway.routes._official_documents",
     "phytosanitary certificate": "contracts.phytosanitary.*",
     "participant": "contracts.registry.*",
-    "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time",
+    "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time"
+    " contracts.kernel.goods_tolerances",
     "record in the state": "ledger.state.statemap:MAX_STATE_KEY_BYTES,MAX_STATE_VALUE_BYTES",
     "rejected statements of one participant": "nodes.intake.rejection_limits:REJECTIONS_MAX,WAIT_MAX_S",
     "HTTP": "api.gateway.http api.gateway.connections api.gateway.routes.statements",

@@ -23,7 +23,7 @@ from comity.contracts.kernel.machine import (
     Transition,
     refuses,
 )
-from comity.contracts.kernel.notes import with_notes
+from comity.contracts.kernel.notes import any_authority, with_notes
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import create_record, customs_of, end, plain_contract
 from comity.contracts.kernel.reasons import REASON_CODE
@@ -58,8 +58,8 @@ SCHEMAS = {
 
 
 def requester(ctx: Context) -> bool:
-    """The carrier that made the request. Any carrier may make one."""
-    return ctx.record is None or ctx.record.carrier == ctx.issuer.id
+    """The carrier that made the request."""
+    return bool(ctx.record.carrier == ctx.issuer.id)
 
 
 @refuses(Outcome.TRIP_AUTHORITY_UNKNOWN)
@@ -87,7 +87,9 @@ def _tasks(record: Trip, working: WorkingSet) -> list[Task]:
 _CARRIER = (AllowedSender(CARRIER, requester),)
 _CUSTOMS = customs_of("departure", "The authority that was asked.")
 _TRANSITIONS = {
-    (ABSENT, "request"): Transition(_CARRIER, request, (REQUESTED,), (departure_is_known,)),
+    (ABSENT, "request"): Transition(
+        (AllowedSender(CARRIER, any_authority),), request, (REQUESTED,), (departure_is_known,)
+    ),
     (REQUESTED, "withdraw"): end(_CARRIER, WITHDRAWN),
     (REQUESTED, "decline"): end(_CUSTOMS, DECLINED),
 }

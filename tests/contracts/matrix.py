@@ -15,6 +15,7 @@ from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import matrix_declaration_2 as declaration_2
 from tests.contracts import matrix_declaration_3 as declaration_3
 from tests.contracts import matrix_document as document
+from tests.contracts import matrix_escort_4 as escort_4
 
 
 def words(text: str) -> list[str]:
@@ -93,6 +94,17 @@ assign_post           customs.registrar@own
 succeed               customs.registrar@own  active suspended revoked registrar
 """
 )
+REGISTRY_4 = (
+    REGISTRY_3
+    + """
+assign_kinds          customs.registrar@own  active suspended revoked registrar
+register              customs.registrar@own customs.officer@colleague  -
+suspend               customs.officer@colleague  active
+strike_basis          customs.registrar@own  registrar
+note                  customs.registrar@any customs.officer@any  active suspended revoked registrar
+"""
+)
+REGISTRY_4_FACTS = REGISTRY_3_FACTS.replace("suspend               registrar@home", "suspend registrar")
 
 DECLARATION = """
 lodge                 declarant@home    -
@@ -274,6 +286,9 @@ approve   customs.registrar@any  open open+theirs
 reject    customs.registrar@any  open open+theirs
 withdraw  customs.registrar@any  open open+theirs approved approved+one
 """
+GOVERNANCE_4 = f"""{GOVERNANCE}
+note      customs.registrar@any  open open+theirs approved approved+one in_force rejected withdrawn lapsed superseded
+"""
 GOVERNANCE_FACTS = """
 propose   -@partner                     proposal_id_of_other_authority
 approve   open@home open+theirs@partner  side_already_approved
@@ -351,7 +366,7 @@ class Table:
         rows = [row for row in self.taken[event] if row[0] == sender.role]
         if not rows:
             return Outcome.ROLE_NOT_ALLOWED
-        if state == "-" and event != self.makes:
+        if state == "-" and event not in words(self.makes):
             return self.unknown
         told = self.facts.get((event, f"{state}@{sender.side}"))
         if told is not None:
@@ -360,10 +375,10 @@ class Table:
             # What is not there yet has no side to compare with: whose it is to make, declarations or the name tell.
             if state == "-" and event == "plan":
                 return Outcome.DECLARATION_HOME_DIFFERS
-            if state == "-" and event == "enrol":
+            if state == "-" and event in ("enrol", "register"):
                 return Outcome.PARTICIPANT_ID_OF_OTHER_AUTHORITY
             return Outcome.SIDE_NOT_ALLOWED
-        if state != "-" and event == self.makes:
+        if state != "-" and event in words(self.makes):
             return self.exists
         told = self.facts.get((event, f"{state}@{sender.role}"))
         if told is not None:
@@ -389,6 +404,9 @@ def stands(side: str, sender: Sender, state: str) -> bool:
         "force": sender.its and state not in SEAL_OFF,
         "custody": sender.side == ("partner" if over else "home"),
         "either": True,
+        "nobody": False,
+        "colleague": sender.side == "home" and state != "registrar",
+        "stopped": sender.side == ("partner" if over else "home") or state.startswith("disputed"),
         "decided": not state.startswith("overdue")
         and sender.side == ("partner" if state in PARTNER_DECIDED else "home"),
         "sees": state in BOTH_SEE or sender.side == ("partner" if over else "home"),
@@ -423,14 +441,14 @@ def _no_row(outcome: Outcome, recognition: Outcome | None = None) -> Callable[[s
     return lambda event: recognition if recognition is not None and "recogni" in event else outcome
 
 
-def _registry(facts: str, taken: str = REGISTRY) -> Table:
+def _registry(facts: str, taken: str = REGISTRY, makes: str = "enrol") -> Table:
     return Table(
         _taken(taken),
         _facts(facts),
         Outcome.PARTICIPANT_UNKNOWN,
         Outcome.PARTICIPANT_ALREADY_ENROLLED,
         _no_row(Outcome.REGISTRY_TRANSITION_NOT_ALLOWED),
-        "enrol",
+        makes,
     )
 
 
@@ -477,9 +495,14 @@ def _document() -> Table:
     return Table(_taken(document.TAKEN), _facts(document.FACTS), unknown, exists, no_row, "issue")
 
 
-def _governance() -> Table:
+def _trip() -> Table:
+    no_row = _no_row(Outcome.TRIP_TRANSITION_NOT_ALLOWED)
+    return Table(_taken(escort_4.TRIP), {}, Outcome.TRIP_UNKNOWN, Outcome.TRIP_ALREADY_REQUESTED, no_row, "request")
+
+
+def _governance(taken: str = GOVERNANCE) -> Table:
     return Table(
-        _taken(GOVERNANCE),
+        _taken(taken),
         _facts(GOVERNANCE_FACTS),
         Outcome.PROPOSAL_UNKNOWN,
         Outcome.PROPOSAL_ALREADY_MADE,
@@ -492,9 +515,7 @@ TABLES = {
     ("registry", 1): _registry(REGISTRY_FACTS),
     ("registry", 2): _registry(REGISTRY_2_FACTS),
     ("registry", 3): _registry(REGISTRY_3_FACTS, REGISTRY_3),
-    ("registry", 4): _registry(
-        REGISTRY_3_FACTS, REGISTRY_3 + "assign_kinds customs.registrar@own active suspended revoked registrar"
-    ),
+    ("registry", 4): _registry(REGISTRY_4_FACTS, REGISTRY_4, "enrol register"),
     ("document", 1): _document(),
     ("declaration", 1): _declaration(DECLARATION, DECLARATION_FACTS),
     ("declaration", 2): _declaration(declaration_2.TAKEN, declaration_2.FACTS),
@@ -502,11 +523,13 @@ TABLES = {
     ("escort", 1): _escort(ESCORT),
     ("escort", 2): _escort(ESCORT_2),
     ("escort", 3): _escort(ESCORT_3, ESCORT_3_FACTS),
+    ("escort", 4): _escort(escort_4.TAKEN, escort_4.FACTS),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),
     ("governance", 3): _governance(),
-    ("governance", 4): _governance(),
+    ("governance", 4): _governance(GOVERNANCE_4),
+    ("trip", 1): _trip(),
     ("phytosanitary", 1): _phytosanitary(PHYTOSANITARY, PHYTOSANITARY_FACTS),
     ("phytosanitary", 2): _phytosanitary(
         PHYTOSANITARY_2, PHYTOSANITARY_FACTS + "give_back recognised movement_has_not_used_it\n"

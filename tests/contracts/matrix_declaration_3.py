@@ -36,6 +36,8 @@ def _with_single_window(table):
 
 TAKEN = f"""{_with_single_window(_as_if_recognised(version_2.TAKEN))}
 attach          declarant@lodger customs@home customs@partner  {_NOT_ACCEPTED} {_ACCEPTED} {_IMPORTS}
+note            customs@either   {_NOT_ACCEPTED} {_ACCEPTED} {_IMPORTS}
+lodge           customs.officer@home
 declare_import  customs@partner  {_ACCEPTED} import:cancelled
 amend_import    customs@partner  {_IN_FORCE}
 control_import  customs@partner  import:declared import:under_control import:released_on_guarantee import:released
@@ -44,5 +46,6 @@ clear_import    customs@partner  import:released_on_guarantee import:released
 cancel_import   customs@partner  {_IN_FORCE}
 """
 FACTS = f"""{_as_if_recognised(version_2.FACTS)}
+lodge           -@customs.officer  declarant_not_represented
 declare_import  {_NOT_ACCEPTED}  declaration_not_accepted
 """

@@ -15,6 +15,7 @@ resume                customs@home                        suspended
 withdraw              customs@home                        {_VALID} suspended
 present               customs@either carrier@holder declarant@holder
 acknowledge           customs@either
+note                  customs@either                      {STATES[2:]}
 recognise             customs@partner                     valid refused dropped suspended
 waive                 customs@partner                     valid recognised
 refuse                customs@partner                     valid suspended

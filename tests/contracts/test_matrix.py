@@ -21,7 +21,7 @@ from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity.ledger.algorithms import PublicKey
 from tests.contracts import corridor as c
-from tests.contracts import governing, matrix_document
+from tests.contracts import governing, matrix_document, matrix_escort_4
 from tests.contracts import stages as s
 from tests.contracts.matrix import EVERYBODY, KEYS, TABLES, Sender, words
 from tests.contracts.matrix_declaration_3 import IMPORT_STATES, ON_BEHALF
@@ -236,6 +236,14 @@ def document_in(state: str) -> c.Ledger:
     return ledger
 
 
+def trip_in(state: str) -> c.Ledger:
+    ledger, carrier = c.Ledger.of_corridor().under("trip", 1), "kz/carrier/steppe"
+    ends = {"withdrawn": [("withdraw", carrier)], "declined": [("decline", "kz-kgd/officer")]}
+    for event, sender in [] if state == "-" else [("request", carrier), *ends.get(state, ())]:
+        ledger.must(f"trip.{event}", sender, "R-1", matrix_escort_4.TRIP_PAYLOADS[event])
+    return ledger
+
+
 def _document_payload(event: str, ledger: c.Ledger) -> dict[str, Any]:
     scan = {"mrn": c.MRN, "inspection": {"method": "scan", "result": "conforms"}}
     payloads: dict[str, dict[str, Any]] = {
@@ -272,6 +280,8 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("escort", 1): (MOVEMENT_STATES, partial(movement_in, version=1)),
     ("escort", 2): (MOVEMENT_STATES, movement_in),
     ("escort", 3): (MOVEMENT_STATES, partial(movement_in, version=3)),
+    ("escort", 4): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 4)),
+    ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),
     ("governance", 2): (PROPOSAL_STATES, partial(proposal_in, version=2)),
     ("governance", 3): (PROPOSAL_STATES, partial(proposal_in, version=3)),
@@ -282,6 +292,8 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
 
 
 def _subject(contract: str, state: str) -> str:
+    if contract == "trip":
+        return "R-1"
     if contract == "registry":
         return {"-": "kz/nobody", "registrar": "kz-kgd/registrar"}.get(state, SUBJECT)
     if contract == "governance":
@@ -334,6 +346,14 @@ def _registry_payload(event: str, state: str) -> dict[str, Any]:
 
 
 def _payload(contract: str, event: str, state: str, ledger: c.Ledger) -> dict[str, Any]:
+    common = {
+        "note": {"kind": "remark"},
+        "strike_basis": {"agreement": "pilot", "article": "4", "reason": "void"},
+        **({"register": {"roles": ["carrier"], "description": "aid"}} if contract == "registry" else {}),
+        **{"escort": matrix_escort_4.PAYLOADS, "trip": matrix_escort_4.TRIP_PAYLOADS}.get(contract, {}),
+    }
+    if event in common:
+        return common[event]
     if contract == "registry":
         return _registry_payload(event, state)
     if contract == "governance":

@@ -17,8 +17,10 @@ from tests.contracts.reaching import Move, Reached, search
 from tests.contracts.today import DECLARANT, OFFICER, PARTNER, T, Today
 
 WRONG, RIGHT = c.make_kz_number(1), c.make_kz_number(8)
-# Import declarations have a state machine of their own, which no other event depends on.
-EVENTS = [e for e in CONTRACTS["declaration", newest_versions()["declaration"]].schemas if not e.endswith("_import")]
+# Import declarations and notes have state machines of their own, which no other event depends on.
+EVENTS = [
+    e for e in CONTRACTS["declaration", newest_versions()["declaration"]].schemas if not e.endswith(("_import", "note"))
+]
 
 
 def moves_of_people(ledger: Today) -> Iterator[Move]:

@@ -39,9 +39,10 @@ def ledger(**parameters: int | str) -> Today:
     return Today(begun.state, c.NUMBERS_MS)
 
 
-def to(last: str, **content: Any) -> Today:
-    """The one declaration, taken along the happy path up to and with `last`."""
+def to(last: str, escort: int = 3, **content: Any) -> Today:
+    """The one declaration, taken along the happy path up to and with `last`, under a version of `escort`."""
     found = ledger()
+    found.under("escort", escort)
     for event, who, payload in c.DECLARATION_STEPS:
         more = {"content": c.content(**content)} if event == "lodge" else {}
         found.takes(who, event, {**payload, **more})

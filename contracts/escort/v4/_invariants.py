@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration
 from comity.contracts.escort import course as c
+from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import document_shortfall
 from comity.contracts.escort.v4._draft import Draft, Violation
 from comity.contracts.escort.v4._reservations import available_g, other_holder, unsecured_claims
@@ -65,6 +66,12 @@ def _declaration_violations(draft: Draft, lot: c.Lot, crossed_ms: int | None) ->
 def _is_recognised(draft: Draft, declaration: Declaration, crossed_ms: int | None) -> bool:
     if crossed_ms is not None:
         return declaration.was_recognised_at(crossed_ms)
+    if (
+        draft.happened_ms < draft.time_ms
+        and draft.event == "accept"
+        and not declaration.was_recognised_at(draft.happened_ms)
+    ):
+        return False  # it was signed offline, and the truck may have crossed then
     # Goods that are already planned may travel on the recognition from before a correction.
     planned = draft.event != "plan" and declaration.ucr in draft.record.came_with()
     if draft.before.phase == c.PLANNED or not planned:
@@ -84,6 +91,8 @@ def excesses(draft: Draft, lots: list[c.Lot]) -> Iterator[Violation]:
         if left_g is None or 0 < lot.mass_g <= left_g:
             continue
         declaration = draft.declaration(lot.ucr)
+        if draft.has_crossed:
+            left_g += _still_at_home_g(draft, declaration)
         # The scale errs by a share of the whole vehicle, and each lot bears its part of that.
         total_g = sum(each.mass_g for each in lots)
         gross_g = total_g + (draft.more.tare_g or draft.course.assumed_tare_g or 0)
@@ -92,6 +101,14 @@ def excesses(draft: Draft, lots: list[c.Lot]) -> Iterator[Violation]:
         if lot.mass_g > left_g + allowed_g or (measure is None and left_g <= 0):
             detail = f"expected at most {max(0, left_g)} g, got {lot.mass_g} g"
             yield Violation("excess", lot.ucr, Outcome.DECLARED_MASS_EXCEEDED, detail)
+
+
+def _still_at_home_g(draft: Draft, declaration: Declaration) -> int:
+    """Return what other trucks have loaded and not taken across. Goods that have crossed come before those."""
+    count = declaration.consignment
+    loads = [each for each in (count.under_way if count else ()) if each[0] != draft.plan.mrn]
+    others = [(load_movement(draft.working, mrn), mass_g) for mrn, mass_g in loads]
+    return sum(mass_g for other, mass_g in others if other and other.custody.authority == other.plan.departure)
 
 
 def crossing_violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:

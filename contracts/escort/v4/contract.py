@@ -138,8 +138,8 @@ _RESTATED = (*_NAMED, guard.new_seals_fit, _CHECKED)
 _PLANNED = (
     guard_3.plan_has_goods_or_is_empty,
     guard_3.partner_is_known,
-    guard_2.mrn_is_of_departure_country,
     *_NAMED,
+    guard_2.mrn_is_of_departure_country,
     guard_2.corridor_is_narrow_enough,
 )
 _AFTER_STOP = guard.decision_follows_the_stop

@@ -75,7 +75,7 @@ def test_a_later_parameter_is_unknown_until_its_version_is_in_force(name: str) -
     assert rule.since in CONTRACTS
     contract_name, version = rule.since
     ledger = Governed.begin()
-    texts = {"zones": "CN+0800 KZ+0600", "bound_roles": "truck"}
+    texts = {"zones": "CN+0800 KZ+0600", "bound_roles": "truck", "goods_tolerances": "none"}
     change = parameter(name, rule.highest if isinstance(rule, IntegerParameter) else texts[name])
     assert ledger.propose("kz-kgd/1", change) is Outcome.PARAMETER_UNKNOWN
     present = contract_version(WorkingSet(ledger.state), contract_name)

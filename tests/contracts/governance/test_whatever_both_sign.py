@@ -23,7 +23,12 @@ from tests.contracts.governing import CN_DEPUTY, KZ_DEPUTY, Governed, contract, 
 AUTHORITIES = ("kz-kgd", "cn-gacc")
 AGREEMENT, ARTICLES = "Smart Customs", ("4", "5")
 DATES = ("2020-01-01", "2026-09-20", "2026-09-23", "2026-10-05", "2027-01-01", "2028-01-01")
-TEXTS = {"posts": "CNBKT KZ/BAKHTY KZ/DOSTYK", "zones": "CN+0800 KZ+0600", "bound_roles": "truck"}
+TEXTS = {
+    "posts": "CNBKT KZ/BAKHTY KZ/DOSTYK",
+    "zones": "CN+0800 KZ+0600",
+    "bound_roles": "truck",
+    "goods_tolerances": "27:200",
+}
 DAY_S = 86_400
 WITNESS = format_vkey(VerifierKey("witness.example", COSIGNATURE_V1, NoteSigner.generate().public_key))
 COSIGNERS = f"witness one {WITNESS} https://witness.example\ngroup all all one\nquorum all\n"

@@ -15,6 +15,9 @@ FREE_TEXT_CHARS = 100
 # Long texts that are not free text: a treaty, a signed change, a plant, keys, a document, a place.
 NOT_FREE = {
     "agreement",
+    "article",
+    "record",
+    "ledger",
     "change",
     "name",
     "to",

@@ -82,8 +82,8 @@ def test_creating_a_record_is_offered_only_to_allowed_senders() -> None:
         begun[who] = [(each.kind, each.refused) for offers_ in found for each in offers_]
     plan, lodge = ("escort.plan", None), ("declaration.lodge", None)
     assert begun == {
-        "kz-kgd/officer": [plan],
-        "cn-gacc/officer": [plan],
+        "kz-kgd/officer": [plan, lodge],
+        "cn-gacc/officer": [plan, lodge],
         "kz/declarant/agro": [lodge],
         "kz/truck/t-001": [],
     }

@@ -35,7 +35,7 @@ def test_the_trader_is_the_declarant_and_can_go_on_with_its_own_key():
         (SYSTEM, "kz/carrier/steppe", REFUSED),
         (SYSTEM, "cn/declarant/mill", REFUSED),
         (OTHER, DECLARANT, REFUSED),
-        (OFFICER, DECLARANT, Outcome.ROLE_NOT_ALLOWED),
+        (OFFICER, DECLARANT, Outcome.DECLARANT_NOT_REPRESENTED),
         ("cn-gacc/system", DECLARANT, Outcome.SIDE_NOT_ALLOWED),
     ],
 )
