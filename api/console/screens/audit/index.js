@@ -1,0 +1,16 @@
+// The screens of an auditor: the log, one entry, and the archive.
+
+import { Archive } from "./archive.js";
+import { Entry } from "./entry.js";
+import { Log } from "./log.js";
+
+export { WORDS } from "./words.js";
+
+export const screens = { log: Log, entry: Entry, archive: Archive };
+
+const log = { screen: "log", label: "log.title", icon: "scroll-text" };
+export const navigation = [
+  { ...log, group: "work", order: 120, also: ["entry"], shown: (caller) => caller.isAuditor },
+  { screen: "archive", label: "archive.title", icon: "archive", group: "work", order: 125, shown: (caller) => caller.isAuditor },
+  { ...log, group: "reports", order: 450, also: ["entry", "archive"], shown: (caller) => caller.seesAll && !caller.isAuditor },
+];

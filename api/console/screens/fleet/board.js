@@ -1,0 +1,118 @@
+// The fleet board: every trip under way, with trouble first. And the trips of a period, with their certificates.
+
+import { useData } from "../../core/data.js";
+import { download } from "../../core/files.js";
+import { decimal, duration } from "../../core/format.js";
+import { getAll, query as withQuery } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { href, setQuery } from "../../core/router.js";
+import { ActionButton, Button, Card, Empty, html, Loaded, Notice, Page, Table, Tabs } from "../../ui/index.js";
+import { CorridorMap } from "../../ui/map.js";
+import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
+import { mayPass } from "./pass.js";
+import { matches, STAGES, tripColumns, useFleet } from "./trips.js";
+
+const MAX_LISTED_TRIPS = 5_000;
+const SOON_MS = 15 * 60_000;
+// Addresses of the earlier console that listed finished movements.
+const FINISHED = ["all", "discharged"];
+
+/** A filter is a stage, `trouble`, `moving` or, as in the addresses of the earlier console, a state. */
+function isIn(filter, trip) {
+  if (filter === "trouble") return Boolean(trip.trouble);
+  if (filter === "moving") return ["started", "handed_over"].includes(trip.state);
+  return !filter || trip.stage === filter || trip.state === filter;
+}
+
+function Deadline({ ms }) {
+  if (!ms) return "—";
+  const left_ms = ms - Date.now();
+  if (left_ms < 0) return html`<span class="text-danger">${t("movement.state.overdue")}</span>`;
+  return html`<span class=${left_ms < SOON_MS ? "nowrap text-warning" : "nowrap"}>${duration(left_ms)}</span>`;
+}
+
+const TripFilter = ({ text }) => html`
+  <input type="search" name="filter" value=${text ?? ""} aria-label=${t("fleet.filter")} placeholder=${t("fleet.filter")}
+    onInput=${({ target }) => setQuery({ q: target.value })} />
+`;
+
+function Actions({ caller }) {
+  return html`
+    ${caller.isCarrier && html`<${Button} variant="primary" icon="plus" href=${href("request")}>${t("trip.do.request")}<//>`}
+    ${caller.isOfficer && html`<${Button} variant="primary" icon="plus" href=${href("plan")}>${t("movement.do.plan")}<//>`}
+  `;
+}
+
+function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) {
+  const found = trips.filter((trip) => matches(trip, text ?? ""));
+  const rows = found.filter((trip) => isIn(filter, trip));
+  const tab = (name, label, tone) => ({
+    label,
+    tone,
+    href: withQuery(href("trucks"), { show: name, q: text }),
+    current: name === filter,
+    count: found.filter((trip) => isIn(name, trip)).length,
+  });
+  const tabs = [tab("", t("filter.all")), tab("trouble", t("fleet.trouble"), "danger"), ...STAGES.map((stage) => tab(stage, t(`stage.${stage}`)))];
+  const { vehicle, mrn, status, progress, carrier, mass, since } = tripColumns();
+  const pass = (trip) => mayPass(trip) && html`<${Button} small icon="qr-code" href=${href("pass", trip.mrn)}>${t("paper.pass")}<//>`;
+  const columns = [
+    vehicle, mrn, status, progress, caller.seesAll && carrier, mass, since,
+    { title: t("fleet.time_left"), type: "time", value: (trip) => trip.deadline_ms, cell: (trip) => html`<${Deadline} ms=${trip.deadline_ms} />` },
+    !caller.seesAll && { title: t("paper.pass"), type: "actions", cell: pass },
+  ];
+  const empty = html`<${Empty} icon="truck" title=${t(trips.length ? "fleet.no_match" : "fleet.empty")}>${!trips.length && t("fleet.empty.about")}<//>`;
+  return html`
+    ${!complete && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
+    ${trips.length > 0 && html`<${Card} flush><${CorridorMap} corridors=${corridors} trucks=${rows} height=${230} /><//>`}
+    <${Tabs} label=${t("fleet.stages")} tabs=${tabs} />
+    <div class="filters"><${TripFilter} text=${text} /></div>
+    <${Card} flush>
+      <${Table} label=${t("fleet.title")} csv="fleet" columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
+        rowKey=${(trip) => trip.mrn} rowTone=${(trip) => trip.trouble && "danger"} />
+    <//>
+  `;
+}
+
+function LiveBoard({ filter, query, caller }) {
+  return html`
+    <${Page} title=${t(caller.seesAll ? "fleet.title.customs" : "fleet.title")} subtitle=${t("fleet.about")} actions=${html`<${Actions} caller=${caller} />`}>
+      <${Loaded} result=${useFleet()}>${(fleet) => html`<${Board} fleet=${fleet} filter=${filter} text=${query.q} caller=${caller} />`}<//>
+    <//>
+  `;
+}
+
+export function Fleet({ params: [state = ""], query, caller }) {
+  if (FINISHED.includes(state)) return html`<${Trips} query=${query} caller=${caller} />`;
+  return html`<${LiveBoard} filter=${query.show ?? state} query=${query} caller=${caller} />`;
+}
+
+export function Trips({ query, caller }) {
+  const period = periodOf(query, 7);
+  const times = timesOf(period);
+  const load = () => getAll("v1/trips", "trips", times, MAX_LISTED_TRIPS + 1);
+  const result = useData(withQuery("trips", times), { load, every_ms: 30_000 });
+  const saveAll = () => download(withQuery("v1/certificates", times), `certificates-${period.from}-${period.to}.zip`);
+  const action = html`
+    <${ActionButton} id="certificates" icon="download" action=${saveAll} disabled=${!result.data?.length}>${t("trips.certificates")}<//>
+  `;
+  const list = (trips) => {
+    const rows = trips.filter((trip) => matches(trip, query.q ?? ""));
+    const { vehicle, mrn, planned, way, status, carrier, mass } = tripColumns();
+    const total = decimal(Math.round(rows.reduce((sum, trip) => sum + (trip.mass_g ?? 0), 0) / 1000));
+    const columns = [{ ...vehicle, total: t("table.total") }, mrn, planned, way, status, caller.seesAll && carrier, { ...mass, total: t("unit.kg", { n: total }) }];
+    return html`
+      ${trips.length > MAX_LISTED_TRIPS && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
+      <${Card} flush>
+        <${Table} label=${t("trips.title")} csv="trips-${period.from}-${period.to}" columns=${columns} rows=${rows} pageSize=${25}
+          rowKey=${(trip) => trip.mrn} empty=${html`<${Empty} icon="calendar" title=${t("trips.empty")}>${t("period.advice")}<//>`} />
+      <//>
+    `;
+  };
+  return html`
+    <${Page} title=${t("trips.title")} subtitle=${t("trips.about")} actions=${action}>
+      <div class="filters"><${PeriodPicker} period=${period} /><${TripFilter} text=${query.q} /></div>
+      <${Loaded} result=${result}>${list}<//>
+    <//>
+  `;
+}

@@ -1,0 +1,228 @@
+// A carrier's request for a trip, and the plan that customs makes of it.
+
+import { useData } from "../../core/data.js";
+import { mass, ownCountry } from "../../core/format.js";
+import { authorities, get, getAll, query as withQuery, subjectPath } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { href } from "../../core/router.js";
+import { postName } from "../../core/terms.js";
+import {
+  Button, Card, CheckboxesField, FormError, html, ListField, Loaded, MinutesField, MomentField, NumberField, Page, RadioField,
+  SelectField, SignForm, TextField, useForm,
+} from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
+import { newReference } from "../lodging/content.js";
+import { CONTAINER_PATTERN, PARTICIPANT_PATTERN } from "../lodging/form.js";
+import { loadDeclarations } from "../lodging/list.js";
+import { wayOf } from "./trips.js";
+
+const VEHICLE_PATTERN = "^(fleet/[A-Z0-9-]+|[A-Z]{2}/[^\\s/a-zА-Яа-я]+)$";
+const PLACE_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+@-?[0-9]+,-?[0-9]+)$";
+const MRN_VALUES = "0123456789A?BCDEFGHIJK?LMNOPQRSTU?VWXYZ";
+const NEW_ROUTE = "new";
+const DEFAULT_ROUTE = { corridor_m: 500, limit_to_border_s: 7_200, limit_to_destination_s: 7_200 };
+const RECENT_TRIPS = 200;
+
+/** A new movement reference number: year, country, twelve random characters, the procedure, and a check digit. */
+function newMrn() {
+  const stem = `${new Date().getUTCFullYear() % 100}${ownCountry()}${crypto.randomUUID().replaceAll("-", "").slice(-12).toUpperCase()}J`;
+  const sum = [...stem].reduce((total, letter, at) => total + MRN_VALUES.indexOf(letter) * 2 ** at, 0);
+  return `${stem}${(sum % 11) % 10}`;
+}
+
+const unique = (values) => [...new Set(values.filter(Boolean))];
+const trimmed = (values) => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== null));
+
+/** What the form offers: goods that may travel, the vehicles and routes of recent trips, and the posts. */
+async function loadChoices(caller) {
+  const filter = { status: "released", recognition: "recognised", home: caller.seesAll ? caller.authority : "" };
+  const [{ rows }, trips, { parameters }, { places }] = await Promise.all([
+    loadDeclarations(filter),
+    getAll("v1/trips", "trips", {}, RECENT_TRIPS),
+    get("v1/parameters"),
+    get("v1/map"),
+  ]);
+  // The latest trip between each pair of posts gives its route and time limits.
+  const latest = [...Map.groupBy(trips, wayOf).values()].map(([trip]) => trip);
+  const records = await Promise.all(latest.map(({ mrn }) => get(`v1/movements/${mrn}`).then(({ record }) => record)));
+  const withPosition = (code) => {
+    const known = places.find((place) => place.code === code);
+    return code.includes("/") && known ? `${code}@${known.latitude_udeg},${known.longitude_udeg}` : code;
+  };
+  return {
+    goods: rows.filter(({ consignment }) => consignment?.to_come_g !== 0),
+    trips,
+    routes: records.filter(({ departure }) => !caller.seesAll || departure === caller.authority),
+    posts: parameters.find(({ name }) => name === "posts").value.split(" ").map(withPosition),
+  };
+}
+
+function Load({ form, goods }) {
+  const label = ({ ucr, content, consignment }) => [ucr, content.goods[0]?.description, mass(consignment?.to_come_g ?? content.gross_mass_g)];
+  const offered = goods.map((each) => ({ value: each.ucr, label: each.ucr, hint: label(each).slice(1).filter(Boolean).join(" · ") }));
+  const requested = (form.values.declarations ?? []).filter((ucr) => !goods.some((each) => each.ucr === ucr));
+  const options = [...requested.map((value) => ({ value, label: value, hint: t("plan.not_ready") })), ...offered];
+  // Choosing goods also fills in what their declarations say.
+  const chooser = Object.assign(Object.create(form), {
+    set(name, ucrs) {
+      const chosen = goods.filter(({ ucr }) => ucrs?.includes(ucr));
+      const containers = unique(chosen.flatMap(({ content }) => content.containers));
+      form.replace({ ...form.values, [name]: ucrs, containers, carrier: form.values.carrier ?? (chosen[0]?.carrier || undefined) });
+    },
+  });
+  const container = (name) => html`<${TextField} form=${form} name=${name} label=${t("field.container")} hideLabel pattern=${CONTAINER_PATTERN} />`;
+  const loads = [{ value: "goods", label: t("plan.with_goods") }, { value: "empty", label: t("plan.empty") }];
+  return html`
+    <${Card} title=${t("plan.load")}>
+      <div class="stack">
+        <${RadioField} form=${form} name="load" label=${t("plan.load")} hideLabel inline options=${loads} />
+        ${form.values.load === "goods" && html`
+          <div class="long-choices">
+            <${CheckboxesField} form=${chooser} name="declarations" label=${t("field.declarations")} options=${options} hint=${t(options.length ? "plan.goods.hint" : "plan.no_goods")} />
+          </div>
+        `}
+        <${ListField} form=${form} name="containers" label=${t("movement.containers")} optional newItem=${() => undefined} addLabel=${t("lodge.add_container")}>${container}<//>
+      </div>
+    <//>
+  `;
+}
+
+function Vehicle({ form, trips, children }) {
+  const suggest = (name) => unique(trips.map((trip) => trip[name])).sort();
+  const drivers = [{ value: "unmanned", label: t("role.truck") }, { value: "manned", label: t("plan.manned") }];
+  // A vehicle that has travelled before brings its on-board computer.
+  const chooser = Object.assign(Object.create(form), {
+    set(name, text) {
+      const known = trips.find(({ vehicle }) => vehicle === text || vehicleName(vehicle) === text.toUpperCase());
+      const found = known && { truck: known.truck || undefined, driver: known.truck ? "unmanned" : "manned" };
+      form.replace({ ...form.values, [name]: known?.vehicle ?? (text || undefined), ...found });
+    },
+  });
+  return html`
+    <${Card} title=${t("movement.vehicle")}>
+      <div class="stack">
+        <${TextField} form=${chooser} name="vehicle" label=${t("plan.plate")} hint=${t("plan.plate.hint")} pattern=${VEHICLE_PATTERN} suggestions=${suggest("vehicle")} />
+        <${RadioField} form=${form} name="driver" label=${t("plan.driver")} hideLabel inline options=${drivers} />
+        ${form.values.driver === "unmanned" && html`<${TextField} form=${form} name="truck" label=${t("field.truck")} hint=${t("plan.truck.hint")} pattern=${PARTICIPANT_PATTERN} suggestions=${suggest("truck")} />`}
+        ${children}
+      </div>
+    <//>
+  `;
+}
+
+function Route({ form, routes, posts }) {
+  const options = [...routes.map((route) => ({ value: route.mrn, label: wayOf(route), hint: t("plan.as_before") })), { value: NEW_ROUTE, label: t("plan.other_route") }];
+  const chooser = Object.assign(Object.create(form), { set: (_, mrn) => form.replace({ ...form.values, ...routeValues(routes.find((route) => route.mrn === mrn)) }) });
+  const post = (name) => {
+    const props = { form, name, label: t(`field.${name}`) };
+    const places = unique([...posts, form.get(name)]);
+    if (places.every((place) => new RegExp(PLACE_PATTERN).test(place))) {
+      return html`<${SelectField} ...${props} options=${places.map((value) => ({ value, label: postName(value) }))} />`;
+    }
+    return html`<${TextField} ...${props} pattern=${PLACE_PATTERN} suggestions=${posts} hint=${t("plan.post.hint")} />`;
+  };
+  return html`
+    <${Card} title=${t("movement.route")}>
+      <div class="stack">
+        ${routes.length > 0 && html`<${RadioField} form=${chooser} name="way" label=${t("movement.route")} hideLabel options=${options} />`}
+        ${form.values.way === NEW_ROUTE && html`<div class="field-row">${post("exit_post")}${post("entry_post")}</div>`}
+        <div class="field-row">
+          <${MinutesField} form=${form} name="limit_to_border_s" label=${t("plan.to_border")} min=${60} />
+          <${MinutesField} form=${form} name="limit_to_destination_s" label=${t("plan.to_destination")} min=${60} />
+          <${NumberField} form=${form} name="corridor_m" label=${t("field.corridor_m")} min=${1} />
+        </div>
+      </div>
+    <//>
+  `;
+}
+
+function routeValues(record) {
+  if (!record) return { way: NEW_ROUTE, route: [], exit_post: undefined, entry_post: undefined, ...DEFAULT_ROUTE };
+  const { mrn, exit_post, entry_post, route, corridor_m, legs } = record;
+  const { limit_to_border_s, limit_to_destination_s } = legs;
+  return { way: mrn, exit_post, entry_post, route, corridor_m, limit_to_border_s, limit_to_destination_s };
+}
+
+/** The fields that a request and a plan share. */
+function termsOf({ load, driver, declarations, containers = [], vehicle, truck }) {
+  const goods = load === "empty" ? { empty: true } : { declarations };
+  return { ...goods, ...(driver === "manned" ? { manned: true } : { truck }), vehicle, containers };
+}
+
+function PlanForm({ choices: { goods, trips, routes, posts, participants, request } }) {
+  const { terms = {} } = request ?? {};
+  const route = routes.find(({ exit_post }) => !terms.exit_post || exit_post === terms.exit_post);
+  const requested = trimmed({ ...terms, carrier: request?.carrier });
+  const kinds = { load: terms.empty ? "empty" : "goods", driver: terms.manned ? "manned" : "unmanned" };
+  const form = useForm({ ...routeValues(route), receiver: route?.receiver, ...requested, ...kinds }, `escort.plan/${request?.subject ?? "form"}/plan`);
+  const build = (values) => {
+    const { carrier, receiver, exit_post, entry_post, route: places, corridor_m, limit_to_border_s, limit_to_destination_s, priority, trailer } = values;
+    const way = { exit_post, entry_post, route: places, corridor_m, limit_to_border_s, limit_to_destination_s };
+    return { kind: "escort.plan", subject: newMrn(), payload: { ...termsOf(values), carrier, receiver, ...way, priority, trailer, request: request?.subject } };
+  };
+  const party = (name, label, roles) => {
+    const ids = unique([form.get(name), ...participants.filter((each) => each.roles.some((role) => roles.includes(role))).map(({ id }) => id)]);
+    const nameOf = (id) => [participants.find((each) => each.id === id)?.description, id].filter(Boolean).join(" · ");
+    return html`<${SelectField} form=${form} name=${name} label=${label} options=${ids.sort().map((value) => ({ value, label: nameOf(value) }))} />`;
+  };
+  const done = ({ subject }) => html`<div><${Button} variant="primary" data-follow href=${href("movement", subject)}>${t("plan.open")}<//></div>`;
+  return html`
+    <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
+      <${Load} form=${form} goods=${goods} />
+      <${Vehicle} form=${form} trips=${trips}>
+        <div class="field-row">${party("carrier", t("role.carrier"), ["carrier"])}${party("receiver", t("receiver"), ["carrier", "declarant"])}</div>
+      <//>
+      <${Route} form=${form} routes=${routes} posts=${posts} />
+    <//>
+  `;
+}
+
+export function Plan({ query, caller }) {
+  const load = async () => {
+    const firms = (role) => getAll("v1/participants", "participants", { role });
+    const asked = query.request && get(`v1/records/trip/${subjectPath(query.request)}`);
+    const [choices, carriers, declarants, request] = await Promise.all([loadChoices(caller), firms("carrier"), firms("declarant"), asked]);
+    return { ...choices, participants: [...carriers, ...declarants], request: request?.record };
+  };
+  const result = useData(withQuery("plan", { request: query.request }), { load });
+  return html`
+    <${Page} title=${t("movement.do.plan")} subtitle=${query.request && t("plan.from_request", { reference: query.request })} back=${{ href: href("trucks"), label: t("fleet.title.customs") }}>
+      <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${PlanForm} choices=${choices} />`}<//></div>
+    <//>
+  `;
+}
+
+function RequestForm({ choices: { goods, trips }, caller }) {
+  const form = useForm({ load: "goods", driver: "unmanned", departure: caller.authority }, "trip.request/form");
+  const build = (values) => {
+    const homes = unique(goods.filter(({ ucr }) => values.load === "goods" && values.declarations.includes(ucr)).map(({ home }) => home));
+    if (homes.length > 1) throw new FormError(t("request.one_side"), "declarations");
+    const { containers, ...terms } = termsOf(values);
+    const payload = { ...terms, departure: homes[0] ?? values.departure, wanted_ms: values.wanted_ms, note: values.note };
+    return { kind: "trip.request", subject: newReference(ownCountry()), payload: containers.length ? { ...payload, containers } : payload };
+  };
+  const sides = authorities().map(({ name, country }) => ({ value: name, label: t(`country.${country}`) }));
+  const done = () => html`<p>${t("request.sent")}</p><div><${Button} variant="primary" data-follow href=${href("requests")}>${t("requests.title")}<//></div>`;
+  return html`
+    <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
+      <${Load} form=${form} goods=${goods} />
+      <${Vehicle} form=${form} trips=${trips} />
+      <${Card} title=${t("request.departure")}>
+        <div class="stack">
+          ${form.values.load === "empty" && html`<${RadioField} form=${form} name="departure" label=${t("authority.departure")} inline options=${sides} />`}
+          <${MomentField} form=${form} name="wanted_ms" label=${t("field.wanted_ms")} optional />
+          <${TextField} form=${form} name="note" label=${t("field.note")} hint=${t("form.lasting")} optional multiline maxLength=${200} />
+        </div>
+      <//>
+    <//>
+  `;
+}
+
+export function Request({ caller }) {
+  const result = useData("request", { load: () => loadChoices(caller) });
+  return html`
+    <${Page} title=${t("trip.do.request")} subtitle=${t("request.about")} back=${{ href: href("requests"), label: t("requests.title") }}>
+      <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${RequestForm} choices=${choices} caller=${caller} />`}<//></div>
+    <//>
+  `;
+}

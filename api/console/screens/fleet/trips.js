@@ -1,0 +1,70 @@
+// How a trip is shown in a list: its vehicle, progress line and status.
+
+import { useData } from "../../core/data.js";
+import { age, mass } from "../../core/format.js";
+import { hasWord, t } from "../../core/i18n.js";
+import { postName } from "../../core/terms.js";
+import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
+
+export const STAGES = ["preparing", "to_border", "at_border", "to_destination", "arrived"];
+const FLEET_EVERY_MS = 3_000;
+
+/** The trips under way that the user may see, with trouble first. */
+export const useFleet = () => useData("v1/fleet", { every_ms: FLEET_EVERY_MS });
+
+export const wayOf = ({ exit_post, entry_post }) => `${postName(exit_post)} → ${postName(entry_post)}`;
+
+/** What is wrong with a trip, if its state does not say it. */
+export function troubleText({ trouble, state }) {
+  if (!trouble || trouble === state) return "";
+  const key = [`incident.${trouble}`, `finding.${trouble}`, `trouble.${trouble}`].find(hasWord);
+  return key ? t(key) : t("trouble.other");
+}
+
+export const Vehicle = ({ trip }) => html`
+  <${RecordLink} contract="escort" subject=${trip.mrn}>${vehicleName(trip.vehicle) || trip.mrn}<//>
+  <span class="subline mono">${trip.mrn}</span>
+`;
+
+export const TripStatus = ({ trip }) => html`
+  <${Badge} tone=${trip.trouble ? "danger" : toneOf(trip.state)}>${stateName("movement", trip.state)}<//>
+  ${troubleText(trip) && html`<span class="subline text-danger">${troubleText(trip)}</span>`}
+`;
+
+function ProgressLine({ trip }) {
+  const reached = trip.state === "discharged" ? STAGES.length : STAGES.indexOf(trip.stage) + 1;
+  const label = reached ? t(`stage.${STAGES[reached - 1]}`) : stateName("movement", trip.state);
+  return html`
+    <div class=${classes("trip-line", trip.trouble && "trouble")}>
+      <div class="trip-stages" role="img" aria-label=${label}>
+        ${STAGES.map((stage, at) => html`<i class=${classes(at < reached && "done", at === reached - 1 && "current")} title=${t(`stage.${stage}`)}></i>`)}
+      </div>
+      <div class="trip-ends"><span>${postName(trip.exit_post)}</span><span>${postName(trip.entry_post)}</span></div>
+    </div>
+  `;
+}
+
+/** The columns that lists of trips choose from. */
+export const tripColumns = () => ({
+  vehicle: { title: t("movement.vehicle"), value: (trip) => vehicleName(trip.vehicle), cell: (trip) => html`<${Vehicle} trip=${trip} />` },
+  mrn: { title: t("movement"), value: (trip) => trip.mrn, exportOnly: true },
+  status: {
+    title: t("declaration.status"),
+    value: (trip) => [stateName("movement", trip.state), troubleText(trip)].filter(Boolean).join(": "),
+    cell: (trip) => html`<${TripStatus} trip=${trip} />`,
+  },
+  progress: { title: t("fleet.progress"), value: wayOf, cell: (trip) => html`<${ProgressLine} trip=${trip} />` },
+  way: { title: t("movement.route"), value: wayOf },
+  carrier: { title: t("role.carrier"), value: (trip) => trip.carrier },
+  mass: { title: t("field.mass_g"), type: "number", value: (trip) => trip.mass_g && trip.mass_g / 1000, cell: (trip) => mass(trip.mass_g) || "—" },
+  since: { title: t("fleet.unchanged"), type: "time", value: (trip) => trip.since_ms, cell: (trip) => html`<span class="nowrap">${age(trip.since_ms)}</span>` },
+  planned: { title: t("fleet.planned"), type: "time", value: (trip) => trip.planned_ms },
+});
+
+/** Whether a trip has this text in its plate, its number, a declaration or its carrier, however it is typed. */
+export function matches(trip, text) {
+  const bare = (each) => each.normalize("NFKC").toUpperCase().replace(/[^\p{L}\p{N}]/gu, "");
+  const wanted = bare(text);
+  return !wanted || [trip.vehicle, trip.mrn, trip.carrier, ...trip.declarations].some((each) => bare(each).includes(wanted));
+}

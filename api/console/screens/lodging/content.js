@@ -1,0 +1,120 @@
+// Converts between a declaration's content and the values of its form. Fields that the form does not show, such as
+// those of a national file, stay as they are.
+
+import { fromHex, hex, randomBytes } from "../../core/bytes.js";
+import { currencyDigits } from "../../core/format.js";
+
+export const DEFAULT_CURRENCY = "USD";
+const CERTIFICATES = { "phytosanitary certificate": "phytosanitary", "veterinary certificate": "veterinary", "certificate of origin": "origin" };
+export const DOCUMENT_KINDS = ["invoice", "packing list", "cmr", "contract", ...Object.keys(CERTIFICATES)];
+
+// The importer's names for the fields that the form shows.
+const ITEM_FIELDS = { hs: "hs", description: "description", net_mass_kg: "mass_g", packages: "packages", value: "value.amount" };
+const HEAD_FIELDS = /^(consign(or|ee)(\.name)?|(dispatch|destination)_country|gross_mass_kg|home|partner|subject|items\[\*\]\.\w+)$/;
+
+/** A reference that nobody else will choose, for a declaration or a request that has none. */
+export const newReference = (country) => `${country}${new Date().getUTCFullYear() % 100}-${hex(randomBytes(5)).toUpperCase()}`;
+
+function mapValues(value, convert) {
+  const converted = convert(value);
+  if (converted !== undefined) return converted;
+  if (Array.isArray(value)) return value.map((each) => mapValues(each, convert));
+  if (!value || typeof value !== "object") return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, mapValues(each, convert)]));
+}
+
+/** In the gateway's JSON, bytes are `{ hex }`. */
+export const withBytes = (json) => mapValues(json, (each) => (typeof each?.hex === "string" ? fromHex(each.hex) : undefined));
+export const withHex = (payload) => mapValues(payload, (each) => (each instanceof Uint8Array ? { hex: hex(each) } : undefined));
+
+export const currencyOf = (content) => (content.value ?? content.goods?.find(({ value }) => value)?.value)?.currency ?? DEFAULT_CURRENCY;
+
+/** Change the currency of every amount that is in the old one. The typed figures stay the same. */
+export function withCurrency(values, currency) {
+  const factor = 10 ** (currencyDigits(currency) - currencyDigits(values.currency));
+  const change = (holder) => {
+    const { amount, currency: own = values.currency } = holder.value ?? {};
+    if (amount === undefined || own !== values.currency) return holder;
+    const scaled = typeof amount === "number" ? amount * factor : amount;
+    // An amount that the new currency cannot express becomes text, which its field reports.
+    const kept = typeof scaled === "number" && Math.abs(scaled - Math.round(scaled)) > 1e-6;
+    const exact = typeof scaled === "number" ? Math.round(scaled) : scaled;
+    return { ...holder, value: { amount: kept ? String(amount / 10 ** currencyDigits(own)) : exact, currency } };
+  };
+  return { ...values, currency, content: { ...change(values.content), goods: values.content.goods.map(change) } };
+}
+
+/** Remove an item. Documents refer to items by their numbers, so those change. */
+export function withoutItem(content, at) {
+  const renumbered = (document) => {
+    if (!document.items) return [document];
+    const items = document.items.filter((item) => item !== at + 1).map((item) => (item > at + 1 ? item - 1 : item));
+    return items.length ? [{ ...document, items }] : [];
+  };
+  return { ...content, goods: content.goods.toSpliced(at, 1), documents: content.documents?.flatMap(renumbered) };
+}
+
+/** A copy is another declaration: files are sealed for one declaration only. */
+export function copyOf({ attachments: _attachments, original: _original, ...content }) {
+  return { ...content, documents: content.documents?.map(({ sha256: _sha256, ...document }) => document) };
+}
+
+/**
+ * Take an import report into the form's values. A cell that could not be read appears in its field as it was typed, so
+ * that it is corrected there. `dropped` has the problems with values that the form does not show.
+ */
+export function imported(values, report, file, keepsSubject) {
+  const content = structuredClone({ containers: [], ...report.payload.content });
+  content.goods ??= [{}];
+  const dropped = [];
+  for (const problem of report.problems) {
+    const [, at, name] = problem.field.match(/^items\[(\d+)\]\.(\w+)/) ?? [];
+    const item = content.goods[Number(at)];
+    const cell = report.elements.find(({ fate, path }) => fate === "fault" && path === problem.path);
+    if (item && Object.hasOwn(ITEM_FIELDS, name)) {
+      if (cell) Object.assign(item, name === "value" ? { value: { amount: cell.value } } : { [ITEM_FIELDS[name]]: cell.value });
+    } else if (!HEAD_FIELDS.test(problem.field)) dropped.push([problem.path, problem.message].filter(Boolean).join(": "));
+  }
+  // A goods list completes what was typed; a whole declaration replaces it. Attached files stay in any case.
+  const { value: _value, net_mass_g: _net, packages: _packages, ...head } = values.content;
+  const containers = content.containers.length ? content.containers : head.containers;
+  const documents = head.documents?.map(({ items: _items, ...document }) => document);
+  const merged = report.format === "tabular" ? { ...head, documents, ...content, containers } : { ...content, attachments: head.attachments };
+  const subject = keepsSubject || report.format === "tabular" ? values.subject : (report.subject ?? values.subject);
+  return { ...values, subject, content: merged, currency: currencyOf(merged), original: file, remarks: [...dropped, ...report.warnings] };
+}
+
+const isEmpty = (value) => value === undefined || (Array.isArray(value) && !value.length);
+const filled = (object) => Object.fromEntries(Object.entries(object).filter(([, value]) => !isEmpty(value)));
+const priced = ({ value }, currency) => (value?.amount === undefined ? undefined : { currency, ...value });
+
+/** Return the open content that the form's values stand for, without the files that are still to be sealed. */
+export function contentOf({ content, currency }) {
+  const containers = (content.containers ?? []).filter(Boolean);
+  const item = (each) =>
+    filled({
+      ...each,
+      description: each.description?.trim(),
+      value: priced(each, currency),
+      // The national codes and containers of an item follow the corrections of the fields that they depend on.
+      tariff_codes: each.tariff_codes?.filter(({ code }) => code.slice(0, 6) === each.hs?.slice(0, 6)),
+      containers: each.containers?.filter((container) => containers.includes(container)),
+    });
+  const document = ({ file: _file, ...each }) => filled({ ...each, certificate: CERTIFICATES[each.kind] ?? each.certificate });
+  const rest = { ...content, value: priced(content, currency), goods: content.goods.map(item), documents: content.documents?.map(document) };
+  return { ...filled(rest), containers };
+}
+
+function leaves(value, path = []) {
+  const isLeaf = !value || typeof value !== "object" || "hex" in value || "currency" in value || typeof value[0] === "string";
+  return isLeaf ? [[path.join("."), value]] : Object.entries(value).flatMap(([name, each]) => leaves(each, [...path, name]));
+}
+
+/** Return `{ path, before, after }` for each value that differs between two contents. */
+export function changesOf(before, after) {
+  const [old, now] = [new Map(leaves(before)), new Map(leaves(after))];
+  const text = (value) => JSON.stringify(value?.currency ? Object.entries(value).sort() : value);
+  return [...new Set([...old.keys(), ...now.keys()])]
+    .filter((path) => !/^(attachments|original)\b/.test(path) && text(old.get(path)) !== text(now.get(path)))
+    .map((path) => ({ path, before: old.get(path), after: now.get(path) }));
+}

@@ -1,0 +1,225 @@
+// Lodges, copies or amends a declaration: from a file or by hand, through a goods table, to a review.
+
+import { useData } from "../../core/data.js";
+import { mass, money, ownCountry } from "../../core/format.js";
+import { authorities, countryOf, get, query } from "../../core/gateway.js";
+import { language, t } from "../../core/i18n.js";
+import { href } from "../../core/router.js";
+import { countryName } from "../../core/terms.js";
+import {
+  Button, Card, CheckboxField, DropZone, ErrorNotice, FileField, FormError, html, ListField, Loaded, MassField, MoneyField,
+  Notice, Page, SelectField, SignForm, TextField, useAction, useForm,
+} from "../../ui/index.js";
+import { useRef, useState } from "../../vendor/hooks.js";
+import { copyOf, currencyOf, DEFAULT_CURRENCY, DOCUMENT_KINDS, imported, newReference, withCurrency } from "./content.js";
+import { GoodsTable, netMassOf, valueOf } from "./goods.js";
+import { loadDeclarations } from "./list.js";
+import { DeclarationReview, documentName, Remarks } from "./review.js";
+import { AMEND, checkFile, LODGE, presentContent, SLOW_MS, sealedStatement } from "./sealing.js";
+
+const UCR_PATTERN = "^[A-Z0-9/-]{1,35}$";
+export const CONTAINER_PATTERN = "^[A-Z]{3}[UJZR][0-9]{7}$";
+export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
+const FREQUENT_CURRENCIES = [DEFAULT_CURRENCY, "CNY", "KZT", "EUR", "RUB"];
+// Codes that browsers know, but that name no country or a former one.
+const NOT_COUNTRIES = /^(AN|BU|CS|DD|DY|EU|EZ|FX|HV|NH|QO|RH|SU|TP|UK|UN|VD|X[AB]|YD|YU|ZR|ZZ)$/;
+const countryLists = new Map();
+
+function countryOptions() {
+  if (!countryLists.has(language.value)) {
+    const names = new Intl.DisplayNames([language.value, "en"], { type: "region", fallback: "none" });
+    const letters = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
+    const codes = letters.flatMap((one) => letters.map((other) => one + other)).filter((code) => !NOT_COUNTRIES.test(code) && names.of(code));
+    const near = authorities().map(({ country }) => country);
+    const others = codes.filter((code) => !near.includes(code)).map((value) => ({ value, label: names.of(value) ?? value }));
+    others.sort((one, other) => one.label.localeCompare(other.label, language.value));
+    countryLists.set(language.value, [...near.map((value) => ({ value, label: countryName(value) })), ...others]);
+  }
+  return countryLists.get(language.value);
+}
+
+function FromFile({ form, kind }) {
+  const { run, busy, error } = useAction(async (file) => {
+    const { home, partner } = form.values;
+    const options = { method: "POST", body: file, type: "application/octet-stream", timeout_ms: SLOW_MS };
+    const report = await get(query("v1/import", { home, partner }), options);
+    form.replace(imported(form.values, report, file, kind === AMEND));
+    // The new rows register their checks when they appear.
+    setTimeout(() => form.validate());
+  });
+  const { original } = form.values;
+  const forget = () => form.replace({ ...form.values, original: undefined });
+  return html`
+    <${DropZone} id="import" class="sr-only" compact=${Boolean(original)} accept=".xml,.xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
+      <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!original && html`<span class="hint">${t("lodge.formats")}</span>`}
+    <//>
+    ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}><span lang="en">${error.message}</span><//>` : html`<${ErrorNotice} error=${error} />`}
+    ${original && html`<${Notice} tone="success" title=${t("lodge.imported", { name: original.name })} action=${html`<${Button} small onClick=${forget}>${t("lodge.detach")}<//>`}>${t("lodge.imported.about")}<//>`}
+    <${Remarks} remarks=${form.values.remarks} />
+  `;
+}
+
+function Consignment({ form, kind, field, carriers }) {
+  const countries = countryOptions();
+  return html`
+    <${Card} title=${t("lodge.consignment")}>
+      <div class="form-grid">
+        <${TextField} ...${field("content.consignor", "field.consignor")} maxLength=${300} />
+        <${TextField} ...${field("content.consignee", "field.consignee")} maxLength=${300} />
+        <${SelectField} ...${field("content.origin", "field.origin")} options=${countries} />
+        <${SelectField} ...${field("content.destination", "field.destination")} options=${countries} />
+        ${kind === LODGE && html`
+          <${TextField} ...${field("subject", "lodge.reference")} pattern=${UCR_PATTERN} hint=${t("lodge.reference.hint")} />
+          <${TextField} ...${field("carrier", "role.carrier")} optional pattern=${PARTICIPANT_PATTERN} suggestions=${carriers} hint=${t("lodge.carrier.hint")} />
+        `}
+        ${kind === AMEND && html`<${TextField} form=${form} name="reason" label=${t("lodge.reason")} hint=${t("form.lasting")} maxLength=${200} />`}
+      </div>
+    <//>
+  `;
+}
+
+function Totals({ form, field }) {
+  const { currency, content } = form.values;
+  const chooser = Object.assign(Object.create(form), { set: (_, code) => code && form.replace(withCurrency(form.values, code)) });
+  const currencies = [...new Set([...FREQUENT_CURRENCIES, currency, ...Intl.supportedValuesOf("currency")])];
+  const sum = money({ amount: valueOf(content.goods, currency), currency });
+  const container = (name, at) => html`<${TextField} ...${field(name, "field.container")} what="${t("field.container")} ${at + 1}" hideLabel pattern=${CONTAINER_PATTERN} />`;
+  const gross = field("content.gross_mass_g", "gross_mass");
+  const checkGross = (grams) => (grams < netMassOf(content.goods) && t("lodge.gross_too_small")) || gross.check();
+  return html`
+    <${Card} title=${t("lodge.totals")}>
+      <div class="form-grid">
+        <${MassField} ...${gross} check=${checkGross} min=${1} hint=${t("lodge.items_together", { what: mass(netMassOf(content.goods)) })} />
+        <div class="field-row">
+          <${MoneyField} ...${field("content.value.amount", "lodge.invoice_total")} optional currency=${content.value?.currency ?? currency} hint=${t("lodge.items_together", { what: sum })} />
+          <${SelectField} form=${chooser} name="currency" label=${t("field.currency")} options=${currencies.map((value) => ({ value, label: value }))} />
+        </div>
+        <${ListField} form=${form} name="content.containers" label=${t("movement.containers")} optional newItem=${() => undefined} addLabel=${t("lodge.add_container")}>${container}<//>
+      </div>
+    <//>
+  `;
+}
+
+function Documents({ form, field, canSeal }) {
+  const row = (name) => {
+    const kinds = [...new Set([...DOCUMENT_KINDS, form.get(`${name}.kind`)])].filter(Boolean);
+    const hint = form.get(`${name}.sha256`) && t("lodge.file_attached");
+    return html`
+      <${SelectField} ...${field(`${name}.kind`, "lodge.document_kind")} options=${kinds.map((value) => ({ value, label: documentName(value) }))} />
+      <${TextField} ...${field(`${name}.number`, "lodge.document_number")} maxLength=${100} />
+      ${canSeal && html`<${FileField} form=${form} name="${name}.file" label=${t("documents.file")} optional hint=${hint} check=${checkFile} />`}
+    `;
+  };
+  return html`
+    <${Card} title=${t("field.documents")} class="lodge-documents">
+      <p class="hint">${t("lodge.documents.hint")}</p>
+      <${ListField} form=${form} name="content.documents" label=${t("field.documents")} hideLabel optional addLabel=${t("lodge.add_document")}>${row}<//>
+    <//>
+  `;
+}
+
+/** Keep what the gateway has objected to, for as long as each field has the same value. */
+function useRefusals(form) {
+  const refused = useRef(new Map());
+  const refusal = (name) => {
+    const found = refused.current.get(name);
+    if (!found || found.value !== form.get(name)) return false;
+    const [, at] = name.match(/^content\.goods\.(\d+)/) ?? [];
+    const key = { hs: "lodge.bad_hs", containers: "lodge.bad_container" }[name.match(/hs$|containers/)?.[0]];
+    const text = key ? t(key, { text: found.value }) : t("lodge.refused", { text: found.message });
+    return at ? t("goods.cell", { n: Number(at) + 1, what: text }) : text;
+  };
+  const refuse = (problems) => {
+    refused.current = new Map(problems.map(({ field, message }) => [field, { message, value: form.get(field) }]));
+    const elsewhere = problems.filter(({ field }) => !form.checks.has(field) && !/^content\.goods\.\d+\.(hs|description|mass_g|packages|value\.amount)$/.test(field));
+    form.validate();
+    const texts = elsewhere.map(({ field, message }) => [field, message].filter(Boolean).join(": "));
+    throw new FormError(texts.length ? t("lodge.refused", { text: texts.join("; ") }) : t("lodge.correct"));
+  };
+  return { refusal, refuse };
+}
+
+function DeclarationForm({ kind, initial, draftName, before, notice }) {
+  const form = useForm(initial, draftName);
+  const [isSigned, setSigned] = useState(false);
+  const { refusal, refuse } = useRefusals(form);
+  const field = (name, label) => ({ form, name, label: t(label), check: () => refusal(name) });
+  const keys = useData("v1/envelope-keys").data;
+  const canSeal = keys?.authorities.every((side) => side.keys.length > 0) ?? true;
+  const earlier = useData("declarations/recent", { load: () => loadDeclarations({}) }).data?.rows ?? [];
+  const carriers = [...new Set(earlier.map(({ carrier }) => carrier).filter(Boolean))];
+  const done = ({ subject }) => html`
+    <div class="actions">
+      <${Button} variant="primary" data-follow href=${href("declaration", subject)}>${t("lodge.follow")}<//>
+      <${Button} href=${href("draft", subject)}>${t("draft.title")}<//>
+    </div>
+  `;
+  return html`
+    ${!isSigned && notice}
+    <div class="lodge">
+      <${SignForm} form=${form} build=${(values) => sealedStatement(kind, values, refuse)} done=${done} onSigned=${setSigned} cancel=${href("declarations")}
+        review=${(statement) => html`<${DeclarationReview} statement=${statement} values=${form.values} before=${before} />`}>
+        <${FromFile} form=${form} kind=${kind} />
+        <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers} />
+        <${Card} title=${t("declaration.goods")} flush><${GoodsTable} form=${form} refusal=${refusal} /><//>
+        <${Totals} form=${form} field=${field} />
+        <${Documents} form=${form} field=${field} canSeal=${canSeal} />
+        ${!canSeal && html`<${CheckboxField} form=${form} name="leave_open" label=${t("lodge.leave_open")} hint=${t("lodge.leave_open.hint")} />`}
+      <//>
+    </div>
+  `;
+}
+
+function newValues({ authority: home }, content, carrier) {
+  const partner = authorities().find(({ name }) => name !== home)?.name ?? "";
+  const start = content ?? { origin: countryOf(home), destination: countryOf(partner), goods: [{}], containers: [] };
+  return { subject: newReference(ownCountry()), home, partner, carrier: carrier || undefined, currency: currencyOf(start), content: start };
+}
+
+const back = () => ({ href: href("declarations"), label: t("nav.mine") });
+
+export function Lodge({ caller }) {
+  return html`
+    <${Page} title=${t("lodge.title")} subtitle=${t("lodge.about")} back=${back()}>
+      <${DeclarationForm} kind=${LODGE} initial=${newValues(caller)} draftName="${LODGE}/form" />
+    <//>
+  `;
+}
+
+/** The gateway logs each opening, and a form must start from the present version: so it is read once, and never cached. */
+function usePresent(ucr) {
+  const [key] = useState(() => `present/${ucr}/${crypto.randomUUID()}`);
+  const loading = useRef(/** @type {Promise<any> | null} */ (null));
+  const load = () => {
+    loading.current ??= presentContent(ucr).catch((error) => {
+      loading.current = null;
+      throw error;
+    });
+    return loading.current;
+  };
+  return useData(key, { load });
+}
+
+const incomplete = ({ isComplete }) => !isComplete && html`<${Notice} tone="warning">${t("lodge.incomplete")}<//>`;
+
+export function Copy({ params: [ucr = ""], caller }) {
+  const form = (present) => html`
+    <${DeclarationForm} kind=${LODGE} initial=${newValues(caller, copyOf(present.content), present.record.carrier)} draftName="${LODGE}/${ucr}/copy" notice=${incomplete(present)} />
+  `;
+  return html`
+    <${Page} title=${t("lodge.title")} subtitle=${t("lodge.copy.about", { ucr })} back=${back()}><${Loaded} result=${usePresent(ucr)}>${form}<//><//>
+  `;
+}
+
+export function Amend({ params: [ucr = ""] }) {
+  const form = (present) => {
+    const { record: { home, partner, version }, content } = present;
+    const initial = { subject: ucr, home, partner, currency: currencyOf(content), content };
+    return html`<${DeclarationForm} kind=${AMEND} initial=${initial} draftName="${AMEND}/${ucr}/${version}" before=${content} notice=${incomplete(present)} />`;
+  };
+  return html`
+    <${Page} title=${t("declaration.do.request_amendment")} subtitle=${t("lodge.amend.about")} back=${{ href: href("declaration", ucr), label: ucr }}>
+      <${Loaded} result=${usePresent(ucr)}>${form}<//>
+    <//>
+  `;
+}

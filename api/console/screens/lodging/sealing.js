@@ -1,0 +1,80 @@
+// Has the gateway check a declaration and seal it with its files, and returns the statement to sign.
+
+import { payloadOf } from "../../core/bytes.js";
+import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { FormError } from "../../ui/index.js";
+import { contentOf, withBytes, withHex } from "./content.js";
+
+export const LODGE = "declaration.lodge";
+export const AMEND = "declaration.request_amendment";
+export const MAX_DOCUMENT_BYTES = 16 * 1024 * 1024;
+export const SLOW_MS = 120_000;
+
+/** @type {WeakMap<File, { subject: string, sha256: string, plain_sha256: string }>} */
+const sealedFiles = new WeakMap();
+
+export const checkFile = ({ size }) => (size === 0 && t("lodge.file_empty")) || (size > MAX_DOCUMENT_BYTES && t("lodge.file_too_large"));
+
+/** Seal and upload a file, unless that was done for an earlier review. */
+export async function sealFile(subject, file) {
+  if (sealedFiles.get(file)?.subject !== subject) {
+    const body = await file.arrayBuffer().catch(() => Promise.reject(new FormError(t("form.unreadable", { what: file.name }))));
+    const options = { method: "POST", body, type: "application/octet-stream", timeout_ms: SLOW_MS };
+    sealedFiles.set(file, { subject, ...(await get(query("v1/seal/document", { subject, name: file.name }), options)) });
+  }
+  return sealedFiles.get(file);
+}
+
+/** Return the content with the hashes of its files, which are uploaded first. */
+async function withFiles(content, { subject, original, content: { documents = [] } }) {
+  const result = structuredClone(content);
+  const attach = async (file) => {
+    const sealed = await sealFile(subject, file);
+    result.attachments = [...(result.attachments ?? []), { hex: sealed.sha256 }];
+    return sealed;
+  };
+  for (const [at, { file }] of documents.entries()) {
+    if (file) result.documents[at].sha256 = { hex: (await attach(file)).plain_sha256 };
+  }
+  if (original) result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
+  return result;
+}
+
+/** A problem's path as the name of a field: `content.goods[2].hs` is `content.goods.2.hs`. */
+const fieldOf = (path) => (path === "sub" ? "subject" : path.replace(/\[(\d+)\]/g, ".$1"));
+
+/**
+ * @param {string} kind
+ * @param {any} values of the form
+ * @param {(problems: { field: string, message: string }[]) => never} refuse
+ */
+export async function sealedStatement(kind, values, refuse) {
+  const { subject, home, partner, carrier, reason, leave_open = false } = values;
+  const head = kind === AMEND ? { reason } : { home, partner, carrier };
+  const prepare = async (content, check_only) => {
+    const json = { kind, subject, payload: { ...head, content }, check_only, leave_open };
+    const answer = await get("v1/seal/declaration", { method: "POST", json, timeout_ms: SLOW_MS });
+    if (answer.problems.length) refuse(answer.problems.map(({ field, message }) => ({ field: fieldOf(field), message })));
+    return answer;
+  };
+  const checked = contentOf(values);
+  await prepare(checked, true);
+  if (kind === LODGE && (await get(`v1/declarations/${subjectPath(subject)}`).catch(ifRefused(null)))) {
+    throw new FormError(t("lodge.exists"), "subject");
+  }
+  const open = leave_open ? checked : await withFiles(checked, values);
+  const { payload, sealed } = await prepare(open, false);
+  return { kind, subject, payload: withBytes(payload), open, sealed };
+}
+
+/** Return a declaration's present content. If the gateway cannot open the sealed fields, they are missing from it. */
+export async function presentContent(ucr) {
+  const path = `v1/declarations/${subjectPath(ucr)}`;
+  const [{ record }, opened] = await Promise.all([get(path), get(`${path}/content`).catch(ifRefused(null))]);
+  if (opened) return { record, content: opened.content, isComplete: true };
+  const { statement } = await get(`v1/statements/${record.content_statement}`);
+  const { commitments, envelope_sha256: _envelope, goods_list: listed, ...content } = withHex(payloadOf(statement).content);
+  if (listed) content.goods = (await get(`${path}/goods`)).items;
+  return { record, content, isComplete: !commitments && !listed?.sealed };
+}

@@ -1,0 +1,142 @@
+// Enrols devices by their public keys: many from a spreadsheet, or one from its key file.
+
+import { hex } from "../../core/bytes.js";
+import { saveBlob, toCsv } from "../../core/files.js";
+import { decimal, ownCountry } from "../../core/format.js";
+import { GatewayError, get, query } from "../../core/gateway.js";
+import { t, word } from "../../core/i18n.js";
+import { useObservable } from "../../core/observable.js";
+import { outbox, submit } from "../../core/outbox.js";
+import { href } from "../../core/router.js";
+import { thumbprint } from "../../core/signing.js";
+import { errorText } from "../../core/terms.js";
+import {
+  Badge, Button, Card, DropZone, ErrorNotice, Facts, FileField, Form, FormError, failureText, html, Notice, Page, Review, SelectField,
+  Stat, Table, TextField, useAction, useForm,
+} from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
+import { withBytes } from "../lodging/content.js";
+import { PARTICIPANT_PATTERN } from "../lodging/form.js";
+import { rolesOf } from "./keys.js";
+
+const ROLES = ["truck", "eseal", "terminal", "carrier", "declarant", "auditor"];
+const TONES = { new: "info", enrolled: "neutral", faulty: "danger", signed: "warning", recorded: "warning", final: "success", refused: "danger", given_up: "danger" };
+const COLUMN_NAMES = { id: "enrol.id", key: "enrol.key", roles: "keys.roles", description: "field.description", valid_until: "field.valid_until", post: "nav.post" };
+const MAX_KEY_FILE_BYTES = 8_192;
+
+async function readList(body, role) {
+  const options = { method: "POST", body, type: "application/octet-stream", timeout_ms: 60_000 };
+  return (await get(query("v1/enrolment-lists", { role }), options)).rows;
+}
+
+function OneKey({ onRows }) {
+  const form = useForm({ role: "truck" });
+  const read = async ({ id, role, file }) => {
+    const bytes = new Uint8Array(await file.slice(0, MAX_KEY_FILE_BYTES).arrayBuffer());
+    const text = new TextDecoder().decode(bytes);
+    if (text.includes("PRIVATE")) throw new FormError(t("enrol.private"), "file");
+    // A .pub file is binary; any other form of a key is text.
+    const key = /^[\s!-~]+$/.test(text) ? text.replace(/-----[A-Z ]+-----|\s/g, "") : hex(bytes);
+    try {
+      onRows(await readList(toCsv([["id", "key"], [id, key]]), role));
+    } catch (error) {
+      throw error instanceof GatewayError ? new FormError(errorText(error)) : error;
+    }
+  };
+  return html`
+    <${Form} form=${form} onSubmit=${read}>
+      <${TextField} form=${form} name="id" label=${t("enrol.id")} pattern=${PARTICIPANT_PATTERN} hint=${t("form.example", { text: exampleId() })} />
+      <${SelectField} form=${form} name="role" label=${t("field.role")} options=${ROLES.map((value) => ({ value, label: word("role", value) }))} />
+      <${FileField} form=${form} name="file" label=${t("enrol.key")} hint=${t("enrol.key.hint")} />
+      <div><${Button} type="submit">${t("enrol.check")}<//></div>
+    <//>
+  `;
+}
+
+const exampleId = () => `${ownCountry().toLowerCase()}/truck/t-201`;
+
+function Start({ onRows }) {
+  const { run, busy, error } = useAction(async (file) => onRows(await readList(file, "truck")));
+  const template = () => saveBlob(new Blob([toCsv([["id", "key", "role", "description", "valid until"], [exampleId(), "", "truck", "", ""]])], { type: "text/csv" }), "participants.csv");
+  const unreadable = html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}><span lang="en">${error?.message}</span><//>`;
+  return html`
+    <div class="split">
+      <${Card} title=${t("enrol.many")} actions=${html`<${Button} small variant="quiet" icon="download" onClick=${template}>${t("enrol.template")}<//>`}>
+        <div class="stack">
+          <${DropZone} id="list" accept=".xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
+            <strong>${t(busy ? "lodge.reading" : "enrol.drop")}</strong> <span class="hint">${t("enrol.formats")}</span>
+          <//>
+          ${error?.code === "bad_document" ? unreadable : html`<${ErrorNotice} error=${error} />`}
+          <${Facts} items=${[["id", t("form.example", { text: exampleId() })], ["key", t("enrol.key.column")], ["role, description, valid until", t("enrol.optional_columns")]]} />
+        </div>
+      <//>
+      <${Card} title=${t("enrol.one")}><${OneKey} onRows=${onRows} /><//>
+    </div>
+  `;
+}
+
+function Rows({ rows }) {
+  const faults = ({ problems }) => Object.entries(problems).map(([column, text]) => [t("enrol.check_column", { what: t(COLUMN_NAMES[column] ?? column) }), text]);
+  const status = (row) => html`
+    <${Badge} tone=${TONES[row.status]}>${t(`enrol.status.${row.status}`)}<//>
+    ${faults(row).map(([what, text]) => html`<span class="subline text-danger">${what}</span><span class="subline" lang="en">${text}</span>`)}
+    ${row.failure && html`<span class="subline text-danger">${row.failure}</span>`}
+  `;
+  const columns = [
+    { title: t("keys.who"), value: ({ id }) => id, cell: ({ id, payload }) => html`<strong>${id || "—"}</strong><span class="subline">${[payload.description, payload.post].filter(Boolean).join(" · ")}</span>` },
+    { title: t("enrol.row"), type: "number", value: ({ row }) => row },
+    { title: t("keys.roles"), value: ({ payload }) => rolesOf(payload) },
+    { title: t("keys.thumbprint"), value: ({ kid }) => kid && thumbprint(kid) },
+    { title: t("keys.ends"), type: "time", value: ({ payload }) => payload.valid_until_ms },
+    { title: t("declaration.status"), value: (row) => [t(`enrol.status.${row.status}`), ...faults(row).flat(), row.failure].filter(Boolean).join(". "), cell: status },
+  ];
+  const isBad = ({ status: each }) => TONES[each] === "danger";
+  const ordered = rows.toSorted((one, other) => Number(isBad(other)) - Number(isBad(one)));
+  return html`<${Card} flush><${Table} label=${t("enrol.title")} csv="enrolment" columns=${columns} rows=${ordered} pageSize=${20} rowKey=${({ row }) => row} rowTone=${(row) => isBad(row) && "danger"} /><//>`;
+}
+
+function Batch({ rows, onBack }) {
+  const [isReviewed, setReviewed] = useState(false);
+  const [signed, setSigned] = useState(/** @type {Map<number, string> | null} */ (null));
+  const entries = new Map(useObservable(outbox).map((entry) => [entry.id, entry]));
+  const fresh = rows.filter(({ status }) => status === "new");
+  const sign = async () => {
+    const ids = new Map();
+    for (const { row, id, payload } of fresh) ids.set(row, (await submit({ kind: "registry.enrol", subject: id, payload: withBytes(payload) })).id);
+    setSigned(ids);
+  };
+  if (isReviewed && !signed) {
+    const byRole = [...Map.groupBy(fresh, ({ payload }) => rolesOf(payload))].map(([role, group]) => [role, decimal(group.length)]);
+    return html`
+      <${Review} action=${t("enrol.sign", { n: fresh.length })} onSign=${sign} onBack=${() => setReviewed(false)}><${Facts} items=${byRole} /><${Rows} rows=${fresh} /><//>
+    `;
+  }
+  const shown = rows.map((row) => {
+    const entry = entries.get(signed?.get(row.row));
+    return entry ? { ...row, status: entry.state, failure: failureText(entry) } : row;
+  });
+  const count = (...states) => shown.filter(({ status }) => states.includes(status)).length;
+  const failed = count("faulty", "refused", "given_up");
+  return html`
+    <div class="stats" role="status">
+      ${signed ? html`<${Stat} label=${t("enrol.status.final")} tone="success" value="${count("final")} / ${fresh.length}" />` : html`<${Stat} label=${t("enrol.status.new")} value=${fresh.length} />`}
+      <${Stat} label=${t("enrol.status.enrolled")} value=${count("enrolled")} />
+      <${Stat} label=${t("enrol.status.faulty")} value=${failed} tone=${failed ? "danger" : undefined} />
+    </div>
+    ${!signed && failed > 0 && html`<${Notice} tone="warning">${t("enrol.faulty_skipped")}<//>`}
+    <div class="actions">
+      ${signed ? html`<${Button} variant="primary" href=${href("keys")}>${t("keys.title")}<//>` : html`<${Button} variant="primary" data-review disabled=${!fresh.length} onClick=${() => setReviewed(true)}>${t("review.open")}<//>`}
+      <${Button} data-again onClick=${onBack}>${t("enrol.another")}<//>
+    </div>
+    <${Rows} rows=${shown} />
+  `;
+}
+
+export function Enrol() {
+  const [rows, setRows] = useState(null);
+  return html`
+    <${Page} title=${t("enrol.title")} subtitle=${t("enrol.about")} back=${{ href: href("keys"), label: t("keys.title") }}>
+      ${rows ? html`<${Batch} rows=${rows} onBack=${() => setRows(null)} />` : html`<${Start} onRows=${setRows} />`}
+    <//>
+  `;
+}

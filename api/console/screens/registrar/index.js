@@ -1,0 +1,19 @@
+// The screens of a registrar: proposals, keys and enrolment. Other customs staff and auditors may read them.
+
+import { Enrol } from "./enrol.js";
+import { Keys } from "./keys.js";
+import { Participant } from "./participant.js";
+import { Proposal, Proposals, Propose } from "./proposals.js";
+
+export { WORDS } from "./words.js";
+
+export const screens = { keys: Keys, participant: Participant, enrol: Enrol, proposals: Proposals, proposal: Proposal, propose: Propose };
+
+const items = [
+  { screen: "proposals", label: "proposals.title", icon: "vote", also: ["proposal", "propose"] },
+  { screen: "keys", label: "keys.title", icon: "key-round", also: ["participant", "enrol"] },
+];
+export const navigation = items.flatMap((item, at) => [
+  { ...item, group: "work", order: 110 + at, shown: (caller) => caller.isRegistrar },
+  { ...item, group: "administration", order: 600 + at, shown: (caller) => caller.seesAll && !caller.isRegistrar },
+]);

@@ -1,0 +1,98 @@
+// One participant: its keys, and when and why each of them changed.
+
+import { fromHex } from "../../core/bytes.js";
+import { useData } from "../../core/data.js";
+import { query, subjectPath } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { reasonText } from "../../core/reasons.js";
+import { href } from "../../core/router.js";
+import { thumbprint } from "../../core/signing.js";
+import { actionName, authorityName, eventName, postName } from "../../core/terms.js";
+import { Button, Card, Dialog, EntryLink, Facts, html, Loaded, Menu, Page, SignForm, Table, TextField, Time, useForm } from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
+import { KeyStatus, keyState, rolesOf } from "./keys.js";
+
+const KEY_ACTIONS = { active: ["suspend", "revoke"], expiring: ["suspend", "revoke"], suspended: ["resume", "revoke"], expired: [], revoked: [] };
+const WITH_REASON = ["suspend_all", "revoke_all"];
+// A new key comes with its owner's request; the envelope key is published by command.
+const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke"];
+
+function KeyAction({ id, event, kid, onClose }) {
+  const form = useForm();
+  const kind = `registry.${event}`;
+  const build = ({ reason }) => ({ kind, subject: id, payload: { kid: kid && fromHex(kid), reason } });
+  return html`
+    <${Dialog} title=${actionName(kind)} onClose=${onClose}>
+      <${SignForm} form=${form} build=${build} danger=${event !== "resume"} done=${() => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`}>
+        <${Facts} items=${[[t("keys.who"), id], [t("keys.thumbprint"), kid && thumbprint(kid)]]} />
+        <${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline maxLength=${200} />
+      <//>
+    <//>
+  `;
+}
+
+function KeyTable({ keys, history, may, onAction }) {
+  const reasonOf = (key) => history.find(({ id }) => id === key.statement)?.payload.reason;
+  const status = (key) => html`<${KeyStatus} state=${keyState(key)} />${reasonOf(key) && html`<span class="subline">${reasonText(reasonOf(key))}</span>`}`;
+  const actions = (key) =>
+    KEY_ACTIONS[keyState(key)].filter(may).map((event) => html`<${Button} small data-do=${event} onClick=${() => onAction({ event, kid: key.kid })}>${actionName(`registry.${event}`)}<//>`);
+  const columns = [
+    { title: t("keys.thumbprint"), cell: ({ kid }) => html`<span class="mono">${thumbprint(kid)}</span>` },
+    { title: t("declaration.status"), cell: status },
+    { title: t("column.since"), cell: (key) => html`<${EntryLink} id=${key.statement}><${Time} ms=${key.since_ms} /><//><span class="subline">${key.by}</span>` },
+    { title: t("keys.ends"), cell: ({ valid_until_ms: ms }) => (ms ? html`<${Time} ms=${ms} />` : t("keys.never")) },
+    { title: t("review.action"), type: "actions", cell: actions },
+  ];
+  return html`<${Card} id="keys" title=${t("nav.keys")} count=${keys.length} flush><${Table} plain label=${t("nav.keys")} columns=${columns} rows=${keys.toReversed()} /><//>`;
+}
+
+function History({ history, keys, isComplete }) {
+  const digitsOf = ({ payload }) => {
+    const kid = payload.kid ?? keys.find(({ cose_key }) => cose_key === payload.key)?.kid;
+    return kid && thumbprint(kid);
+  };
+  const columns = [
+    { title: t("entry.time"), type: "time", value: (row) => row.block_time_ms, cell: (row) => html`<${EntryLink} id=${row.id}><${Time} ms=${row.block_time_ms} /><//>` },
+    { title: t("entry.kind"), value: ({ kind }) => eventName(kind) },
+    { title: t("keys.thumbprint"), value: digitsOf },
+    { title: t("field.reason"), value: ({ payload }) => payload.reason && reasonText(payload.reason) },
+    { title: t("entry.by"), value: ({ iss }) => iss },
+  ];
+  const more = !isComplete && html`<span>${t("list.incomplete", { n: history.length })}</span>`;
+  return html`<${Card} id="history" title=${t("keys.history")} flush><${Table} label=${t("keys.history")} csv="key-history" columns=${columns} rows=${history.toReversed()} more=${more} /><//>`;
+}
+
+function ParticipantPage({ view: { record, history, history_next, possible }, caller }) {
+  const [action, setAction] = useState(/** @type {any} */ (null));
+  const events = possible.filter(({ refused }) => !refused).map(({ kind }) => kind.split(".")[1]);
+  const item = (event) =>
+    WITH_REASON.includes(event)
+      ? html`<button type="button" data-do=${event} onClick=${() => setAction({ event })}>${actionName(`registry.${event}`)}</button>`
+      : html`<a href=${href("sign", `registry.${event}`, record.id)}>${actionName(`registry.${event}`)}</a>`;
+  const others = events.filter((event) => !ELSEWHERE.includes(event));
+  const actions = html`
+    ${caller.seesAll && html`<${Button} icon="scroll-text" href=${query(href("log"), { signer: record.id })}>${t("log.signed_by_this")}<//>`}
+    ${others.length > 0 && html`<${Menu} label=${t("actions.other")}>${others.map(item)}<//>`}
+  `;
+  const facts = [
+    [t("keys.roles"), rolesOf(record)],
+    [t("network.side"), authorityName(record.authority)],
+    [t("nav.post"), record.post && postName(record.post)],
+    [t("participant.enrolled"), html`<${EntryLink} id=${record.enrolled.statement}><${Time} ms=${record.enrolled.time_ms} /><//>`],
+  ];
+  return html`
+    <${Page} title=${record.id} subtitle=${record.description} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>
+      <${Card}><${Facts} columns items=${facts} /><//>
+      <${KeyTable} keys=${record.keys} history=${history} may=${(event) => events.includes(event)} onAction=${setAction} />
+      <${History} history=${history} keys=${record.keys} isComplete=${history_next === null} />
+      ${action && html`<${KeyAction} id=${record.id} ...${action} onClose=${() => setAction(null)} />`}
+    <//>
+  `;
+}
+
+export function Participant({ params, caller }) {
+  const id = params.join("/");
+  const result = useData(`v1/view/registry/${subjectPath(id)}`, { every_ms: 10_000 });
+  if (result.data) return html`<${ParticipantPage} view=${result.data} caller=${caller} />`;
+  return html`<${Page} title=${id}><${Loaded} result=${result} /><//>`;
+}

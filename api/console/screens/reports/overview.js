@@ -1,0 +1,102 @@
+// The live overview of the head of a post.
+
+import { age, decimal, lastDays } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { href } from "../../core/router.js";
+import { postName } from "../../core/terms.js";
+import { Button, Card, html, Icon, Loaded, Page, RecordLink, Stat, stateName } from "../../ui/index.js";
+import { CorridorMap, vehicleName } from "../../ui/map.js";
+import { STAGES, troubleText, useFleet } from "../fleet/trips.js";
+import { postsOf, sum, TrafficChart, tonnes, useDwell, useMedianWait, useTraffic, WaitChart } from "./figures.js";
+
+const CHART_DAYS = 21;
+const REFRESH_MS = 15_000;
+const TROUBLE_ROWS = 3;
+const board = (show) => query(href("trucks"), { show });
+
+function Stages({ trips }) {
+  const counts = STAGES.map((stage) => trips.filter((trip) => trip.stage === stage));
+  const most = Math.max(1, ...counts.map(({ length }) => length));
+  const bar = (count, name) => count > 0 && html`<i class=${name} style=${{ width: `${(100 * count) / most}%` }}></i>`;
+  const row = (group, at) => {
+    const troubled = group.filter(({ trouble }) => trouble).length;
+    return html`
+      <a class="stage-row" href=${board(STAGES[at])}>
+        <span>${t(`stage.${STAGES[at]}`)}</span>
+        <span class="stage-bar">${bar(group.length - troubled, "series-1")}${bar(troubled, "trouble")}</span>
+        <strong>${decimal(group.length)}</strong>
+      </a>
+    `;
+  };
+  return html`<div class="stage-rows">${counts.map(row)}</div>`;
+}
+
+function Trouble({ trips }) {
+  if (!trips.length) return html`<p class="calm"><${Icon} name="circle-check" />${t("overview.calm")}</p>`;
+  const row = (trip) => html`
+    <li key=${trip.mrn}>
+      <${RecordLink} contract="escort" subject=${trip.mrn}>${vehicleName(trip.vehicle) || trip.mrn}<//>
+      <span class="text-danger">${troubleText(trip) || stateName("movement", trip.state)}</span>
+      <span class="muted small nowrap">${age(trip.since_ms)}</span>
+    </li>
+  `;
+  return html`<ul class="trouble-rows">${trips.slice(0, TROUBLE_ROWS).map(row)}</ul>`;
+}
+
+/** A figure that could not be loaded is a dash, never a zero. */
+function Stats({ fleet, traffic, post }) {
+  const troubled = fleet?.trips.filter(({ trouble }) => trouble).length;
+  const today = traffic?.filter(({ day }) => day === lastDays(1).to);
+  const wait = useMedianWait(lastDays(7), post, REFRESH_MS);
+  const perDay = (value) => t("overview.per_day", { n: value, days: CHART_DAYS });
+  return html`
+    <div class="stats">
+      <${Stat} icon="truck" label=${t("overview.under_way")} href=${board()} note=${t("overview.both_ways")}
+        value=${fleet ? decimal(fleet.trips.length) + (fleet.complete ? "" : "+") : "—"} />
+      <${Stat} icon="triangle-alert" label=${t("fleet.trouble")} href=${board("trouble")} note=${t("overview.trouble.about")}
+        value=${troubled ?? "—"} tone=${troubled ? "danger" : undefined} />
+      <${Stat} icon="clock" label=${t("overview.wait")} href=${href("post")} ...${wait} />
+      <${Stat} icon="route" label=${t("decide.crossed")} href=${query(href("post"), lastDays(1))}
+        value=${today ? decimal(sum(today, ({ trucks }) => trucks)) : "—"}
+        note=${traffic && perDay(decimal(Math.round(sum(traffic, ({ trucks }) => trucks) / CHART_DAYS)))} />
+      <${Stat} icon="package" label=${t("overview.tonnes")} href=${href("post")}
+        value=${today ? tonnes(sum(today, ({ mass_g }) => mass_g)) : "—"}
+        note=${traffic && perDay(tonnes(sum(traffic, ({ mass_g }) => mass_g) / CHART_DAYS))} />
+    </div>
+  `;
+}
+
+export function Overview() {
+  const period = lastDays(CHART_DAYS);
+  const fleet = useFleet();
+  const dwell = useDwell(period, REFRESH_MS);
+  const traffic = useTraffic(period, REFRESH_MS);
+  const [post] = postsOf(dwell.data ?? []);
+  const troubled = fleet.data?.trips.filter(({ trouble }) => trouble) ?? [];
+  const more = (address, label) => html`<${Button} small variant="quiet" href=${address}>${label}<//>`;
+  return html`
+    <${Page} title=${[t("overview.title"), post && postName(post)].filter(Boolean).join(" · ")}>
+      <${Stats} fleet=${fleet.data} traffic=${traffic.data} post=${post} />
+      <div class="split overview">
+        <${Card} title=${t("map.title")} flush actions=${more(board(), t("overview.all_trucks"))}>
+          <${Loaded} result=${fleet}>${({ trips, corridors }) => html`<${CorridorMap} corridors=${corridors} trucks=${trips} height=${290} />`}<//>
+        <//>
+        <div class="stack">
+          <${Card} title=${t("fleet.stages")}><${Loaded} result=${fleet}>${({ trips }) => html`<${Stages} trips=${trips} />`}<//><//>
+          <${Card} title=${t("fleet.trouble")} actions=${troubled.length > TROUBLE_ROWS && more(board("trouble"), t("filter.all"))}>
+            <${Loaded} result=${fleet}>${() => html`<${Trouble} trips=${troubled} />`}<//>
+          <//>
+        </div>
+      </div>
+      <div class="grid">
+        <${Card} title=${t("figures.wait")}>
+          <${Loaded} result=${dwell}>${(figures) => html`<${WaitChart} figures=${figures} post=${post} period=${period} height=${190} />`}<//>
+        <//>
+        <${Card} title=${t("figures.tonnes")}>
+          <${Loaded} result=${traffic}>${(figures) => html`<${TrafficChart} figures=${figures} period=${period} height=${190} />`}<//>
+        <//>
+      </div>
+    <//>
+  `;
+}

@@ -1,0 +1,133 @@
+// Traffic and waiting times of any period. Each time links to the trucks behind it, and each truck to its log entry.
+
+import { useData } from "../../core/data.js";
+import { date, decimal, number } from "../../core/format.js";
+import { authorities, get, query as withQuery } from "../../core/gateway.js";
+import { t, word } from "../../core/i18n.js";
+import { href, setQuery } from "../../core/router.js";
+import { postName } from "../../core/terms.js";
+import { Button, Card, Empty, EntryLink, html, Loaded, Page, RecordLink, Stat, Table, Time } from "../../ui/index.js";
+import { dayCount, PeriodPicker, periodOf } from "../../ui/period.js";
+import { directionName, postsOf, sum, TrafficChart, tonnes, useDwell, useMedianWait, useTraffic, WaitChart } from "./figures.js";
+
+const REFRESH_MS = 60_000;
+const PASSAGES_PAGE = 200;
+const rangeOf = ({ from, to }) => [...new Set([from, to])].map(date).join(" – ");
+const noFigures = () => html`<${Empty} icon="chart-column" title=${t("figures.empty")}>${t("period.advice")}<//>`;
+
+/** The list begins at the truck whose time the percentile is (nearest rank). */
+function passagesHref({ interval, side, post, all, report }, percentile) {
+  const skip = all.count - Math.ceil((all.count * percentile) / 100);
+  return href("passages", interval, side, post, report.from, report.to, report.utc_offset_min ?? 0, report.size, skip);
+}
+
+function Intervals({ figures }) {
+  const time = (title, name, percentile) => ({
+    title: t("statistics.in_minutes", { what: t(title) }),
+    type: "number",
+    value: ({ all }) => Math.round(all[name] / 600) / 100,
+    cell: (figure) => html`<a class="entry-link" href=${passagesHref(figure, percentile)} title=${t("passages.open")}>${number(figure.all[name] / 60_000, 1)}</a>`,
+  });
+  const hasParts = new Set(figures.map(({ report }) => report.from)).size > 1;
+  const columns = [
+    { title: t("post.interval"), value: ({ interval }) => word("interval", interval) },
+    { title: t("statistics.direction"), value: ({ side }) => t(`figures.side.${side}`) },
+    hasParts && { title: t("period"), value: ({ report }) => rangeOf(report) },
+    { title: t("post.count"), type: "number", value: ({ all }) => all.count },
+    time("post.median", "p50_ms", 50),
+    time("post.p95", "p95_ms", 95),
+    time("post.max", "max_ms", 100),
+  ];
+  return html`<${Table} label=${t("statistics.intervals")} csv="waiting-times" columns=${columns} rows=${figures} empty=${noFigures()} />`;
+}
+
+function Days({ figures }) {
+  const rows = [...Map.groupBy(figures, ({ day }) => day)].reverse();
+  const column = (title, keep, value, digits) => ({
+    title,
+    type: "number",
+    value: ([, ofDay]) => Number(sum(ofDay.filter(keep), value).toFixed(digits)),
+    total: number(sum(figures.filter(keep), value), digits),
+  });
+  const mass = (title, keep) => column(t("statistics.in_tonnes", { what: title }), keep, ({ mass_g }) => mass_g / 1e6, 1);
+  const columns = [
+    { title: t("statistics.day"), value: ([day]) => day, cell: ([day]) => html`<a class="record-link" href=${withQuery(href("trips"), { from: day, to: day })}>${date(day)}</a>`, total: t("table.total") },
+    column(t("post.count"), () => true, ({ trucks }) => trucks, 0),
+    ...authorities().map(({ name }) => mass(directionName(name), ({ departure }) => departure === name)),
+    mass(t("table.total"), () => true),
+  ];
+  return html`<${Table} label=${t("statistics.days")} csv="traffic" columns=${columns} rows=${rows} pageSize=${14} empty=${noFigures()} />`;
+}
+
+export function Statistics({ query }) {
+  const period = periodOf(query, 30);
+  const dwell = useDwell(period, REFRESH_MS);
+  const traffic = useTraffic(period, REFRESH_MS);
+  const posts = postsOf(dwell.data ?? []);
+  const post = posts.includes(query.post) ? query.post : posts[0];
+  const wait = useMedianWait(period, post, REFRESH_MS);
+  const mass_g = traffic.data && sum(traffic.data, (each) => each.mass_g);
+  const choosePost = html`
+    <select name="post" aria-label=${t("nav.post")} value=${post} onChange=${({ target }) => setQuery({ post: target.value })}>
+      ${posts.map((each) => html`<option value=${each}>${postName(each)}</option>`)}
+    </select>
+  `;
+  return html`
+    <${Page} title=${t("statistics.title")} subtitle=${t("statistics.about")}>
+      <div class="filters"><${PeriodPicker} period=${period} />${posts.length > 1 && choosePost}</div>
+      <div class="stats">
+        <${Stat} icon="truck" label=${t("statistics.crossed")} note=${rangeOf(period)} value=${traffic.data ? decimal(sum(traffic.data, ({ trucks }) => trucks)) : "—"} />
+        <${Stat} icon="package" label=${t("statistics.mass")} note=${t("overview.both_ways")} value=${traffic.data ? tonnes(mass_g) : "—"} />
+        <${Stat} icon="chart-column" label=${t("figures.tonnes")} note=${t("statistics.average")} value=${traffic.data ? tonnes(mass_g / dayCount(period)) : "—"} />
+        <${Stat} icon="clock" label=${t("figures.wait")} ...${wait} />
+      </div>
+      <div class="grid">
+        <${Card} title=${t("figures.wait")}>
+          <${Loaded} result=${dwell}>${(figures) => html`<${WaitChart} figures=${figures} post=${post} period=${period} />`}<//>
+        <//>
+        <${Card} title=${t("figures.tonnes")}>
+          <${Loaded} result=${traffic}>${(figures) => html`<${TrafficChart} figures=${figures} period=${period} />`}<//>
+        <//>
+      </div>
+      <${Card} id="intervals" title=${t("statistics.intervals")} flush>
+        <${Loaded} result=${dwell}>${(figures) => html`<${Intervals} figures=${figures.filter((figure) => figure.post === post)} />`}<//>
+      <//>
+      <${Card} id="days" title=${t("statistics.days")} flush>
+        <${Loaded} result=${traffic}>${(figures) => html`<${Days} figures=${figures} />`}<//>
+      <//>
+    <//>
+  `;
+}
+
+export function Passages({ params }) {
+  const [interval = "", side = "", post = "", from, to, utc_offset_min, size] = params;
+  const skip = Number(params[7]) || 0;
+  const path = withQuery("v1/statistics/dwell/passages", { interval, side, post, from, to, utc_offset_min, size, skip, limit: PASSAGES_PAGE });
+  const result = useData(path, { load: () => get(path) });
+  const columns = [
+    { title: t("movement"), value: ({ mrn }) => mrn, cell: ({ mrn }) => html`<${RecordLink} contract="escort" subject=${mrn} />` },
+    { title: t("passages.place"), type: "number", value: ({ rank }) => rank },
+    { title: t("statistics.in_minutes", { what: t("passages.took") }), type: "number", value: ({ took_ms }) => Math.round(took_ms / 600) / 100, cell: ({ took_ms }) => number(took_ms / 60_000, 1) },
+    { title: t("passages.ended"), type: "time", value: ({ ended_ms }) => ended_ms, cell: (row) => html`<${EntryLink} id=${row.statement}><${Time} ms=${row.ended_ms} /><//>` },
+  ];
+  const startingAt = (first, label) => html`<${Button} small href=${href("passages", ...params.slice(0, 7), first)}>${label}<//>`;
+  const list = ({ count, passages, ...report }) => {
+    const rows = passages.map((each, at) => ({ ...each, rank: skip + at + 1 }));
+    return html`
+      <div class="actions spread">
+        <p class="muted">${t("passages.intro", { n: count, days: rangeOf(report) })}</p>
+        ${skip > 0 && startingAt(0, t("statistics.from_longest"))}
+      </div>
+      <${Card} flush>
+        <${Table} label=${t("passages.open")} csv="passages" columns=${columns} rows=${rows} empty=${noFigures()}
+          more=${skip + rows.length < count && startingAt(skip + rows.length, t("list.next"))} />
+      <//>
+    `;
+  };
+  const title = [word("interval", interval), side && t(`figures.side.${side}`), post && postName(post)].filter(Boolean).join(" · ");
+  return html`
+    <${Page} title=${title} back=${{ href: withQuery(href("post"), { from, to, post }), label: t("statistics.title") }}>
+      <${Loaded} result=${result}>${list}<//>
+    <//>
+  `;
+}

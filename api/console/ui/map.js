@@ -1,0 +1,217 @@
+// The corridor map: planned routes with their corridors, posts, trucks and a scale. It draws no national borders, and
+// shows tiles only if the operator has configured a server.
+
+import { cached, getCached, useData } from "../core/data.js";
+import { HOUR_MS, distance } from "../core/format.js";
+import { get, ifRefused } from "../core/gateway.js";
+import { classes, html } from "../core/html.js";
+import { language, t } from "../core/i18n.js";
+import { href, navigate } from "../core/router.js";
+import { postName } from "../core/terms.js";
+import { useEffect, useRef, useState } from "../vendor/hooks.js";
+import { Empty } from "./basics.js";
+
+/**
+ * @typedef {{ latitude_udeg: number, longitude_udeg: number }} Fix
+ * @typedef {{ places: string[], corridor_m: number }} Corridor The first and last place are posts.
+ * @typedef {{ mrn: string, vehicle: string, trouble?: string | null, position: Fix | null }} Truck
+ */
+
+const UDEG = 1e6;
+// Trucks that are closer on the screen than this share a marker.
+const CLUSTER_PX = 30;
+const MAX_ZOOM = 18;
+const NAMED_TRUCKS = 6;
+
+/** @param {Fix} fix */
+const pointOf = (fix) => [fix.latitude_udeg / UDEG, fix.longitude_udeg / UDEG];
+const codeOf = (place) => place.split("@")[0];
+
+/** @returns {Corridor} the corridor of a movement's record */
+export function corridorOf({ route, exit_post, entry_post, corridor_m }) {
+  return { places: route.length ? route : [exit_post, entry_post], corridor_m };
+}
+
+/** Return the map's settings, with the positions that the operator's tables give for places that name none. */
+async function loadSettings(codes) {
+  const settings = await getCached("v1/map", HOUR_MS);
+  const points = new Map(settings.places.map((place) => [place.code, pointOf(place)]));
+  for (const code of codes.filter((each) => !points.has(each))) {
+    const path = `v1/reference/unlocode/${code}`;
+    const place = await cached(path, () => get(path).catch(ifRefused(null)), HOUR_MS);
+    if (typeof place?.latitude_udeg === "number") points.set(code, pointOf(place));
+  }
+  return { ...settings, points };
+}
+
+function geometryOf(corridors, settings) {
+  const locate = (place) =>
+    place.includes("@")
+      ? place.split("@")[1].split(",").map((udeg) => Number(udeg) / UDEG)
+      : settings.points.get(place);
+  const ends = corridors.flatMap(({ places }) => [places[0], places.at(-1)]);
+  const posts = new Map((ends.length ? ends : [...settings.points.keys()]).map((place) => [codeOf(place), locate(place)]));
+  return {
+    roads: corridors.map(({ places, corridor_m }) => ({ points: places.map(locate).filter(Boolean), corridor_m })),
+    posts: [...posts].filter(([, point]) => point),
+  };
+}
+
+function element(className, ...children) {
+  const made = Object.assign(document.createElement("div"), { className });
+  made.append(...children);
+  return made;
+}
+
+/** Owns a Leaflet map, and redraws its layers from plain data. */
+class MapView {
+  constructor(L, container, { tiles, attribution }) {
+    this.L = L;
+    this.map = L.map(container, {
+      zoomControl: false,
+      attributionControl: false,
+      scrollWheelZoom: false,
+      // On a phone, one finger must still scroll the page.
+      dragging: !L.Browser.mobile,
+      zoomSnap: 0.1,
+      zoomAnimation: false,
+      maxZoom: MAX_ZOOM,
+    });
+    if (tiles) L.tileLayer(tiles, { maxZoom: MAX_ZOOM, referrerPolicy: "origin" }).addTo(this.map);
+    if (attribution) container.append(element("map-attribution", attribution));
+    const zoom = { zoomInText: "+", zoomOutText: "−", zoomInTitle: t("map.zoom_in"), zoomOutTitle: t("map.zoom_out") };
+    L.control.zoom({ position: "topright", ...zoom }).addTo(this.map);
+    const scale = L.control.scale({ imperial: false, maxWidth: 140 });
+    scale._updateMetric = (limit_m) => {
+      const metres = scale._getRoundNum(limit_m);
+      scale._updateScale(scale._mScale, metres < 1000 ? t("unit.m", { n: metres }) : distance(metres), metres / limit_m);
+    };
+    scale.addTo(this.map);
+    this.layers = L.layerGroup().addTo(this.map);
+    this.scene = { roads: [], posts: [], trucks: [], track: [] };
+    this.fitted = "";
+    this.isMoved = false;
+    this.map.on("zoomend", () => this.draw());
+    for (const type of ["pointerdown", "keydown"]) container.addEventListener(type, () => this.keepView());
+    this.resizing = new ResizeObserver(() => this.fit());
+    this.resizing.observe(container);
+  }
+
+  keepView() {
+    this.isMoved = true;
+  }
+
+  show(scene) {
+    this.scene = scene;
+    const places = this.fitted && this.map.getBounds().contains(this.bounds()) ? this.fitted : "";
+    this.fitted = JSON.stringify(scene.posts);
+    if (places !== this.fitted) this.fit();
+    this.draw();
+  }
+
+  bounds() {
+    const { roads, posts, trucks, track } = this.scene;
+    const points = [...roads.flatMap((road) => road.points), ...posts.map(([, point]) => point), ...track];
+    return this.L.latLngBounds([...points, ...trucks.map(({ position }) => pointOf(position))]);
+  }
+
+  /** Show everything, unless the user has chosen a view. */
+  fit() {
+    this.map.invalidateSize();
+    if (this.isMoved || !this.fitted) return;
+    this.map.fitBounds(this.bounds(), { padding: [52, 52], maxZoom: 15, animate: false });
+  }
+
+  marker(point, content, options = {}) {
+    const icon = this.L.divIcon({ html: content, className: "map-anchor", iconSize: [0, 0] });
+    return this.L.marker(point, { icon, keyboard: false, ...options }).addTo(this.layers);
+  }
+
+  draw() {
+    const { L, map, scene } = this;
+    this.layers.clearLayers();
+    const metresPerPx = map.distance(map.containerPointToLatLng([0, 0]), map.containerPointToLatLng([100, 0])) / 100;
+    const line = (points, className, weight) =>
+      L.polyline(points, { className, weight, interactive: false }).addTo(this.layers);
+    for (const { points, corridor_m } of scene.roads) line(points, "map-corridor", (2 * corridor_m) / metresPerPx);
+    for (const { points } of scene.roads) line(points, "map-route", 2);
+    line(scene.track, "map-track", 3);
+    for (const [code, point] of scene.posts) {
+      this.marker(point, element("map-post", element("map-post-name", postName(code))), { interactive: false });
+    }
+    for (const trucks of this.clusters()) this.drawCluster(trucks);
+  }
+
+  clusters() {
+    const clusters = [];
+    for (const truck of this.scene.trucks) {
+      const at = this.map.project(pointOf(truck.position));
+      const near = clusters.find((cluster) => cluster.at.distanceTo(at) < CLUSTER_PX);
+      if (near) near.trucks.push(truck);
+      else clusters.push({ at, trucks: [truck] });
+    }
+    return clusters.map(({ trucks }) => trucks);
+  }
+
+  drawCluster(trucks) {
+    const [first] = trucks;
+    const hasTrouble = trucks.some(({ trouble }) => trouble);
+    const dot = element(classes("map-truck", hasTrouble && "trouble", trucks.length > 1 && "several"));
+    if (trucks.length > 1) dot.append(String(trucks.length));
+    const names = trucks.slice(0, NAMED_TRUCKS).map(({ vehicle, mrn }) => element("", vehicleName(vehicle) || mrn));
+    const open = () => {
+      if (trucks.length === 1) navigate(href("movement", first.mrn));
+      else this.map.setView(pointOf(first.position), this.map.getZoom() + 2, { animate: false });
+    };
+    this.marker(pointOf(first.position), dot, { zIndexOffset: hasTrouble ? 2000 : 1000 })
+      .bindTooltip(element("", ...names, trucks.length > NAMED_TRUCKS ? "…" : ""), { direction: "top", offset: [0, -12] })
+      .on("click", open);
+  }
+
+  close() {
+    this.resizing.disconnect();
+    this.map.remove();
+  }
+}
+
+/** A vehicle as it is written on it: its fleet number, or its plate with the country. */
+export const vehicleName = (vehicle) => (vehicle ?? "").replace(/^fleet\//, "").replace("/", " ");
+
+function Canvas({ settings, scene, height }) {
+  const container = useRef(/** @type {HTMLElement | null} */ (null));
+  const [view, setView] = useState(/** @type {MapView | null} */ (null));
+  useEffect(() => {
+    const opening = import("../vendor/leaflet.js").then(
+      ({ default: L }) => container.current && new MapView(L, container.current, settings),
+    );
+    opening.then(setView);
+    return () => opening.then((opened) => opened?.close());
+  }, []);
+  useEffect(() => view?.show(scene), [view, scene]);
+  const style = { height: `${height}px` };
+  return html`<div class="map" ref=${container} style=${style} role="region" aria-label=${t("map.title")}></div>`;
+}
+
+/** @param {{ corridors: Corridor[], trucks?: Truck[], track?: Fix[], height?: number }} props */
+export function CorridorMap({ corridors, trucks = [], track = [], height = 320 }) {
+  const codes = [...new Set(corridors.flatMap(({ places }) => places.filter((place) => !place.includes("@"))))].sort();
+  const { data: settings, error } = useData(`map/${codes}`, { load: () => loadSettings(codes) });
+  if (!settings && !error) return html`<div class="map" style=${{ height: `${height}px` }}></div>`;
+  const located = trucks.filter(({ position }) => position);
+  const known = settings ?? { points: new Map() };
+  const scene = { ...geometryOf(corridors, known), trucks: located, track: track.map(pointOf) };
+  if (!scene.posts.length && !located.length && !track.length) {
+    return html`<${Empty} icon="map" title=${t("map.empty")}>${t("map.empty.about")}<//>`;
+  }
+  const key = (name, label) => html`<span><i class="map-key ${name}"></i>${label}</span>`;
+  return html`
+    <${Canvas} key=${language.value} settings=${known} scene=${scene} height=${height} />
+    <div class="legend map-legend">
+      ${key("post", t("map.post"))}${key("corridor", t("map.corridor"))}
+      ${track.length > 0 && key("track", t("map.track"))}${key("truck", t("map.truck"))}
+      ${located.some(({ trouble }) => trouble) && key("truck trouble", t("fleet.trouble"))}
+      <span class="spacer"></span>
+      ${trucks.length > located.length && html`<span>${t("map.unlocated", { n: trucks.length - located.length })}</span>`}
+    </div>
+  `;
+}
