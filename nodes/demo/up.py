@@ -85,10 +85,10 @@ class DemoNetwork:
     def entrance(self, authority: str, role: str) -> str:
         """Return the address at which a visitor takes a role. A declarant or carrier joins a firm that has traffic."""
         if role == HEAD_OF_POST:
-            return f"{self.console(authority)}#try=customs.officer&to=post"
+            return f"{self.console(authority)}#try=customs.officer&to=overview"
         people = self.scenario.participants.values()
         firm = next((each.id for each in people if each.authority == authority and role in each.roles), "")
-        return f"{self.console(authority)}#try={role}" + (f"&id={firm}" if role in _FIRMS and firm else "")
+        return f"{self.console(authority)}#try={role}" + (f"&as={firm}" if role in _FIRMS and firm else "")
 
 
 @asynccontextmanager

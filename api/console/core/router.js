@@ -42,7 +42,7 @@ export function setQuery(changes) {
   navigate(query(route.value.path || "#/", { ...route.value.query, ...changes }), { replace: true });
 }
 
-const OWN_SCREENS = { escort: "movement", declaration: "declaration", registry: "participant" };
+const OWN_SCREENS = { escort: "movement", declaration: "declaration", registry: "participant", governance: "proposal" };
 
 /** The address of any contract's record. Contracts without a screen of their own use the generic one. */
 export const recordHref = (contract, subject) =>

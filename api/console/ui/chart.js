@@ -35,7 +35,8 @@ function colorsOf(container) {
 
 /** uPlot draws each series from zero, so stacked bars are running totals, drawn from the tallest down. */
 function plottedOf({ series, bars }) {
-  const total = (count) => series[0].values.map((_, at) => series.slice(0, count).reduce((sum, { values }) => sum + (values[at] ?? 0), 0));
+  const total = (count) =>
+    series[0].values.map((_, at) => series.slice(0, count).reduce((sum, { values }) => sum + (values[at] ?? 0), 0));
   const plotted = series.map(({ values }, at) => ({ at, values: bars ? total(at + 1) : values }));
   return bars ? plotted.reverse() : plotted;
 }
@@ -47,7 +48,8 @@ function optionsOf(uPlot, { points, format, bars, reference, steps, height = 220
       ? { fill: color, width: 0, paths: uPlot.paths.bars({ size: [0.68, 56] }), points: { show: false } }
       : { stroke: color, width: 2, spanGaps: true, points: { show: points.length <= 45, size: 5, fill: color } };
   const axis = { stroke: colors.text, font: FONT, ticks: { show: false } };
-  const widthOf = (labels) => 14 + 6.4 * Math.max(0, ...(labels ?? []).map((text) => text.replace(/[^ -ӿ]/g, "00").length));
+  const widthOf = (labels) =>
+    14 + 6.4 * Math.max(0, ...(labels ?? []).map((text) => text.replace(/[^ -ӿ]/g, "00").length));
   return {
     height,
     padding: [10, 14, 0, 0],
@@ -58,8 +60,22 @@ function optionsOf(uPlot, { points, format, bars, reference, steps, height = 220
       y: { range: (_, _least, most) => [0, Math.max(most ?? 0, reference?.value ?? 0, 1) * 1.08] },
     },
     axes: [
-      { ...axis, size: 28, space: 64, grid: { show: false }, incrs: [1, 2, 3, 7, 14, 28, 56, 112], values: (_, splits) => splits.map((at) => points[at] ?? "") },
-      { ...axis, space: 36, grid: { stroke: colors.grid, width: 1 }, ...(steps && { incrs: steps }), values: (_, splits) => splits.map(format), size: (_, labels) => widthOf(labels) },
+      {
+        ...axis,
+        size: 28,
+        space: 64,
+        grid: { show: false },
+        incrs: [1, 2, 3, 7, 14, 28, 56, 112],
+        values: (_, splits) => splits.map((at) => points[at] ?? ""),
+      },
+      {
+        ...axis,
+        space: 36,
+        grid: { stroke: colors.grid, width: 1 },
+        ...(steps && { incrs: steps }),
+        values: (_, splits) => splits.map(format),
+        size: (_, labels) => widthOf(labels),
+      },
     ],
     series: [
       {},
@@ -105,7 +121,8 @@ export function Chart(props) {
     return () => drawing.then((erase) => erase?.());
   }, [JSON.stringify([points, series, reference]), isDark, chosenTheme]);
 
-  const valueAt = (values) => hovered !== null && html`<strong>${values[hovered] === null ? "—" : format(values[hovered])}</strong>`;
+  const valueAt = (values) =>
+    hovered !== null && html`<strong>${values[hovered] === null ? "—" : format(values[hovered])}</strong>`;
   return html`
     <figure class="chart">
       <figcaption class="legend">

@@ -2,7 +2,7 @@
 // shows tiles only if the operator has configured a server.
 
 import { cached, getCached, useData } from "../core/data.js";
-import { HOUR_MS, distance } from "../core/format.js";
+import { distance, HOUR_MS } from "../core/format.js";
 import { get, ifRefused } from "../core/gateway.js";
 import { classes, html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
@@ -47,10 +47,15 @@ async function loadSettings(codes) {
 function geometryOf(corridors, settings) {
   const locate = (place) =>
     place.includes("@")
-      ? place.split("@")[1].split(",").map((udeg) => Number(udeg) / UDEG)
+      ? place
+          .split("@")[1]
+          .split(",")
+          .map((udeg) => Number(udeg) / UDEG)
       : settings.points.get(place);
   const ends = corridors.flatMap(({ places }) => [places[0], places.at(-1)]);
-  const posts = new Map((ends.length ? ends : [...settings.points.keys()]).map((place) => [codeOf(place), locate(place)]));
+  const posts = new Map(
+    (ends.length ? ends : [...settings.points.keys()]).map((place) => [codeOf(place), locate(place)]),
+  );
   return {
     roads: corridors.map(({ places, corridor_m }) => ({ points: places.map(locate).filter(Boolean), corridor_m })),
     posts: [...posts].filter(([, point]) => point),
@@ -84,7 +89,11 @@ class MapView {
     const scale = L.control.scale({ imperial: false, maxWidth: 140 });
     scale._updateMetric = (limit_m) => {
       const metres = scale._getRoundNum(limit_m);
-      scale._updateScale(scale._mScale, metres < 1000 ? t("unit.m", { n: metres }) : distance(metres), metres / limit_m);
+      scale._updateScale(
+        scale._mScale,
+        metres < 1000 ? t("unit.m", { n: metres }) : distance(metres),
+        metres / limit_m,
+      );
     };
     scale.addTo(this.map);
     this.layers = L.layerGroup().addTo(this.map);
@@ -164,7 +173,10 @@ class MapView {
       else this.map.setView(pointOf(first.position), this.map.getZoom() + 2, { animate: false });
     };
     this.marker(pointOf(first.position), dot, { zIndexOffset: hasTrouble ? 2000 : 1000 })
-      .bindTooltip(element("", ...names, trucks.length > NAMED_TRUCKS ? "…" : ""), { direction: "top", offset: [0, -12] })
+      .bindTooltip(element("", ...names, trucks.length > NAMED_TRUCKS ? "…" : ""), {
+        direction: "top",
+        offset: [0, -12],
+      })
       .on("click", open);
   }
 

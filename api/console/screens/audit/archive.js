@@ -20,7 +20,8 @@ export async function gatewayTrustFile() {
 export function Archive() {
   const { authority, final_size: size = 0 } = health.value.status ?? {};
   const trustName = `${authority}.trust`;
-  const saveArchive = async () => saveBlob(await getBlob("v1/archive", { timeout_ms: ARCHIVE_TIMEOUT_MS }), "archive.zip");
+  const saveArchive = async () =>
+    saveBlob(await getBlob("v1/archive", { timeout_ms: ARCHIVE_TIMEOUT_MS }), "archive.zip");
   const trust = ({ bytes, fingerprint }) => html`
     <${Facts} items=${[["SHA-256", html`<span class="mono">${fingerprint}</span>`]]} />
     <div><${Button} id="save-trust" icon="download" onClick=${() => saveBlob(new Blob([bytes]), trustName)}>${t("archive.save_trust")}<//></div>

@@ -12,7 +12,23 @@ import { language, t, word } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { authorityName, eventName } from "../../core/terms.js";
 import {
-  ActionButton, Badge, Button, Card, DropZone, Empty, ErrorNotice, Facts, html, Icon, Loaded, Notice, Page, Payload, RecordLink, Time, useAction,
+  ActionButton,
+  Badge,
+  Button,
+  Card,
+  DropZone,
+  Empty,
+  ErrorNotice,
+  Facts,
+  html,
+  Icon,
+  Loaded,
+  Notice,
+  Page,
+  Payload,
+  RecordLink,
+  Time,
+  useAction,
 } from "../../ui/index.js";
 import { gatewayTrustFile } from "./archive.js";
 
@@ -36,7 +52,8 @@ async function loadEntry(name) {
 }
 
 function Report({ report: { holds, checks, notChecked, isOwn } }) {
-  const said = (detail) => (detail instanceof Said ? detail.in(language.value) : html`<span lang="en">${detail}</span>`);
+  const said = (detail) =>
+    detail instanceof Said ? detail.in(language.value) : html`<span lang="en">${detail}</span>`;
   const check = ({ name, verdict, detail }) => html`
     <li class=${verdict === "holds" ? "text-success" : verdict === "fails" ? "text-danger" : "muted"}>
       <${Icon} name=${verdict === "holds" ? "circle-check" : "circle-x"} />
@@ -57,28 +74,41 @@ function Verification({ entry: { id, signed } }) {
     const own = ownPolicy ?? (stored && fromBase64(stored));
     const policy = own || (await gatewayTrustFile()).bytes;
     const proof = new Uint8Array(await (await getBlob(`v1/statements/${id}/proof`)).arrayBuffer());
-    return { ...(await verify(proof, { policy, statement: signed.raw, now: Math.floor(Date.now() / 1000) })), isOwn: Boolean(own) };
+    return {
+      ...(await verify(proof, { policy, statement: signed.raw, now: Math.floor(Date.now() / 1000) })),
+      isOwn: Boolean(own),
+    };
   });
   return html`
     <${Card} id="verification" title=${t("audit.verification")}>
       <div class="stack">
         ${result ? html`<${Report} report=${result} />` : html`<p class="muted">${t("audit.about")}</p>`}
         <${ErrorNotice} error=${error} />
-        ${!result && html`<div><${Button} id="verify" variant="primary" icon="shield-check" aria-busy=${busy} onClick=${() => run()}>${t("audit.verify")}<//></div>`}
+        ${!result && html`<div><${Button} id="verify" variant="primary" icon="shield-check" aria-busy=${busy} onClick=${() => run(null)}>${t("audit.verify")}<//></div>`}
         <${DropZone} id="own-trust" compact onFiles=${([file]) => file && run(file)}>${t("audit.choose_trust")}<//>
       </div>
     <//>
   `;
 }
 
-const asJson = (payload) => JSON.stringify(payload, (_, each) => (each instanceof Uint8Array ? hex(each) : typeof each === "bigint" ? String(each) : each), 2);
+const asJson = (payload) =>
+  JSON.stringify(
+    payload,
+    (_, each) => (each instanceof Uint8Array ? hex(each) : typeof each === "bigint" ? String(each) : each),
+    2,
+  );
 
 function EntryPage({ entry, caller }) {
   const { id, index, signed, payload, block_time_ms, cosigned_at_s } = entry;
-  const cosigned = Object.entries(cosigned_at_s).map(([side, at_s]) => html`<div>${authorityName(side)} <${Time} ms=${at_s * 1000} /></div>`);
+  const cosigned = Object.entries(cosigned_at_s).map(
+    ([side, at_s]) => html`<div>${authorityName(side)} <${Time} ms=${at_s * 1000} /></div>`,
+  );
   const facts = [
     [t("log.subject"), html`<${RecordLink} contract=${signed.kind.split(".")[0]} subject=${signed.subject} />`],
-    [t("entry.by"), caller.seesAll ? html`<${RecordLink} contract="registry" subject=${signed.issuer} />` : signed.issuer],
+    [
+      t("entry.by"),
+      caller.seesAll ? html`<${RecordLink} contract="registry" subject=${signed.issuer} />` : signed.issuer,
+    ],
     [t("audit.signed_at"), html`<${Time} ms=${signed.signedAt * 1000} />`],
     [t("entry.time"), html`<${Time} ms=${block_time_ms} />`],
     [t("entry.cosigned"), cosigned.length > 0 && cosigned],

@@ -11,6 +11,19 @@ export const screens = { log: Log, entry: Entry, archive: Archive };
 const log = { screen: "log", label: "log.title", icon: "scroll-text" };
 export const navigation = [
   { ...log, group: "work", order: 120, also: ["entry"], shown: (caller) => caller.isAuditor },
-  { screen: "archive", label: "archive.title", icon: "archive", group: "work", order: 125, shown: (caller) => caller.isAuditor },
-  { ...log, group: "reports", order: 450, also: ["entry", "archive"], shown: (caller) => caller.seesAll && !caller.isAuditor },
+  {
+    screen: "archive",
+    label: "archive.title",
+    icon: "archive",
+    group: "work",
+    order: 125,
+    shown: (caller) => caller.isAuditor,
+  },
+  {
+    ...log,
+    group: "reports",
+    order: 450,
+    also: ["entry", "archive"],
+    shown: (caller) => caller.seesAll && !caller.isAuditor,
+  },
 ];

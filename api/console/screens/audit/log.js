@@ -15,7 +15,6 @@ const MAX_REQUESTS_PER_STEP = 5;
 const CONTRACTS = ["declaration", "escort", "trip", "document", "registry", "governance"];
 const SUGGESTED_SIGNERS = 1_000;
 
-
 async function loadEntries(filter, steps) {
   const rows = [];
   let before;
@@ -28,7 +27,8 @@ async function loadEntries(filter, steps) {
 }
 
 function Filters({ query, period }) {
-  const signers = useData("signers", { load: () => getAll("v1/participants", "participants", {}, SUGGESTED_SIGNERS) }).data ?? [];
+  const signers =
+    useData("signers", { load: () => getAll("v1/participants", "participants", {}, SUGGESTED_SIGNERS) }).data ?? [];
   const filter = (name, label, list) => html`
     <input type="search" name=${name} list=${list} defaultValue=${query[name] ?? ""} key=${query[name]} aria-label=${t(label)} placeholder=${t(label)}
       onChange=${({ target }) => setQuery({ [name]: target.value.trim(), steps: "" })} />
@@ -59,18 +59,38 @@ function Filters({ query, period }) {
 export function Log({ query }) {
   const period = (query.from || query.to) && periodOf(query, 1);
   const steps = Number(query.steps) || 1;
-  const filter = { signer: query.signer?.toLowerCase(), subject: query.subject, kind: query.kind, ...(period && timesOf(period)) };
+  const filter = {
+    signer: query.signer?.toLowerCase(),
+    subject: query.subject,
+    kind: query.kind,
+    ...(period && timesOf(period)),
+  };
   const result = useData(withQuery("log", { ...filter, steps }), { load: () => loadEntries(filter, steps) });
   const columns = [
-    { title: t("entry"), value: ({ index }) => index, cell: ({ id, index }) => html`<a class="record-link mono" href=${href("entry", id)}>${decimal(index)}</a>` },
+    {
+      title: t("entry"),
+      value: ({ index }) => index,
+      cell: ({ id, index }) => html`<a class="record-link mono" href=${href("entry", id)}>${decimal(index)}</a>`,
+    },
     { title: t("entry.time"), type: "time", value: (row) => row.block_time_ms },
     { title: t("entry.kind"), value: ({ kind }) => eventName(kind) },
-    { title: t("log.subject"), value: ({ subject }) => subject, cell: ({ kind, subject }) => html`<${RecordLink} contract=${kind.split(".")[0]} subject=${subject} />` },
-    { title: t("entry.by"), value: ({ signer }) => signer, cell: ({ signer }) => html`<a class="entry-link" href=${withQuery(href("log"), { ...query, signer, steps: "" })}>${signer}</a>` },
+    {
+      title: t("log.subject"),
+      value: ({ subject }) => subject,
+      cell: ({ kind, subject }) => html`<${RecordLink} contract=${kind.split(".")[0]} subject=${subject} />`,
+    },
+    {
+      title: t("entry.by"),
+      value: ({ signer }) => signer,
+      cell: ({ signer }) =>
+        html`<a class="entry-link" href=${withQuery(href("log"), { ...query, signer, steps: "" })}>${signer}</a>`,
+    },
     { title: "SHA-256", value: ({ id }) => id, exportOnly: true },
   ];
   const list = ({ rows, before }) => {
-    const more = before !== null && html`<${Button} small data-more onClick=${() => setQuery({ steps: steps + 1 })}>${t("log.earlier", { n: decimal(before) })}<//>`;
+    const more =
+      before !== null &&
+      html`<${Button} small data-more onClick=${() => setQuery({ steps: steps + 1 })}>${t("log.earlier", { n: decimal(before) })}<//>`;
     const empty = html`<${Empty} icon="scroll-text" title=${t("log.empty")}>${t("period.advice")}<//>`;
     return html`<${Card} flush><${Table} label=${t("log.title")} csv="log" columns=${columns} rows=${rows} pageSize=${25} rowKey=${({ index }) => index} more=${more} empty=${empty} /><//>`;
   };

@@ -53,12 +53,28 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
     current: name === filter,
     count: found.filter((trip) => isIn(name, trip)).length,
   });
-  const tabs = [tab("", t("filter.all")), tab("trouble", t("fleet.trouble"), "danger"), ...STAGES.map((stage) => tab(stage, t(`stage.${stage}`)))];
+  const tabs = [
+    tab("", t("filter.all")),
+    tab("trouble", t("fleet.trouble"), "danger"),
+    ...STAGES.map((stage) => tab(stage, t(`stage.${stage}`))),
+  ];
   const { vehicle, mrn, status, progress, carrier, mass, since } = tripColumns();
-  const pass = (trip) => mayPass(trip) && html`<${Button} small icon="qr-code" href=${href("pass", trip.mrn)}>${t("paper.pass")}<//>`;
+  const pass = (trip) =>
+    mayPass(trip) && html`<${Button} small icon="qr-code" href=${href("pass", trip.mrn)}>${t("paper.pass")}<//>`;
   const columns = [
-    vehicle, mrn, status, progress, caller.seesAll && carrier, mass, since,
-    { title: t("fleet.time_left"), type: "time", value: (trip) => trip.deadline_ms, cell: (trip) => html`<${Deadline} ms=${trip.deadline_ms} />` },
+    vehicle,
+    mrn,
+    status,
+    progress,
+    caller.seesAll && carrier,
+    mass,
+    since,
+    {
+      title: t("fleet.time_left"),
+      type: "time",
+      value: (trip) => trip.deadline_ms,
+      cell: (trip) => html`<${Deadline} ms=${trip.deadline_ms} />`,
+    },
     !caller.seesAll && { title: t("paper.pass"), type: "actions", cell: pass },
   ];
   const empty = html`<${Empty} icon="truck" title=${t(trips.length ? "fleet.no_match" : "fleet.empty")}>${!trips.length && t("fleet.empty.about")}<//>`;
@@ -100,7 +116,15 @@ export function Trips({ query, caller }) {
     const rows = trips.filter((trip) => matches(trip, query.q ?? ""));
     const { vehicle, mrn, planned, way, status, carrier, mass } = tripColumns();
     const total = decimal(Math.round(rows.reduce((sum, trip) => sum + (trip.mass_g ?? 0), 0) / 1000));
-    const columns = [{ ...vehicle, total: t("table.total") }, mrn, planned, way, status, caller.seesAll && carrier, { ...mass, total: t("unit.kg", { n: total }) }];
+    const columns = [
+      { ...vehicle, total: t("table.total") },
+      mrn,
+      planned,
+      way,
+      status,
+      caller.seesAll && carrier,
+      { ...mass, total: t("unit.kg", { n: total }) },
+    ];
     return html`
       ${trips.length > MAX_LISTED_TRIPS && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
       <${Card} flush>

@@ -13,6 +13,14 @@ const board = { screen: "trucks", icon: "truck", group: "work", order: 200, also
 export const navigation = [
   { ...board, label: "fleet.title", shown: (caller) => !caller.seesAll },
   { ...board, label: "fleet.title.customs", shown: (caller) => caller.seesAll },
-  { screen: "requests", label: "requests.title", icon: "send", group: "work", order: 210, also: ["request"], shown: (caller) => caller.isCarrier || caller.isOfficer },
+  {
+    screen: "requests",
+    label: "requests.title",
+    icon: "send",
+    group: "work",
+    order: 210,
+    also: ["request"],
+    shown: (caller) => caller.isCarrier || caller.isOfficer,
+  },
   { screen: "trips", label: "trips.title", icon: "history", group: "reports", order: 420 },
 ];

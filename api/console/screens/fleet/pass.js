@@ -1,7 +1,7 @@
 // The crossing pass on paper: its QR code, which a gate verifies without a network, and what it says.
 
-import { saveBlob } from "../../core/files.js";
 import { useData } from "../../core/data.js";
+import { saveBlob } from "../../core/files.js";
 import { dateTime, ownCountry, utcOffsetMin } from "../../core/format.js";
 import { englishOf, language, t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
@@ -17,7 +17,9 @@ const RENEW_EVERY_MS = 60_000;
 export const mayPass = ({ state }) => PASSING_STATES.includes(state);
 
 function QrCode({ rows }) {
-  const runs = rows.flatMap((row, y) => [...row.matchAll(/1+/g)].map(({ index, 0: run }) => `M${index} ${y}h${run.length}v1h-${run.length}z`));
+  const runs = rows.flatMap((row, y) =>
+    [...row.matchAll(/1+/g)].map(({ index, 0: run }) => `M${index} ${y}h${run.length}v1h-${run.length}z`),
+  );
   const side = rows.length + 2 * QUIET_ZONE;
   return html`
     <svg class="pass-code" viewBox="${-QUIET_ZONE} ${-QUIET_ZONE} ${side} ${side}" role="img" aria-label=${t("pass.code")}>
@@ -28,7 +30,8 @@ function QrCode({ rows }) {
 }
 
 /** The pass is read on both sides of the border, so its labels are in English too. */
-const label = (key) => (language.value === "en" ? t(key) : html`${t(key)}<span class="subline" lang="en">${englishOf(key)}</span>`);
+const label = (key) =>
+  language.value === "en" ? t(key) : html`${t(key)}<span class="subline" lang="en">${englishOf(key)}</span>`;
 
 function Ticket({ pass }) {
   const list = (values) => values.length > 0 && values.map((each) => html`<div class="mono">${each}</div>`);

@@ -2,13 +2,27 @@
 
 import { useData } from "../../core/data.js";
 import { mass, ownCountry } from "../../core/format.js";
-import { authorities, get, getAll, query as withQuery, subjectPath } from "../../core/gateway.js";
+import { authorities, get, getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { postName } from "../../core/terms.js";
 import {
-  Button, Card, CheckboxesField, FormError, html, ListField, Loaded, MinutesField, MomentField, NumberField, Page, RadioField,
-  SelectField, SignForm, TextField, useForm,
+  Button,
+  Card,
+  CheckboxesField,
+  FormError,
+  html,
+  ListField,
+  Loaded,
+  MinutesField,
+  MomentField,
+  NumberField,
+  Page,
+  RadioField,
+  SelectField,
+  SignForm,
+  TextField,
+  useForm,
 } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { newReference } from "../lodging/content.js";
@@ -31,7 +45,8 @@ function newMrn() {
 }
 
 const unique = (values) => [...new Set(values.filter(Boolean))];
-const trimmed = (values) => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== null));
+const trimmed = (values) =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== null));
 
 /** What the form offers: goods that may travel, the vehicles and routes of recent trips, and the posts. */
 async function loadChoices(caller) {
@@ -43,7 +58,7 @@ async function loadChoices(caller) {
     get("v1/map"),
   ]);
   // The latest trip between each pair of posts gives its route and time limits.
-  const latest = [...Map.groupBy(trips, wayOf).values()].map(([trip]) => trip);
+  const latest = [...Map.groupBy(trips, (trip) => wayOf(trip)).values()].map(([trip]) => trip);
   const records = await Promise.all(latest.map(({ mrn }) => get(`v1/movements/${mrn}`).then(({ record }) => record)));
   const withPosition = (code) => {
     const known = places.find((place) => place.code === code);
@@ -53,13 +68,24 @@ async function loadChoices(caller) {
     goods: rows.filter(({ consignment }) => consignment?.to_come_g !== 0),
     trips,
     routes: records.filter(({ departure }) => !caller.seesAll || departure === caller.authority),
-    posts: parameters.find(({ name }) => name === "posts").value.split(" ").map(withPosition),
+    posts: parameters
+      .find(({ name }) => name === "posts")
+      .value.split(" ")
+      .map(withPosition),
   };
 }
 
 function Load({ form, goods }) {
-  const label = ({ ucr, content, consignment }) => [ucr, content.goods[0]?.description, mass(consignment?.to_come_g ?? content.gross_mass_g)];
-  const offered = goods.map((each) => ({ value: each.ucr, label: each.ucr, hint: label(each).slice(1).filter(Boolean).join(" · ") }));
+  const label = ({ ucr, content, consignment }) => [
+    ucr,
+    content.goods[0]?.description,
+    mass(consignment?.to_come_g ?? content.gross_mass_g),
+  ];
+  const offered = goods.map((each) => ({
+    value: each.ucr,
+    label: each.ucr,
+    hint: label(each).slice(1).filter(Boolean).join(" · "),
+  }));
   const requested = (form.values.declarations ?? []).filter((ucr) => !goods.some((each) => each.ucr === ucr));
   const options = [...requested.map((value) => ({ value, label: value, hint: t("plan.not_ready") })), ...offered];
   // Choosing goods also fills in what their declarations say.
@@ -67,20 +93,32 @@ function Load({ form, goods }) {
     set(name, ucrs) {
       const chosen = goods.filter(({ ucr }) => ucrs?.includes(ucr));
       const containers = unique(chosen.flatMap(({ content }) => content.containers));
-      form.replace({ ...form.values, [name]: ucrs, containers, carrier: form.values.carrier ?? (chosen[0]?.carrier || undefined) });
+      form.replace({
+        ...form.values,
+        [name]: ucrs,
+        containers,
+        carrier: form.values.carrier ?? (chosen[0]?.carrier || undefined),
+      });
     },
   });
-  const container = (name) => html`<${TextField} form=${form} name=${name} label=${t("field.container")} hideLabel pattern=${CONTAINER_PATTERN} />`;
-  const loads = [{ value: "goods", label: t("plan.with_goods") }, { value: "empty", label: t("plan.empty") }];
+  const container = (name) =>
+    html`<${TextField} form=${form} name=${name} label=${t("field.container")} hideLabel pattern=${CONTAINER_PATTERN} />`;
+  const loads = [
+    { value: "goods", label: t("plan.with_goods") },
+    { value: "empty", label: t("plan.empty") },
+  ];
   return html`
     <${Card} title=${t("plan.load")}>
       <div class="stack">
         <${RadioField} form=${form} name="load" label=${t("plan.load")} hideLabel inline options=${loads} />
-        ${form.values.load === "goods" && html`
+        ${
+          form.values.load === "goods" &&
+          html`
           <div class="long-choices">
             <${CheckboxesField} form=${chooser} name="declarations" label=${t("field.declarations")} options=${options} hint=${t(options.length ? "plan.goods.hint" : "plan.no_goods")} />
           </div>
-        `}
+        `
+        }
         <${ListField} form=${form} name="containers" label=${t("movement.containers")} optional newItem=${() => undefined} addLabel=${t("lodge.add_container")}>${container}<//>
       </div>
     <//>
@@ -89,7 +127,10 @@ function Load({ form, goods }) {
 
 function Vehicle({ form, trips, children }) {
   const suggest = (name) => unique(trips.map((trip) => trip[name])).sort();
-  const drivers = [{ value: "unmanned", label: t("role.truck") }, { value: "manned", label: t("plan.manned") }];
+  const drivers = [
+    { value: "unmanned", label: t("role.truck") },
+    { value: "manned", label: t("plan.manned") },
+  ];
   // A vehicle that has travelled before brings its on-board computer.
   const chooser = Object.assign(Object.create(form), {
     set(name, text) {
@@ -111,8 +152,13 @@ function Vehicle({ form, trips, children }) {
 }
 
 function Route({ form, routes, posts }) {
-  const options = [...routes.map((route) => ({ value: route.mrn, label: wayOf(route), hint: t("plan.as_before") })), { value: NEW_ROUTE, label: t("plan.other_route") }];
-  const chooser = Object.assign(Object.create(form), { set: (_, mrn) => form.replace({ ...form.values, ...routeValues(routes.find((route) => route.mrn === mrn)) }) });
+  const options = [
+    ...routes.map((route) => ({ value: route.mrn, label: wayOf(route), hint: t("plan.as_before") })),
+    { value: NEW_ROUTE, label: t("plan.other_route") },
+  ];
+  const chooser = Object.assign(Object.create(form), {
+    set: (_, mrn) => form.replace({ ...form.values, ...routeValues(routes.find((route) => route.mrn === mrn)) }),
+  });
   const post = (name) => {
     const props = { form, name, label: t(`field.${name}`) };
     const places = unique([...posts, form.get(name)]);
@@ -154,18 +200,40 @@ function PlanForm({ choices: { goods, trips, routes, posts, participants, reques
   const route = routes.find(({ exit_post }) => !terms.exit_post || exit_post === terms.exit_post);
   const requested = trimmed({ ...terms, carrier: request?.carrier });
   const kinds = { load: terms.empty ? "empty" : "goods", driver: terms.manned ? "manned" : "unmanned" };
-  const form = useForm({ ...routeValues(route), receiver: route?.receiver, ...requested, ...kinds }, `escort.plan/${request?.subject ?? "form"}/plan`);
+  const form = useForm(
+    { ...routeValues(route), receiver: route?.receiver, ...requested, ...kinds },
+    `escort.plan/${request?.subject ?? "form"}/plan`,
+  );
   const build = (values) => {
-    const { carrier, receiver, exit_post, entry_post, route: places, corridor_m, limit_to_border_s, limit_to_destination_s, priority, trailer } = values;
+    const {
+      carrier,
+      receiver,
+      exit_post,
+      entry_post,
+      route: places,
+      corridor_m,
+      limit_to_border_s,
+      limit_to_destination_s,
+      priority,
+      trailer,
+    } = values;
     const way = { exit_post, entry_post, route: places, corridor_m, limit_to_border_s, limit_to_destination_s };
-    return { kind: "escort.plan", subject: newMrn(), payload: { ...termsOf(values), carrier, receiver, ...way, priority, trailer, request: request?.subject } };
+    return {
+      kind: "escort.plan",
+      subject: newMrn(),
+      payload: { ...termsOf(values), carrier, receiver, ...way, priority, trailer, request: request?.subject },
+    };
   };
   const party = (name, label, roles) => {
-    const ids = unique([form.get(name), ...participants.filter((each) => each.roles.some((role) => roles.includes(role))).map(({ id }) => id)]);
+    const ids = unique([
+      form.get(name),
+      ...participants.filter((each) => each.roles.some((role) => roles.includes(role))).map(({ id }) => id),
+    ]);
     const nameOf = (id) => [participants.find((each) => each.id === id)?.description, id].filter(Boolean).join(" · ");
     return html`<${SelectField} form=${form} name=${name} label=${label} options=${ids.sort().map((value) => ({ value, label: nameOf(value) }))} />`;
   };
-  const done = ({ subject }) => html`<div><${Button} variant="primary" data-follow href=${href("movement", subject)}>${t("plan.open")}<//></div>`;
+  const done = ({ subject }) =>
+    html`<div><${Button} variant="primary" data-follow href=${href("movement", subject)}>${t("plan.open")}<//></div>`;
   return html`
     <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
       <${Load} form=${form} goods=${goods} />
@@ -181,7 +249,12 @@ export function Plan({ query, caller }) {
   const load = async () => {
     const firms = (role) => getAll("v1/participants", "participants", { role });
     const asked = query.request && get(`v1/records/trip/${subjectPath(query.request)}`);
-    const [choices, carriers, declarants, request] = await Promise.all([loadChoices(caller), firms("carrier"), firms("declarant"), asked]);
+    const [choices, carriers, declarants, request] = await Promise.all([
+      loadChoices(caller),
+      firms("carrier"),
+      firms("declarant"),
+      asked,
+    ]);
     return { ...choices, participants: [...carriers, ...declarants], request: request?.record };
   };
   const result = useData(withQuery("plan", { request: query.request }), { load });
@@ -195,14 +268,26 @@ export function Plan({ query, caller }) {
 function RequestForm({ choices: { goods, trips }, caller }) {
   const form = useForm({ load: "goods", driver: "unmanned", departure: caller.authority }, "trip.request/form");
   const build = (values) => {
-    const homes = unique(goods.filter(({ ucr }) => values.load === "goods" && values.declarations.includes(ucr)).map(({ home }) => home));
+    const homes = unique(
+      goods.filter(({ ucr }) => values.load === "goods" && values.declarations.includes(ucr)).map(({ home }) => home),
+    );
     if (homes.length > 1) throw new FormError(t("request.one_side"), "declarations");
     const { containers, ...terms } = termsOf(values);
-    const payload = { ...terms, departure: homes[0] ?? values.departure, wanted_ms: values.wanted_ms, note: values.note };
-    return { kind: "trip.request", subject: newReference(ownCountry()), payload: containers.length ? { ...payload, containers } : payload };
+    const payload = {
+      ...terms,
+      departure: homes[0] ?? values.departure,
+      wanted_ms: values.wanted_ms,
+      note: values.note,
+    };
+    return {
+      kind: "trip.request",
+      subject: newReference(ownCountry()),
+      payload: containers.length ? { ...payload, containers } : payload,
+    };
   };
   const sides = authorities().map(({ name, country }) => ({ value: name, label: t(`country.${country}`) }));
-  const done = () => html`<p>${t("request.sent")}</p><div><${Button} variant="primary" data-follow href=${href("requests")}>${t("requests.title")}<//></div>`;
+  const done = () =>
+    html`<p>${t("request.sent")}</p><div><${Button} variant="primary" data-follow href=${href("requests")}>${t("requests.title")}<//></div>`;
   return html`
     <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
       <${Load} form=${form} goods=${goods} />

@@ -13,7 +13,8 @@ const TONES = { requested: "info", planned: "success", declined: "danger" };
 function Actions({ request: { subject, state, departure, mrn }, caller }) {
   if (mrn) return html`<${Button} small href=${href("movement", mrn)}>${t("plan.open")}<//>`;
   if (state !== "requested") return null;
-  const generic = (kind) => html`<${Button} small href=${href("sign", `trip.${kind}`, subject)}>${t(`trip.do.${kind}`)}<//>`;
+  const generic = (kind) =>
+    html`<${Button} small href=${href("sign", `trip.${kind}`, subject)}>${t(`trip.do.${kind}`)}<//>`;
   if (!caller.seesAll) return generic("withdraw");
   const plan = html`<${Button} small variant="primary" data-plan href=${query(href("plan"), { request: subject })}>${t("movement.do.plan")}<//>`;
   return caller.isOfficer && departure === caller.authority && html`${generic("decline")}${plan}`;
@@ -23,19 +24,31 @@ export function Requests({ caller }) {
   // A network whose authorities have not agreed on the contract has no requests.
   const load = () => getAll("v1/records/trip", "records", {}, RECENT_REQUESTS).catch(ifRefused([]));
   const result = useData("requests", { load, every_ms: 4_000 });
-  const vehicle = ({ subject, record }) => html`<${RecordLink} contract="trip" subject=${subject}>${vehicleName(record.terms.vehicle)}<//><span class="subline mono">${subject}</span>`;
+  const vehicle = ({ subject, record }) =>
+    html`<${RecordLink} contract="trip" subject=${subject}>${vehicleName(record.terms.vehicle)}<//><span class="subline mono">${subject}</span>`;
   const columns = [
     { title: t("movement.vehicle"), value: ({ record }) => vehicleName(record.terms.vehicle), cell: vehicle },
-    { title: t("declaration.status"), value: ({ record }) => stateName("trip", record.state), cell: ({ record }) => html`<${Badge} tone=${TONES[record.state]}>${stateName("trip", record.state)}<//>` },
+    {
+      title: t("declaration.status"),
+      value: ({ record }) => stateName("trip", record.state),
+      cell: ({ record }) => html`<${Badge} tone=${TONES[record.state]}>${stateName("trip", record.state)}<//>`,
+    },
     { title: t("plan.load"), value: ({ record }) => record.terms.declarations?.join(", ") ?? t("plan.empty") },
     caller.seesAll && { title: t("role.carrier"), value: ({ record }) => record.carrier },
     { title: t("field.wanted_ms"), type: "time", value: ({ record }) => record.terms.wanted_ms },
     { title: t("requests.changed"), type: "time", value: ({ since_ms }) => since_ms },
-    { title: t("review.action"), type: "actions", cell: ({ record }) => html`<${Actions} request=${record} caller=${caller} />` },
+    {
+      title: t("review.action"),
+      type: "actions",
+      cell: ({ record }) => html`<${Actions} request=${record} caller=${caller} />`,
+    },
   ];
-  const add = caller.isCarrier && html`<${Button} variant="primary" icon="plus" href=${href("request")}>${t("trip.do.request")}<//>`;
+  const add =
+    caller.isCarrier &&
+    html`<${Button} variant="primary" icon="plus" href=${href("request")}>${t("trip.do.request")}<//>`;
   const empty = html`<${Empty} icon="send" title=${t("requests.empty")}>${t("request.about")}<//>`;
-  const more = (rows) => rows.length >= RECENT_REQUESTS && html`<span>${t("list.incomplete", { n: rows.length })}</span>`;
+  const more = (rows) =>
+    rows.length >= RECENT_REQUESTS && html`<span>${t("list.incomplete", { n: rows.length })}</span>`;
   return html`
     <${Page} title=${t("requests.title")} actions=${add}>
       <${Loaded} result=${result}>

@@ -47,7 +47,11 @@ function ProgressLine({ trip }) {
 
 /** The columns that lists of trips choose from. */
 export const tripColumns = () => ({
-  vehicle: { title: t("movement.vehicle"), value: (trip) => vehicleName(trip.vehicle), cell: (trip) => html`<${Vehicle} trip=${trip} />` },
+  vehicle: {
+    title: t("movement.vehicle"),
+    value: (trip) => vehicleName(trip.vehicle),
+    cell: (trip) => html`<${Vehicle} trip=${trip} />`,
+  },
   mrn: { title: t("movement"), value: (trip) => trip.mrn, exportOnly: true },
   status: {
     title: t("declaration.status"),
@@ -57,14 +61,30 @@ export const tripColumns = () => ({
   progress: { title: t("fleet.progress"), value: wayOf, cell: (trip) => html`<${ProgressLine} trip=${trip} />` },
   way: { title: t("movement.route"), value: wayOf },
   carrier: { title: t("role.carrier"), value: (trip) => trip.carrier },
-  mass: { title: t("field.mass_g"), type: "number", value: (trip) => trip.mass_g && trip.mass_g / 1000, cell: (trip) => mass(trip.mass_g) || "—" },
-  since: { title: t("fleet.unchanged"), type: "time", value: (trip) => trip.since_ms, cell: (trip) => html`<span class="nowrap">${age(trip.since_ms)}</span>` },
+  mass: {
+    title: t("field.mass_g"),
+    type: "number",
+    value: (trip) => trip.mass_g && trip.mass_g / 1000,
+    cell: (trip) => mass(trip.mass_g) || "—",
+  },
+  since: {
+    title: t("fleet.unchanged"),
+    type: "time",
+    value: (trip) => trip.since_ms,
+    cell: (trip) => html`<span class="nowrap">${age(trip.since_ms)}</span>`,
+  },
   planned: { title: t("fleet.planned"), type: "time", value: (trip) => trip.planned_ms },
 });
 
 /** Whether a trip has this text in its plate, its number, a declaration or its carrier, however it is typed. */
 export function matches(trip, text) {
-  const bare = (each) => each.normalize("NFKC").toUpperCase().replace(/[^\p{L}\p{N}]/gu, "");
+  const bare = (each) =>
+    each
+      .normalize("NFKC")
+      .toUpperCase()
+      .replace(/[^\p{L}\p{N}]/gu, "");
   const wanted = bare(text);
-  return !wanted || [trip.vehicle, trip.mrn, trip.carrier, ...trip.declarations].some((each) => bare(each).includes(wanted));
+  return (
+    !wanted || [trip.vehicle, trip.mrn, trip.carrier, ...trip.declarations].some((each) => bare(each).includes(wanted))
+  );
 }

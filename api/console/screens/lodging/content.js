@@ -5,15 +5,27 @@ import { fromHex, hex, randomBytes } from "../../core/bytes.js";
 import { currencyDigits } from "../../core/format.js";
 
 export const DEFAULT_CURRENCY = "USD";
-const CERTIFICATES = { "phytosanitary certificate": "phytosanitary", "veterinary certificate": "veterinary", "certificate of origin": "origin" };
+const CERTIFICATES = {
+  "phytosanitary certificate": "phytosanitary",
+  "veterinary certificate": "veterinary",
+  "certificate of origin": "origin",
+};
 export const DOCUMENT_KINDS = ["invoice", "packing list", "cmr", "contract", ...Object.keys(CERTIFICATES)];
 
 // The importer's names for the fields that the form shows.
-const ITEM_FIELDS = { hs: "hs", description: "description", net_mass_kg: "mass_g", packages: "packages", value: "value.amount" };
-const HEAD_FIELDS = /^(consign(or|ee)(\.name)?|(dispatch|destination)_country|gross_mass_kg|home|partner|subject|items\[\*\]\.\w+)$/;
+const ITEM_FIELDS = {
+  hs: "hs",
+  description: "description",
+  net_mass_kg: "mass_g",
+  packages: "packages",
+  value: "value.amount",
+};
+const HEAD_FIELDS =
+  /^(consign(or|ee)(\.name)?|(dispatch|destination)_country|gross_mass_kg|home|partner|subject|items\[\*\]\.\w+)$/;
 
 /** A reference that nobody else will choose, for a declaration or a request that has none. */
-export const newReference = (country) => `${country}${new Date().getUTCFullYear() % 100}-${hex(randomBytes(5)).toUpperCase()}`;
+export const newReference = (country) =>
+  `${country}${new Date().getUTCFullYear() % 100}-${hex(randomBytes(5)).toUpperCase()}`;
 
 function mapValues(value, convert) {
   const converted = convert(value);
@@ -24,10 +36,13 @@ function mapValues(value, convert) {
 }
 
 /** In the gateway's JSON, bytes are `{ hex }`. */
-export const withBytes = (json) => mapValues(json, (each) => (typeof each?.hex === "string" ? fromHex(each.hex) : undefined));
-export const withHex = (payload) => mapValues(payload, (each) => (each instanceof Uint8Array ? { hex: hex(each) } : undefined));
+export const withBytes = (json) =>
+  mapValues(json, (each) => (typeof each?.hex === "string" ? fromHex(each.hex) : undefined));
+export const withHex = (payload) =>
+  mapValues(payload, (each) => (each instanceof Uint8Array ? { hex: hex(each) } : undefined));
 
-export const currencyOf = (content) => (content.value ?? content.goods?.find(({ value }) => value)?.value)?.currency ?? DEFAULT_CURRENCY;
+export const currencyOf = (content) =>
+  (content.value ?? content.goods?.find(({ value }) => value)?.value)?.currency ?? DEFAULT_CURRENCY;
 
 /** Change the currency of every amount that is in the old one. The typed figures stay the same. */
 export function withCurrency(values, currency) {
@@ -72,16 +87,28 @@ export function imported(values, report, file, keepsSubject) {
     const item = content.goods[Number(at)];
     const cell = report.elements.find(({ fate, path }) => fate === "fault" && path === problem.path);
     if (item && Object.hasOwn(ITEM_FIELDS, name)) {
-      if (cell) Object.assign(item, name === "value" ? { value: { amount: cell.value } } : { [ITEM_FIELDS[name]]: cell.value });
-    } else if (!HEAD_FIELDS.test(problem.field)) dropped.push([problem.path, problem.message].filter(Boolean).join(": "));
+      if (cell)
+        Object.assign(item, name === "value" ? { value: { amount: cell.value } } : { [ITEM_FIELDS[name]]: cell.value });
+    } else if (!HEAD_FIELDS.test(problem.field))
+      dropped.push([problem.path, problem.message].filter(Boolean).join(": "));
   }
   // A goods list completes what was typed; a whole declaration replaces it. Attached files stay in any case.
   const { value: _value, net_mass_g: _net, packages: _packages, ...head } = values.content;
   const containers = content.containers.length ? content.containers : head.containers;
   const documents = head.documents?.map(({ items: _items, ...document }) => document);
-  const merged = report.format === "tabular" ? { ...head, documents, ...content, containers } : { ...content, attachments: head.attachments };
+  const merged =
+    report.format === "tabular"
+      ? { ...head, documents, ...content, containers }
+      : { ...content, attachments: head.attachments };
   const subject = keepsSubject || report.format === "tabular" ? values.subject : (report.subject ?? values.subject);
-  return { ...values, subject, content: merged, currency: currencyOf(merged), original: file, remarks: [...dropped, ...report.warnings] };
+  return {
+    ...values,
+    subject,
+    content: merged,
+    currency: currencyOf(merged),
+    original: file,
+    remarks: [...dropped, ...report.warnings],
+  };
 }
 
 const isEmpty = (value) => value === undefined || (Array.isArray(value) && !value.length);
@@ -100,14 +127,23 @@ export function contentOf({ content, currency }) {
       tariff_codes: each.tariff_codes?.filter(({ code }) => code.slice(0, 6) === each.hs?.slice(0, 6)),
       containers: each.containers?.filter((container) => containers.includes(container)),
     });
-  const document = ({ file: _file, ...each }) => filled({ ...each, certificate: CERTIFICATES[each.kind] ?? each.certificate });
-  const rest = { ...content, value: priced(content, currency), goods: content.goods.map(item), documents: content.documents?.map(document) };
+  const document = ({ file: _file, ...each }) =>
+    filled({ ...each, certificate: CERTIFICATES[each.kind] ?? each.certificate });
+  const rest = {
+    ...content,
+    value: priced(content, currency),
+    goods: content.goods.map(item),
+    documents: content.documents?.map(document),
+  };
   return { ...filled(rest), containers };
 }
 
 function leaves(value, path = []) {
-  const isLeaf = !value || typeof value !== "object" || "hex" in value || "currency" in value || typeof value[0] === "string";
-  return isLeaf ? [[path.join("."), value]] : Object.entries(value).flatMap(([name, each]) => leaves(each, [...path, name]));
+  const isLeaf =
+    !value || typeof value !== "object" || "hex" in value || "currency" in value || typeof value[0] === "string";
+  return isLeaf
+    ? [[path.join("."), value]]
+    : Object.entries(value).flatMap(([name, each]) => leaves(each, [...path, name]));
 }
 
 /** Return `{ path, before, after }` for each value that differs between two contents. */

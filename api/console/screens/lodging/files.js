@@ -8,7 +8,21 @@ import { countryOf, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { countryName } from "../../core/terms.js";
-import { Button, Card, Facts, FileField, html, ListField, Loaded, Notice, Page, SignForm, Table, Tabs, useForm } from "../../ui/index.js";
+import {
+  Button,
+  Card,
+  Facts,
+  FileField,
+  html,
+  ListField,
+  Loaded,
+  Notice,
+  Page,
+  SignForm,
+  Table,
+  Tabs,
+  useForm,
+} from "../../ui/index.js";
 import { checkFile, sealFile } from "./sealing.js";
 
 const FORMATS = { CN: ["cn-decmessage", "DecMessage"], KZ: ["eaeu-r055", "R.055"] };
@@ -24,8 +38,10 @@ export function Attach({ params: [ucr = ""] }) {
   const review = () => html`
     <${Facts} items=${[[t("declaration"), ucr], ...form.values.files.map((file) => [t("documents.file"), `${file.name}, ${fileSize(file.size)}`])]} />
   `;
-  const done = () => html`<div><${Button} variant="primary" href=${href("declaration", ucr)}>${t("lodge.follow")}<//></div>`;
-  const row = (name) => html`<${FileField} form=${form} name=${name} label=${t("documents.file")} hideLabel check=${checkFile} />`;
+  const done = () =>
+    html`<div><${Button} variant="primary" href=${href("declaration", ucr)}>${t("lodge.follow")}<//></div>`;
+  const row = (name) =>
+    html`<${FileField} form=${form} name=${name} label=${t("documents.file")} hideLabel check=${checkFile} />`;
   return html`
     <${Page} title=${t("declaration.do.attach")} subtitle=${t("lodge.documents.hint")} back=${backTo(ucr)}>
       <${Card} class="narrow">
@@ -58,9 +74,15 @@ function DraftOf({ ucr, country }) {
 
 export function Draft({ params: [ucr = "", chosen = ""] }) {
   const shown = ({ record }) => {
-    const countries = [...new Set([countryOf(record.partner), ...Object.keys(FORMATS)])].filter((each) => each in FORMATS);
+    const countries = [...new Set([countryOf(record.partner), ...Object.keys(FORMATS)])].filter(
+      (each) => each in FORMATS,
+    );
     const country = countries.includes(chosen) ? chosen : countries[0];
-    const tabs = countries.map((each) => ({ label: `${countryName(each)} · ${FORMATS[each][1]}`, href: href("draft", ucr, each), current: each === country }));
+    const tabs = countries.map((each) => ({
+      label: `${countryName(each)} · ${FORMATS[each][1]}`,
+      href: href("draft", ucr, each),
+      current: each === country,
+    }));
     return html`<${Tabs} label=${t("field.format")} tabs=${tabs} /><${DraftOf} ucr=${ucr} country=${country} />`;
   };
   return html`

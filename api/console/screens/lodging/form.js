@@ -7,12 +7,37 @@ import { language, t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { countryName } from "../../core/terms.js";
 import {
-  Button, Card, CheckboxField, DropZone, ErrorNotice, FileField, FormError, html, ListField, Loaded, MassField, MoneyField,
-  Notice, Page, SelectField, SignForm, TextField, useAction, useForm,
+  Button,
+  Card,
+  CheckboxField,
+  DropZone,
+  ErrorNotice,
+  FileField,
+  FormError,
+  html,
+  ListField,
+  Loaded,
+  MassField,
+  MoneyField,
+  Notice,
+  Page,
+  SelectField,
+  SignForm,
+  TextField,
+  useAction,
+  useForm,
 } from "../../ui/index.js";
 import { useRef, useState } from "../../vendor/hooks.js";
-import { copyOf, currencyOf, DEFAULT_CURRENCY, DOCUMENT_KINDS, imported, newReference, withCurrency } from "./content.js";
-import { GoodsTable, netMassOf, valueOf } from "./goods.js";
+import {
+  copyOf,
+  currencyOf,
+  DEFAULT_CURRENCY,
+  DOCUMENT_KINDS,
+  imported,
+  newReference,
+  withCurrency,
+} from "./content.js";
+import { GoodsTable, netMassOf, totalValueOf } from "./goods.js";
 import { loadDeclarations } from "./list.js";
 import { DeclarationReview, documentName, Remarks } from "./review.js";
 import { AMEND, checkFile, LODGE, presentContent, SLOW_MS, sealedStatement } from "./sealing.js";
@@ -29,9 +54,13 @@ function countryOptions() {
   if (!countryLists.has(language.value)) {
     const names = new Intl.DisplayNames([language.value, "en"], { type: "region", fallback: "none" });
     const letters = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
-    const codes = letters.flatMap((one) => letters.map((other) => one + other)).filter((code) => !NOT_COUNTRIES.test(code) && names.of(code));
+    const codes = letters
+      .flatMap((one) => letters.map((other) => one + other))
+      .filter((code) => !NOT_COUNTRIES.test(code) && names.of(code));
     const near = authorities().map(({ country }) => country);
-    const others = codes.filter((code) => !near.includes(code)).map((value) => ({ value, label: names.of(value) ?? value }));
+    const others = codes
+      .filter((code) => !near.includes(code))
+      .map((value) => ({ value, label: names.of(value) ?? value }));
     others.sort((one, other) => one.label.localeCompare(other.label, language.value));
     countryLists.set(language.value, [...near.map((value) => ({ value, label: countryName(value) })), ...others]);
   }
@@ -68,10 +97,13 @@ function Consignment({ form, kind, field, carriers }) {
         <${TextField} ...${field("content.consignee", "field.consignee")} maxLength=${300} />
         <${SelectField} ...${field("content.origin", "field.origin")} options=${countries} />
         <${SelectField} ...${field("content.destination", "field.destination")} options=${countries} />
-        ${kind === LODGE && html`
+        ${
+          kind === LODGE &&
+          html`
           <${TextField} ...${field("subject", "lodge.reference")} pattern=${UCR_PATTERN} hint=${t("lodge.reference.hint")} />
           <${TextField} ...${field("carrier", "role.carrier")} optional pattern=${PARTICIPANT_PATTERN} suggestions=${carriers} hint=${t("lodge.carrier.hint")} />
-        `}
+        `
+        }
         ${kind === AMEND && html`<${TextField} form=${form} name="reason" label=${t("lodge.reason")} hint=${t("form.lasting")} maxLength=${200} />`}
       </div>
     <//>
@@ -80,10 +112,13 @@ function Consignment({ form, kind, field, carriers }) {
 
 function Totals({ form, field }) {
   const { currency, content } = form.values;
-  const chooser = Object.assign(Object.create(form), { set: (_, code) => code && form.replace(withCurrency(form.values, code)) });
+  const chooser = Object.assign(Object.create(form), {
+    set: (_, code) => code && form.replace(withCurrency(form.values, code)),
+  });
   const currencies = [...new Set([...FREQUENT_CURRENCIES, currency, ...Intl.supportedValuesOf("currency")])];
-  const sum = money({ amount: valueOf(content.goods, currency), currency });
-  const container = (name, at) => html`<${TextField} ...${field(name, "field.container")} what="${t("field.container")} ${at + 1}" hideLabel pattern=${CONTAINER_PATTERN} />`;
+  const sum = money({ amount: totalValueOf(content.goods, currency), currency });
+  const container = (name, at) =>
+    html`<${TextField} ...${field(name, "field.container")} what="${t("field.container")} ${at + 1}" hideLabel pattern=${CONTAINER_PATTERN} />`;
   const gross = field("content.gross_mass_g", "gross_mass");
   const checkGross = (grams) => (grams < netMassOf(content.goods) && t("lodge.gross_too_small")) || gross.check();
   return html`
@@ -131,7 +166,10 @@ function useRefusals(form) {
   };
   const refuse = (problems) => {
     refused.current = new Map(problems.map(({ field, message }) => [field, { message, value: form.get(field) }]));
-    const elsewhere = problems.filter(({ field }) => !form.checks.has(field) && !/^content\.goods\.\d+\.(hs|description|mass_g|packages|value\.amount)$/.test(field));
+    const elsewhere = problems.filter(
+      ({ field }) =>
+        !form.checks.has(field) && !/^content\.goods\.\d+\.(hs|description|mass_g|packages|value\.amount)$/.test(field),
+    );
     form.validate();
     const texts = elsewhere.map(({ field, message }) => [field, message].filter(Boolean).join(": "));
     throw new FormError(texts.length ? t("lodge.refused", { text: texts.join("; ") }) : t("lodge.correct"));
@@ -173,7 +211,14 @@ function DeclarationForm({ kind, initial, draftName, before, notice }) {
 function newValues({ authority: home }, content, carrier) {
   const partner = authorities().find(({ name }) => name !== home)?.name ?? "";
   const start = content ?? { origin: countryOf(home), destination: countryOf(partner), goods: [{}], containers: [] };
-  return { subject: newReference(ownCountry()), home, partner, carrier: carrier || undefined, currency: currencyOf(start), content: start };
+  return {
+    subject: newReference(ownCountry()),
+    home,
+    partner,
+    carrier: carrier || undefined,
+    currency: currencyOf(start),
+    content: start,
+  };
 }
 
 const back = () => ({ href: href("declarations"), label: t("nav.mine") });
@@ -213,7 +258,10 @@ export function Copy({ params: [ucr = ""], caller }) {
 
 export function Amend({ params: [ucr = ""] }) {
   const form = (present) => {
-    const { record: { home, partner, version }, content } = present;
+    const {
+      record: { home, partner, version },
+      content,
+    } = present;
     const initial = { subject: ucr, home, partner, currency: currencyOf(content), content };
     return html`<${DeclarationForm} kind=${AMEND} initial=${initial} draftName="${AMEND}/${ucr}/${version}" before=${content} notice=${incomplete(present)} />`;
   };

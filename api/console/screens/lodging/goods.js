@@ -12,9 +12,11 @@ const NAMED_ROWS = 12;
 const HS_PATTERN = "^[0-9]{6}([0-9]{4})?$";
 const CELLS = ["hs", "description", "mass_g", "packages", "value.amount"];
 
-const total = (goods, value) => goods.reduce((sum, item) => sum + (typeof value(item) === "number" ? value(item) : 0), 0);
+const total = (goods, value) =>
+  goods.reduce((sum, item) => sum + (typeof value(item) === "number" ? value(item) : 0), 0);
 export const netMassOf = (goods) => total(goods, (item) => item.mass_g);
-export const valueOf = (goods, currency) => total(goods, ({ value }) => ((value?.currency ?? currency) === currency ? value?.amount : 0));
+export const totalValueOf = (goods, currency) =>
+  total(goods, ({ value }) => ((value?.currency ?? currency) === currency ? value?.amount : 0));
 
 /** The checks of the fields, for rows on other pages too. `refusal(name)` is what the gateway has objected to. */
 function isFaulty(item, name, refusal) {
@@ -54,10 +56,14 @@ export function GoodsTable({ form, refusal }) {
   const pages = Math.ceil(goods.length / PAGE_ROWS);
   const page = Math.min(chosenPage, pages - 1);
   const pageOf = (at) => Math.floor(at / PAGE_ROWS);
-  const faultyElsewhere = () => goods.flatMap((item, at) => (pageOf(at) !== page && isFaulty(item, `content.goods.${at}`, refusal) ? [at] : []));
+  const faultyElsewhere = () =>
+    goods.flatMap((item, at) => (pageOf(at) !== page && isFaulty(item, `content.goods.${at}`, refusal) ? [at] : []));
   const error = useCheck(form, "goods", () => {
     const rows = faultyElsewhere().map((at) => at + 1);
-    return rows.length > 0 && t("goods.faulty_rows", { rows: rows.slice(0, NAMED_ROWS).join(", ") + (rows.length > NAMED_ROWS ? "…" : "") });
+    return (
+      rows.length > 0 &&
+      t("goods.faulty_rows", { rows: rows.slice(0, NAMED_ROWS).join(", ") + (rows.length > NAMED_ROWS ? "…" : "") })
+    );
   });
   const showFaulty = () => {
     setPage(pageOf(faultyElsewhere()[0]));
@@ -72,7 +78,8 @@ export function GoodsTable({ form, refusal }) {
     <${Row} key=${at} form=${form} at=${at} refusal=${refusal} onRemove=${goods.length > 1 && (() => form.set("content", withoutItem(content, at)))} />
   `;
   const titles = ["goods.hs", "field.description", "goods.net", "field.packages", "field.value"];
-  const turn = (icon, label, to) => html`<${Button} small variant="quiet" icon=${icon} aria-label=${t(label)} disabled=${to < 0 || to >= pages} onClick=${() => setPage(to)} />`;
+  const turn = (icon, label, to) =>
+    html`<${Button} small variant="quiet" icon=${icon} aria-label=${t(label)} disabled=${to < 0 || to >= pages} onClick=${() => setPage(to)} />`;
   return html`
     <div class="goods" id=${form.idOf("goods")} tabindex="-1">
       <div class="goods-row goods-head" aria-hidden="true"><span>№</span>${titles.map((title) => html`<span>${t(title)}</span>`)}</div>
@@ -81,7 +88,7 @@ export function GoodsTable({ form, refusal }) {
         <${Button} small icon="plus" data-add="goods" disabled=${goods.length >= MAX_ITEMS} onClick=${add}>${t("goods.add")}<//>
         ${error && html`<${Button} small variant="danger" data-faulty onClick=${showFaulty}>${error}<//>`}
         <span class="spacer"></span>
-        <span>${t("goods.totals", { n: decimal(goods.length), mass: mass(netMassOf(goods)), value: money({ amount: valueOf(goods, currency), currency }) })}</span>
+        <span>${t("goods.totals", { n: decimal(goods.length), mass: mass(netMassOf(goods)), value: money({ amount: totalValueOf(goods, currency), currency }) })}</span>
         ${pages > 1 && html`${turn("chevron-left", "table.previous", page - 1)}<span>${page + 1} / ${pages}</span>${turn("chevron-right", "list.next", page + 1)}`}
       </div>
     </div>

@@ -6,11 +6,31 @@ import { Declarations } from "./list.js";
 
 export { WORDS } from "./words.js";
 
-export const screens = { declarations: Declarations, lodge: Lodge, copy: Copy, amend: Amend, attach: Attach, draft: Draft };
+export const screens = {
+  declarations: Declarations,
+  lodge: Lodge,
+  copy: Copy,
+  amend: Amend,
+  attach: Attach,
+  draft: Draft,
+};
 
-const list = { screen: "declarations", icon: "file-text", group: "work", also: ["declaration", "amend", "attach", "draft"] };
+const list = {
+  screen: "declarations",
+  icon: "file-text",
+  group: "work",
+  also: ["declaration", "amend", "attach", "draft"],
+};
 export const navigation = [
   { ...list, label: "nav.mine", order: 180, shown: (caller) => caller.isDeclarant },
-  { screen: "lodge", label: "lodge.title", icon: "upload", group: "work", order: 185, also: ["copy"], shown: (caller) => caller.isDeclarant },
+  {
+    screen: "lodge",
+    label: "lodge.title",
+    icon: "upload",
+    group: "work",
+    order: 185,
+    also: ["copy"],
+    shown: (caller) => caller.isDeclarant,
+  },
   { ...list, label: "nav.declarations", order: 220, shown: (caller) => !caller.isDeclarant },
 ];

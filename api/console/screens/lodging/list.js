@@ -5,7 +5,20 @@ import { decimal, mass } from "../../core/format.js";
 import { get, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href, setQuery } from "../../core/router.js";
-import { Badge, Button, Card, Empty, html, Loaded, Page, RecordLink, Status, stateName, Table, Tabs } from "../../ui/index.js";
+import {
+  Badge,
+  Button,
+  Card,
+  Empty,
+  html,
+  Loaded,
+  Page,
+  RecordLink,
+  Status,
+  stateName,
+  Table,
+  Tabs,
+} from "../../ui/index.js";
 
 const STEP = 200;
 const NEEDS_ATTENTION = ["rejected", "refused", "suspended", "withdrawn"];
@@ -31,25 +44,42 @@ const numbersOf = ({ numbers }) => Object.values(numbers).filter(Boolean);
 
 /** @param {{ rows: any[], caller: any, limit?: number, more?: any, empty?: any }} props */
 export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINITY, more, empty }) {
-  const reference = (row) => html`<${RecordLink} contract="declaration" subject=${row.ucr} /><span class="subline mono">${numbersOf(row)[0]}</span>`;
+  const reference = (row) =>
+    html`<${RecordLink} contract="declaration" subject=${row.ucr} /><span class="subline mono">${numbersOf(row)[0]}</span>`;
   const status = (row) => html`
     <div class="badges">
       <${Status} of="declaration" state=${row.status} />
       ${row.amendment && html`<${Badge} tone="warning">${t("declarations.amending")}<//>`}
     </div>
   `;
-  const copy = ({ ucr }) => html`<${Button} small variant="quiet" icon="copy" href=${href("copy", ucr)}>${t("lodge.copy")}<//>`;
+  const copy = ({ ucr }) =>
+    html`<${Button} small variant="quiet" icon="copy" href=${href("copy", ucr)}>${t("lodge.copy")}<//>`;
   const columns = [
     { title: t("declaration"), value: ({ ucr }) => ucr, cell: reference },
     { title: t("declaration.number"), value: (row) => numbersOf(row).join(" "), exportOnly: true },
-    { title: t("declaration.goods"), value: goodsOf, cell: (row) => html`<span class="clamped">${goodsOf(row)}</span>${caller.seesAll && html`<span class="subline">${row.declarant}</span>`}` },
-    { title: t("gross_mass"), type: "number", value: ({ content }) => content.gross_mass_g / 1000, cell: ({ content }) => mass(content.gross_mass_g) },
+    {
+      title: t("declaration.goods"),
+      value: goodsOf,
+      cell: (row) =>
+        html`<span class="clamped">${goodsOf(row)}</span>${caller.seesAll && html`<span class="subline">${row.declarant}</span>`}`,
+    },
+    {
+      title: t("gross_mass"),
+      type: "number",
+      value: ({ content }) => content.gross_mass_g / 1000,
+      cell: ({ content }) => mass(content.gross_mass_g),
+    },
     { title: t("declaration.status"), value: (row) => stateName("declaration", row.status), cell: status },
-    { title: t("declaration.recognition"), value: (row) => stateName("recognition", row.recognition.state), cell: (row) => html`<${Status} of="recognition" state=${row.recognition.state} />` },
+    {
+      title: t("declaration.recognition"),
+      value: (row) => stateName("recognition", row.recognition.state),
+      cell: (row) => html`<${Status} of="recognition" state=${row.recognition.state} />`,
+    },
     { title: t("declaration.state.lodged"), type: "time", value: ({ lodged }) => lodged.time_ms },
     caller.isDeclarant && { title: t("lodge.copy"), type: "actions", cell: copy },
   ];
-  const toneOf = (row) => [row.status, row.recognition.state].some((state) => NEEDS_ATTENTION.includes(state)) && "danger";
+  const toneOf = (row) =>
+    [row.status, row.recognition.state].some((state) => NEEDS_ATTENTION.includes(state)) && "danger";
   const cut = rows.length > limit && html`<span>${t("list.incomplete", { n: decimal(rows.length) })}</span>`;
   return html`
     <${Card} flush>
@@ -76,11 +106,21 @@ export function Declarations({ params: [chosen = "all"], query, caller }) {
   const name = names.includes(chosen) ? chosen : "all";
   const filter = FILTERS[name][1](caller.seesAll ? caller.authority : "");
   const count = Number(query.rows) || STEP;
-  const result = useData(`declarations/${name}/${count}`, { load: () => loadDeclarations(filter, count), every_ms: 5_000 });
-  const lodge = caller.isDeclarant && html`<${Button} variant="primary" icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`;
-  const tabs = names.map((each) => ({ label: t(FILTERS[each][0]), href: href("declarations", each), current: each === name }));
+  const result = useData(`declarations/${name}/${count}`, {
+    load: () => loadDeclarations(filter, count),
+    every_ms: 5_000,
+  });
+  const lodge =
+    caller.isDeclarant && html`<${Button} variant="primary" icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`;
+  const tabs = names.map((each) => ({
+    label: t(FILTERS[each][0]),
+    href: href("declarations", each),
+    current: each === name,
+  }));
   const isFirst = caller.isDeclarant && name === "all";
-  const empty = isFirst && html`<${Empty} icon="file-text" title=${t("declarations.empty")} action=${lodge}>${t("lodge.about")}<//>`;
+  const empty =
+    isFirst &&
+    html`<${Empty} icon="file-text" title=${t("declarations.empty")} action=${lodge}>${t("lodge.about")}<//>`;
   const more = html`<${Button} small onClick=${() => setQuery({ rows: count + STEP })}>${t("list.more")}<//>`;
   return html`
     <${Page} title=${t(caller.seesAll ? "nav.declarations" : "nav.mine")} actions=${lodge}>

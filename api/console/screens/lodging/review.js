@@ -6,7 +6,19 @@ import { authorityName, countryName } from "../../core/terms.js";
 import { Card, Facts, html, Icon, Notice, Payload, plainLabel, Table, Value } from "../../ui/index.js";
 import { changesOf } from "./content.js";
 
-const SHOWN_FIELDS = ["consignor", "consignee", "origin", "destination", "gross_mass_g", "value", "containers", "goods", "documents", "attachments", "original"];
+const SHOWN_FIELDS = [
+  "consignor",
+  "consignee",
+  "origin",
+  "destination",
+  "gross_mass_g",
+  "value",
+  "containers",
+  "goods",
+  "documents",
+  "attachments",
+  "original",
+];
 
 export const documentName = (kind) => (hasWord(`lodge.kind.${kind}`) ? t(`lodge.kind.${kind}`) : kind);
 
@@ -16,12 +28,23 @@ export const Remarks = ({ remarks }) =>
   html`<${Notice} tone="warning" title=${t("lodge.remarks")}><ul class="remarks" lang="en" tabindex="0">${remarks.map((text) => html`<li>${text}</li>`)}</ul><//>`;
 
 function Changes({ before, after }) {
-  const label = (path) => path.split(".").map((step, at, steps) => (/^\d+$/.test(step) ? `№\u00a0${Number(step) + 1}` : plainLabel(step, steps[at - 2]))).join(" · ");
+  const label = (path) =>
+    path
+      .split(".")
+      .map((step, at, steps) => (/^\d+$/.test(step) ? `№\u00a0${Number(step) + 1}` : plainLabel(step, steps[at - 2])))
+      .join(" · ");
   const side = (title, name) => ({
     title,
-    cell: (row) => (row[name] === undefined ? "—" : html`<${Value} name=${row.path.split(".").at(-1)} value=${row[name]?.hex ?? row[name]} />`),
+    cell: (row) =>
+      row[name] === undefined
+        ? "—"
+        : html`<${Value} name=${row.path.split(".").at(-1)} value=${row[name]?.hex ?? row[name]} />`,
   });
-  const columns = [{ title: t("change.what"), cell: ({ path }) => label(path) }, side(t("change.before"), "before"), side(t("change.after"), "after")];
+  const columns = [
+    { title: t("change.what"), cell: ({ path }) => label(path) },
+    side(t("change.before"), "before"),
+    side(t("change.after"), "after"),
+  ];
   const unchanged = html`<p class="card-body muted">${t("lodge.unchanged")}</p>`;
   return html`
     <${Card} class="changes" title=${t("lodge.changes")} flush>
@@ -34,19 +57,31 @@ function Goods({ goods }) {
   const columns = [
     { title: t("goods.hs"), value: ({ hs }) => hs },
     { title: t("field.description"), value: ({ description }) => description },
-    { title: t("goods.net"), type: "number", value: ({ mass_g }) => mass_g && mass_g / 1000, cell: ({ mass_g }) => mass(mass_g) || "—" },
+    {
+      title: t("goods.net"),
+      type: "number",
+      value: ({ mass_g }) => mass_g && mass_g / 1000,
+      cell: ({ mass_g }) => mass(mass_g) || "—",
+    },
     { title: t("field.packages"), type: "number", value: ({ packages }) => packages },
-    { title: t("field.value"), type: "number", value: ({ value }) => value && money(value), cell: ({ value }) => (value ? money(value) : "—") },
+    {
+      title: t("field.value"),
+      type: "number",
+      value: ({ value }) => value && money(value),
+      cell: ({ value }) => (value ? money(value) : "—"),
+    },
   ];
   return html`<${Card} title=${t("declaration.goods")} count=${goods.length} flush><${Table} plain label=${t("declaration.goods")} columns=${columns} rows=${goods} pageSize=${20} /><//>`;
 }
 
-const Attached = ({ file }) => file && html`<span class="subline"><${Icon} name="paperclip" /> ${file.name}, ${fileSize(file.size)}</span>`;
+const Attached = ({ file }) =>
+  file && html`<span class="subline"><${Icon} name="paperclip" /> ${file.name}, ${fileSize(file.size)}</span>`;
 
 export function DeclarationReview({ statement: { subject, payload, open, sealed }, values, before }) {
   const filesOf = (file) => !values.leave_open && html`<${Attached} file=${file} />`;
   const documents = open.documents?.map(
-    ({ kind, number }, at) => html`<div>${documentName(kind)} ${number}${filesOf(values.content.documents[at].file)}</div>`,
+    ({ kind, number }, at) =>
+      html`<div>${documentName(kind)} ${number}${filesOf(values.content.documents[at].file)}</div>`,
   );
   const facts = [
     [t("lodge.reference"), html`<strong>${subject}</strong>`],

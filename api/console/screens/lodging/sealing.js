@@ -11,17 +11,23 @@ export const AMEND = "declaration.request_amendment";
 export const MAX_DOCUMENT_BYTES = 16 * 1024 * 1024;
 export const SLOW_MS = 120_000;
 
-/** @type {WeakMap<File, { subject: string, sha256: string, plain_sha256: string }>} */
+/** @type {WeakMap<File, any>} Each has `subject`, `sha256` and `plain_sha256`. */
 const sealedFiles = new WeakMap();
 
-export const checkFile = ({ size }) => (size === 0 && t("lodge.file_empty")) || (size > MAX_DOCUMENT_BYTES && t("lodge.file_too_large"));
+export const checkFile = ({ size }) =>
+  (size === 0 && t("lodge.file_empty")) || (size > MAX_DOCUMENT_BYTES && t("lodge.file_too_large"));
 
 /** Seal and upload a file, unless that was done for an earlier review. */
 export async function sealFile(subject, file) {
   if (sealedFiles.get(file)?.subject !== subject) {
-    const body = await file.arrayBuffer().catch(() => Promise.reject(new FormError(t("form.unreadable", { what: file.name }))));
+    const body = await file
+      .arrayBuffer()
+      .catch(() => Promise.reject(new FormError(t("form.unreadable", { what: file.name }))));
     const options = { method: "POST", body, type: "application/octet-stream", timeout_ms: SLOW_MS };
-    sealedFiles.set(file, { subject, ...(await get(query("v1/seal/document", { subject, name: file.name }), options)) });
+    sealedFiles.set(file, {
+      subject,
+      ...(await get(query("v1/seal/document", { subject, name: file.name }), options)),
+    });
   }
   return sealedFiles.get(file);
 }
@@ -37,7 +43,8 @@ async function withFiles(content, { subject, original, content: { documents = []
   for (const [at, { file }] of documents.entries()) {
     if (file) result.documents[at].sha256 = { hex: (await attach(file)).plain_sha256 };
   }
-  if (original) result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
+  if (original)
+    result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
   return result;
 }
 
@@ -55,7 +62,8 @@ export async function sealedStatement(kind, values, refuse) {
   const prepare = async (content, check_only) => {
     const json = { kind, subject, payload: { ...head, content }, check_only, leave_open };
     const answer = await get("v1/seal/declaration", { method: "POST", json, timeout_ms: SLOW_MS });
-    if (answer.problems.length) refuse(answer.problems.map(({ field, message }) => ({ field: fieldOf(field), message })));
+    if (answer.problems.length)
+      refuse(answer.problems.map(({ field, message }) => ({ field: fieldOf(field), message })));
     return answer;
   };
   const checked = contentOf(values);
@@ -74,7 +82,12 @@ export async function presentContent(ucr) {
   const [{ record }, opened] = await Promise.all([get(path), get(`${path}/content`).catch(ifRefused(null))]);
   if (opened) return { record, content: opened.content, isComplete: true };
   const { statement } = await get(`v1/statements/${record.content_statement}`);
-  const { commitments, envelope_sha256: _envelope, goods_list: listed, ...content } = withHex(payloadOf(statement).content);
+  const {
+    commitments,
+    envelope_sha256: _envelope,
+    goods_list: listed,
+    ...content
+  } = withHex(payloadOf(statement).content);
   if (listed) content.goods = (await get(`${path}/goods`)).items;
   return { record, content, isComplete: !commitments && !listed?.sealed };
 }

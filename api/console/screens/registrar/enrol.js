@@ -11,8 +11,26 @@ import { href } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
 import { errorText } from "../../core/terms.js";
 import {
-  Badge, Button, Card, DropZone, ErrorNotice, Facts, FileField, Form, FormError, failureText, html, Notice, Page, Review, SelectField,
-  Stat, Table, TextField, useAction, useForm,
+  Badge,
+  Button,
+  Card,
+  DropZone,
+  ErrorNotice,
+  Facts,
+  FileField,
+  Form,
+  FormError,
+  failureText,
+  html,
+  Notice,
+  Page,
+  Review,
+  SelectField,
+  Stat,
+  Table,
+  TextField,
+  useAction,
+  useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { withBytes } from "../lodging/content.js";
@@ -20,8 +38,24 @@ import { PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { rolesOf } from "./keys.js";
 
 const ROLES = ["truck", "eseal", "terminal", "carrier", "declarant", "auditor"];
-const TONES = { new: "info", enrolled: "neutral", faulty: "danger", signed: "warning", recorded: "warning", final: "success", refused: "danger", given_up: "danger" };
-const COLUMN_NAMES = { id: "enrol.id", key: "enrol.key", roles: "keys.roles", description: "field.description", valid_until: "field.valid_until", post: "nav.post" };
+const TONES = {
+  new: "info",
+  enrolled: "neutral",
+  faulty: "danger",
+  signed: "warning",
+  recorded: "warning",
+  final: "success",
+  refused: "danger",
+  given_up: "danger",
+};
+const COLUMN_NAMES = {
+  id: "enrol.id",
+  key: "enrol.key",
+  roles: "keys.roles",
+  description: "field.description",
+  valid_until: "field.valid_until",
+  post: "nav.post",
+};
 const MAX_KEY_FILE_BYTES = 8_192;
 
 async function readList(body, role) {
@@ -38,7 +72,15 @@ function OneKey({ onRows }) {
     // A .pub file is binary; any other form of a key is text.
     const key = /^[\s!-~]+$/.test(text) ? text.replace(/-----[A-Z ]+-----|\s/g, "") : hex(bytes);
     try {
-      onRows(await readList(toCsv([["id", "key"], [id, key]]), role));
+      onRows(
+        await readList(
+          toCsv([
+            ["id", "key"],
+            [id, key],
+          ]),
+          role,
+        ),
+      );
     } catch (error) {
       throw error instanceof GatewayError ? new FormError(errorText(error)) : error;
     }
@@ -57,7 +99,19 @@ const exampleId = () => `${ownCountry().toLowerCase()}/truck/t-201`;
 
 function Start({ onRows }) {
   const { run, busy, error } = useAction(async (file) => onRows(await readList(file, "truck")));
-  const template = () => saveBlob(new Blob([toCsv([["id", "key", "role", "description", "valid until"], [exampleId(), "", "truck", "", ""]])], { type: "text/csv" }), "participants.csv");
+  const template = () =>
+    saveBlob(
+      new Blob(
+        [
+          toCsv([
+            ["id", "key", "role", "description", "valid until"],
+            [exampleId(), "", "truck", "", ""],
+          ]),
+        ],
+        { type: "text/csv" },
+      ),
+      "participants.csv",
+    );
   const unreadable = html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}><span lang="en">${error?.message}</span><//>`;
   return html`
     <div class="split">
@@ -76,19 +130,32 @@ function Start({ onRows }) {
 }
 
 function Rows({ rows }) {
-  const faults = ({ problems }) => Object.entries(problems).map(([column, text]) => [t("enrol.check_column", { what: t(COLUMN_NAMES[column] ?? column) }), text]);
+  const faults = ({ problems }) =>
+    Object.entries(problems).map(([column, text]) => [
+      t("enrol.check_column", { what: t(COLUMN_NAMES[column] ?? column) }),
+      text,
+    ]);
   const status = (row) => html`
     <${Badge} tone=${TONES[row.status]}>${t(`enrol.status.${row.status}`)}<//>
     ${faults(row).map(([what, text]) => html`<span class="subline text-danger">${what}</span><span class="subline" lang="en">${text}</span>`)}
     ${row.failure && html`<span class="subline text-danger">${row.failure}</span>`}
   `;
   const columns = [
-    { title: t("keys.who"), value: ({ id }) => id, cell: ({ id, payload }) => html`<strong>${id || "—"}</strong><span class="subline">${[payload.description, payload.post].filter(Boolean).join(" · ")}</span>` },
+    {
+      title: t("keys.who"),
+      value: ({ id }) => id,
+      cell: ({ id, payload }) =>
+        html`<strong>${id || "—"}</strong><span class="subline">${[payload.description, payload.post].filter(Boolean).join(" · ")}</span>`,
+    },
     { title: t("enrol.row"), type: "number", value: ({ row }) => row },
     { title: t("keys.roles"), value: ({ payload }) => rolesOf(payload) },
     { title: t("keys.thumbprint"), value: ({ kid }) => kid && thumbprint(kid) },
     { title: t("keys.ends"), type: "time", value: ({ payload }) => payload.valid_until_ms },
-    { title: t("declaration.status"), value: (row) => [t(`enrol.status.${row.status}`), ...faults(row).flat(), row.failure].filter(Boolean).join(". "), cell: status },
+    {
+      title: t("declaration.status"),
+      value: (row) => [t(`enrol.status.${row.status}`), ...faults(row).flat(), row.failure].filter(Boolean).join(". "),
+      cell: status,
+    },
   ];
   const isBad = ({ status: each }) => TONES[each] === "danger";
   const ordered = rows.toSorted((one, other) => Number(isBad(other)) - Number(isBad(one)));
@@ -102,11 +169,15 @@ function Batch({ rows, onBack }) {
   const fresh = rows.filter(({ status }) => status === "new");
   const sign = async () => {
     const ids = new Map();
-    for (const { row, id, payload } of fresh) ids.set(row, (await submit({ kind: "registry.enrol", subject: id, payload: withBytes(payload) })).id);
+    for (const { row, id, payload } of fresh)
+      ids.set(row, (await submit({ kind: "registry.enrol", subject: id, payload: withBytes(payload) })).id);
     setSigned(ids);
   };
   if (isReviewed && !signed) {
-    const byRole = [...Map.groupBy(fresh, ({ payload }) => rolesOf(payload))].map(([role, group]) => [role, decimal(group.length)]);
+    const byRole = [...Map.groupBy(fresh, ({ payload }) => rolesOf(payload))].map(([role, group]) => [
+      role,
+      decimal(group.length),
+    ]);
     return html`
       <${Review} action=${t("enrol.sign", { n: fresh.length })} onSign=${sign} onBack=${() => setReviewed(false)}><${Facts} items=${byRole} /><${Rows} rows=${fresh} /><//>
     `;

@@ -7,7 +7,14 @@ import { Proposal, Proposals, Propose } from "./proposals.js";
 
 export { WORDS } from "./words.js";
 
-export const screens = { keys: Keys, participant: Participant, enrol: Enrol, proposals: Proposals, proposal: Proposal, propose: Propose };
+export const screens = {
+  keys: Keys,
+  participant: Participant,
+  enrol: Enrol,
+  proposals: Proposals,
+  proposal: Proposal,
+  propose: Propose,
+};
 
 const items = [
   { screen: "proposals", label: "proposals.title", icon: "vote", also: ["proposal", "propose"] },

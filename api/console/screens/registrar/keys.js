@@ -8,7 +8,23 @@ import { t, word } from "../../core/i18n.js";
 import { href, setQuery } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
 import {
-  Badge, Button, Card, Dialog, Empty, Facts, html, Loaded, Notice, NumberField, Page, RecordLink, SignForm, Table, Tabs, Time, useForm,
+  Badge,
+  Button,
+  Card,
+  Dialog,
+  Empty,
+  Facts,
+  html,
+  Loaded,
+  Notice,
+  NumberField,
+  Page,
+  RecordLink,
+  SignForm,
+  Table,
+  Tabs,
+  Time,
+  useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 
@@ -65,11 +81,20 @@ function Approval({ request, onClose }) {
 function EnrolmentRequests() {
   const { data, error } = useData("v1/enrolments", { every_ms: 2_000 });
   const [chosen, setChosen] = useState(null);
-  const decide = (row) => html`<${Button} small variant="primary" data-enrol=${row.participant} onClick=${() => setChosen(row)}>${t(row.enrolled ? "registry.do.rotate" : "registry.do.enrol")}<//>`;
+  const decide = (row) =>
+    html`<${Button} small variant="primary" data-enrol=${row.participant} onClick=${() => setChosen(row)}>${t(row.enrolled ? "registry.do.rotate" : "registry.do.enrol")}<//>`;
   const columns = [
-    { title: t("keys.who"), value: (row) => row.participant, cell: (row) => html`<strong>${row.participant}</strong><span class="subline">${row.description}</span>` },
+    {
+      title: t("keys.who"),
+      value: (row) => row.participant,
+      cell: (row) => html`<strong>${row.participant}</strong><span class="subline">${row.description}</span>`,
+    },
     { title: t("keys.roles"), value: (row) => (row.enrolled ? t("keys.another") : rolesOf(row)) },
-    { title: t("keys.thumbprint"), value: (row) => thumbprint(row.thumbprint), cell: (row) => html`<span class="mono">${thumbprint(row.thumbprint)}</span>` },
+    {
+      title: t("keys.thumbprint"),
+      value: (row) => thumbprint(row.thumbprint),
+      cell: (row) => html`<span class="mono">${thumbprint(row.thumbprint)}</span>`,
+    },
     { title: t("column.lasts"), type: "time", value: (row) => row.since_ms, cell: (row) => age(row.since_ms) },
     { title: t("review.action"), type: "actions", cell: decide },
   ];
@@ -85,24 +110,50 @@ function Participants({ participants, query, caller }) {
   const text = (query.q ?? "").trim().toLowerCase();
   const digits = text.replace(/\s/g, "");
   const hasText = ({ id, description, keys }) =>
-    `${id} ${description}`.toLowerCase().includes(text) || (/^\d{5,}$/.test(digits) && keys.some(({ kid }) => thumbprint(kid).replaceAll(" ", "").includes(digits)));
-  const found = participants.filter((each) => hasText(each) && (!query.role || each.roles.includes(query.role)) && (!query.state || stateOf(each) === query.state));
+    `${id} ${description}`.toLowerCase().includes(text) ||
+    (/^\d{5,}$/.test(digits) && keys.some(({ kid }) => thumbprint(kid).replaceAll(" ", "").includes(digits)));
+  const found = participants.filter(
+    (each) =>
+      hasText(each) &&
+      (!query.role || each.roles.includes(query.role)) &&
+      (!query.state || stateOf(each) === query.state),
+  );
   const ofSide = (isOwn) => found.filter(({ authority }) => (authority === caller.authority) === isOwn);
   const isOwn = query.side !== "other";
-  const tab = (own, label) => ({ label: t(label), href: withQuery(href("keys"), { ...query, side: own ? "" : "other" }), current: own === isOwn, count: ofSide(own).length });
+  const tab = (own, label) => ({
+    label: t(label),
+    href: withQuery(href("keys"), { ...query, side: own ? "" : "other" }),
+    current: own === isOwn,
+    count: ofSide(own).length,
+  });
   const select = (name, label, values, prefix) => html`
     <select name=${name} aria-label=${t(label)} value=${query[name] ?? ""} onChange=${({ target }) => setQuery({ [name]: target.value })}>
       <option value="">${t(label)}</option>${values.map((value) => html`<option value=${value}>${word(prefix, value)}</option>`)}
     </select>
   `;
-  const ends = (row) => (["active", "expiring", "expired"].includes(stateOf(row)) ? leadingKey(row).valid_until_ms : null);
+  const ends = (row) =>
+    ["active", "expiring", "expired"].includes(stateOf(row)) ? leadingKey(row).valid_until_ms : null;
   const columns = [
-    { title: t("keys.who"), value: ({ id }) => id, cell: (row) => html`<${RecordLink} contract="registry" subject=${row.id} /><span class="subline">${row.description}</span>` },
+    {
+      title: t("keys.who"),
+      value: ({ id }) => id,
+      cell: (row) =>
+        html`<${RecordLink} contract="registry" subject=${row.id} /><span class="subline">${row.description}</span>`,
+    },
     { title: t("field.description"), value: ({ description }) => description, exportOnly: true },
     { title: t("keys.roles"), value: rolesOf },
-    { title: t("declaration.status"), value: (row) => word("key", stateOf(row)), cell: (row) => html`<${KeyStatus} state=${stateOf(row)} />` },
+    {
+      title: t("declaration.status"),
+      value: (row) => word("key", stateOf(row)),
+      cell: (row) => html`<${KeyStatus} state=${stateOf(row)} />`,
+    },
     { title: t("column.since"), type: "time", value: (row) => leadingKey(row).since_ms },
-    { title: t("keys.ends"), type: "time", value: ends, cell: (row) => (stateOf(row) === "active" && !ends(row) ? t("keys.never") : html`<${Time} ms=${ends(row)} />`) },
+    {
+      title: t("keys.ends"),
+      type: "time",
+      value: ends,
+      cell: (row) => (stateOf(row) === "active" && !ends(row) ? t("keys.never") : html`<${Time} ms=${ends(row)} />`),
+    },
   ];
   return html`
     ${participants.length > MAX_LISTED && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(participants.length) })}<//>`}
@@ -122,7 +173,9 @@ function Participants({ participants, query, caller }) {
 export function Keys({ query, caller }) {
   const load = () => getAll("v1/participants", "participants", {}, MAX_LISTED + 1);
   const result = useData("participants", { load, every_ms: 15_000 });
-  const enrol = caller.isRegistrar && html`<${Button} variant="primary" icon="user-plus" href=${href("enrol")}>${t("enrol.title")}<//>`;
+  const enrol =
+    caller.isRegistrar &&
+    html`<${Button} variant="primary" icon="user-plus" href=${href("enrol")}>${t("enrol.title")}<//>`;
   return html`
     <${Page} title=${t("keys.title")} subtitle=${!caller.isRegistrar && t("keys.only_registrar")} actions=${enrol}>
       ${caller.isRegistrar && html`<${EnrolmentRequests} />`}

@@ -5,7 +5,12 @@ import { hasWord, t } from "../../core/i18n.js";
 import { postName } from "../../core/terms.js";
 import { html, MassField, NumberField, TextField } from "../../ui/index.js";
 
-const TIME_UNITS = /** @type {const} */ ([[86_400, "unit.d"], [3_600, "unit.h"], [60, "unit.min"], [1, "unit.s"]]);
+const TIME_UNITS = /** @type {const} */ ([
+  [86_400, "unit.d"],
+  [3_600, "unit.h"],
+  [60, "unit.min"],
+  [1, "unit.s"],
+]);
 const timeUnitOf = (seconds) => TIME_UNITS.find(([size]) => seconds >= size && seconds % size === 0) ?? TIME_UNITS[3];
 const unitName = (key) => t(key, { n: "" }).trim();
 
@@ -31,7 +36,12 @@ export function ParameterField({ parameter: { name, value, lowest, highest }, ..
   const common = { ...props, check, hint, min: lowest, max: highest };
   if (name.endsWith("_g")) return html`<${MassField} ...${common} />`;
   const [size, key] = timeUnitOf(value);
-  const units = { _s: [size, unitName(key)], _permille: [10, "%"], _minutes: [1, unitName("unit.min")], _m: [1, unitName("unit.m")] };
+  const units = {
+    _s: [size, unitName(key)],
+    _permille: [10, "%"],
+    _minutes: [1, unitName("unit.min")],
+    _m: [1, unitName("unit.m")],
+  };
   const [scale, unit] = Object.entries(units).find(([suffix]) => name.endsWith(suffix))?.[1] ?? [1, ""];
   return html`<${NumberField} ...${common} scale=${scale} unit=${unit} echo=${(typed) => parameterValue(name, typed)} />`;
 }

@@ -8,11 +8,32 @@ import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
 import { actionName, authorityName, eventName, postName } from "../../core/terms.js";
-import { Button, Card, Dialog, EntryLink, Facts, html, Loaded, Menu, Page, SignForm, Table, TextField, Time, useForm } from "../../ui/index.js";
+import {
+  Button,
+  Card,
+  Dialog,
+  EntryLink,
+  Facts,
+  html,
+  Loaded,
+  Menu,
+  Page,
+  SignForm,
+  Table,
+  TextField,
+  Time,
+  useForm,
+} from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { KeyStatus, keyState, rolesOf } from "./keys.js";
 
-const KEY_ACTIONS = { active: ["suspend", "revoke"], expiring: ["suspend", "revoke"], suspended: ["resume", "revoke"], expired: [], revoked: [] };
+const KEY_ACTIONS = {
+  active: ["suspend", "revoke"],
+  expiring: ["suspend", "revoke"],
+  suspended: ["resume", "revoke"],
+  expired: [],
+  revoked: [],
+};
 const WITH_REASON = ["suspend_all", "revoke_all"];
 // A new key comes with its owner's request; the envelope key is published by command.
 const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke"];
@@ -33,13 +54,23 @@ function KeyAction({ id, event, kid, onClose }) {
 
 function KeyTable({ keys, history, may, onAction }) {
   const reasonOf = (key) => history.find(({ id }) => id === key.statement)?.payload.reason;
-  const status = (key) => html`<${KeyStatus} state=${keyState(key)} />${reasonOf(key) && html`<span class="subline">${reasonText(reasonOf(key))}</span>`}`;
+  const status = (key) =>
+    html`<${KeyStatus} state=${keyState(key)} />${reasonOf(key) && html`<span class="subline">${reasonText(reasonOf(key))}</span>`}`;
   const actions = (key) =>
-    KEY_ACTIONS[keyState(key)].filter(may).map((event) => html`<${Button} small data-do=${event} onClick=${() => onAction({ event, kid: key.kid })}>${actionName(`registry.${event}`)}<//>`);
+    KEY_ACTIONS[keyState(key)]
+      .filter(may)
+      .map(
+        (event) =>
+          html`<${Button} small data-do=${event} onClick=${() => onAction({ event, kid: key.kid })}>${actionName(`registry.${event}`)}<//>`,
+      );
   const columns = [
     { title: t("keys.thumbprint"), cell: ({ kid }) => html`<span class="mono">${thumbprint(kid)}</span>` },
     { title: t("declaration.status"), cell: status },
-    { title: t("column.since"), cell: (key) => html`<${EntryLink} id=${key.statement}><${Time} ms=${key.since_ms} /><//><span class="subline">${key.by}</span>` },
+    {
+      title: t("column.since"),
+      cell: (key) =>
+        html`<${EntryLink} id=${key.statement}><${Time} ms=${key.since_ms} /><//><span class="subline">${key.by}</span>`,
+    },
     { title: t("keys.ends"), cell: ({ valid_until_ms: ms }) => (ms ? html`<${Time} ms=${ms} />` : t("keys.never")) },
     { title: t("review.action"), type: "actions", cell: actions },
   ];
@@ -52,7 +83,12 @@ function History({ history, keys, isComplete }) {
     return kid && thumbprint(kid);
   };
   const columns = [
-    { title: t("entry.time"), type: "time", value: (row) => row.block_time_ms, cell: (row) => html`<${EntryLink} id=${row.id}><${Time} ms=${row.block_time_ms} /><//>` },
+    {
+      title: t("entry.time"),
+      type: "time",
+      value: (row) => row.block_time_ms,
+      cell: (row) => html`<${EntryLink} id=${row.id}><${Time} ms=${row.block_time_ms} /><//>`,
+    },
     { title: t("entry.kind"), value: ({ kind }) => eventName(kind) },
     { title: t("keys.thumbprint"), value: digitsOf },
     { title: t("field.reason"), value: ({ payload }) => payload.reason && reasonText(payload.reason) },
@@ -78,7 +114,10 @@ function ParticipantPage({ view: { record, history, history_next, possible }, ca
     [t("keys.roles"), rolesOf(record)],
     [t("network.side"), authorityName(record.authority)],
     [t("nav.post"), record.post && postName(record.post)],
-    [t("participant.enrolled"), html`<${EntryLink} id=${record.enrolled.statement}><${Time} ms=${record.enrolled.time_ms} /><//>`],
+    [
+      t("participant.enrolled"),
+      html`<${EntryLink} id=${record.enrolled.statement}><${Time} ms=${record.enrolled.time_ms} /><//>`,
+    ],
   ];
   return html`
     <${Page} title=${record.id} subtitle=${record.description} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>

@@ -3,29 +3,58 @@
 import { fromHex, hex, randomBytes } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
 import { dayOf, decimal } from "../../core/format.js";
-import { getAll, query as withQuery, subjectPath } from "../../core/gateway.js";
+import { getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { submit } from "../../core/outbox.js";
 import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
 import {
-  Badge, Button, Card, Dialog, Empty, EntryLink, Facts, html, ListField, Loaded, Notice, Page, Payload, Progress, RecordLink,
-  Review, SelectField, SignForm, stateName, Table, Tabs, TextField, Time, useForm, Value,
+  Badge,
+  Button,
+  Card,
+  Dialog,
+  Empty,
+  EntryLink,
+  Facts,
+  html,
+  ListField,
+  Loaded,
+  Notice,
+  Page,
+  Payload,
+  Progress,
+  RecordLink,
+  Review,
+  SelectField,
+  SignForm,
+  stateName,
+  Table,
+  Tabs,
+  TextField,
+  Time,
+  useForm,
+  Value,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { ParameterField, parameterName, parameterValue } from "./parameters.js";
 
-const TONES = { open: "warning", approved: "info", in_force: "success", effective: "success", rejected: "danger" };
+const TONES = { open: "warning", approved: "info", in_force: "success", rejected: "danger" };
 const TEXT_CHARS = 200;
 
-export const awaitsApproval = ({ state, approvals }, caller) => state === "open" && !approvals.some(({ authority }) => authority === caller.authority);
+export const awaitsApproval = ({ state, approvals }, caller) =>
+  state === "open" && !approvals.some(({ authority }) => authority === caller.authority);
 const ProposalStatus = ({ state }) => html`<${Badge} tone=${TONES[state]}>${stateName("governance", state)}<//>`;
 
 /** A change as what it affects, with the old and the new value. */
 function describe(change) {
   const [[kind, { from, to, ...fields }]] = Object.entries(change);
-  if (kind === "parameter") return { what: parameterName(fields.name), before: parameterValue(fields.name, from), after: parameterValue(fields.name, to) };
+  if (kind === "parameter")
+    return {
+      what: parameterName(fields.name),
+      before: parameterValue(fields.name, from),
+      after: parameterValue(fields.name, to),
+    };
   const shown = (value) => (value === undefined ? "—" : html`<${Value} name="text" value=${value} />`);
   const details = html`<${Payload} value=${fields} />`;
   // Some changes have no single new value: all their fields together are the new definition.
@@ -52,8 +81,12 @@ function summaryOf({ changes }) {
 }
 
 function ProposalTable({ rows, caller, empty }) {
-  const title = (row) => html`<${RecordLink} contract="governance" subject=${row.id}>${row.title}<//><span class="subline">${row.id}</span>`;
-  const status = (row) => (awaitsApproval(row, caller) ? html`<${Badge} tone="warning">${t("proposals.ours_to_decide")}<//>` : html`<${ProposalStatus} state=${row.state} />`);
+  const title = (row) =>
+    html`<${RecordLink} contract="governance" subject=${row.id}>${row.title}<//><span class="subline">${row.id}</span>`;
+  const status = (row) =>
+    awaitsApproval(row, caller)
+      ? html`<${Badge} tone="warning">${t("proposals.ours_to_decide")}<//>`
+      : html`<${ProposalStatus} state=${row.state} />`;
   const columns = [
     { title: t("proposal"), value: (row) => row.title, cell: title },
     { title: t("lodge.changes"), value: summaryOf },
@@ -70,8 +103,10 @@ function ProposalTable({ rows, caller, empty }) {
 }
 
 function Rules({ caller }) {
-  const value = (row) => html`<strong>${parameterValue(row.name, row.value)}</strong>${row.pending && html`<span class="subline"><${RecordLink} contract="governance" subject=${row.pending}>${t("rules.pending")}<//></span>`}`;
-  const change = ({ name }) => html`<${Button} small href=${withQuery(href("propose"), { parameter: name })}>${t("rules.change")}<//>`;
+  const value = (row) =>
+    html`<strong>${parameterValue(row.name, row.value)}</strong>${row.pending && html`<span class="subline"><${RecordLink} contract="governance" subject=${row.pending}>${t("rules.pending")}<//></span>`}`;
+  const change = ({ name }) =>
+    html`<${Button} small href=${withQuery(href("propose"), { parameter: name })}>${t("rules.change")}<//>`;
   const columns = [
     { title: t("rules.rule"), value: ({ name }) => parameterName(name) },
     { title: t("rules.value"), value: (row) => parameterValue(row.name, row.value), cell: value },
@@ -89,13 +124,25 @@ export function Proposals({ params: [tab = "open"], caller }) {
   const load = async () => (await getAll("v1/records/governance", "records")).map(({ record }) => record);
   const result = useData("proposals", { load, every_ms: 5_000 });
   const isOpen = ({ state }) => state === "open" || state === "approved";
-  const open = result.data?.filter(isOpen).sort((one, other) => Number(awaitsApproval(other, caller)) - Number(awaitsApproval(one, caller)));
+  const open = result.data
+    ?.filter(isOpen)
+    .sort((one, other) => Number(awaitsApproval(other, caller)) - Number(awaitsApproval(one, caller)));
   const closed = result.data?.filter((each) => !isOpen(each));
-  const tabs = [["open", "proposals.open", open?.length], ["closed", "proposals.closed", closed?.length], ["rules", "rules.title"]].map(
-    ([name, label, count]) => ({ label: t(String(label)), href: href("proposals", name), current: name === tab, count }),
-  );
-  const list = () => html`<${ProposalTable} rows=${tab === "closed" ? closed : open} caller=${caller} empty=${t("proposals.empty")} />`;
-  const propose = caller.isRegistrar && html`<${Button} variant="primary" icon="plus" href=${href("propose")}>${t("propose.title")}<//>`;
+  const tabs = [
+    ["open", "proposals.open", open?.length],
+    ["closed", "proposals.closed", closed?.length],
+    ["rules", "rules.title"],
+  ].map(([name, label, count]) => ({
+    label: t(String(label)),
+    href: href("proposals", name),
+    current: name === tab,
+    count,
+  }));
+  const list = () =>
+    html`<${ProposalTable} rows=${tab === "closed" ? closed : open} caller=${caller} empty=${t("proposals.empty")} />`;
+  const propose =
+    caller.isRegistrar &&
+    html`<${Button} variant="primary" icon="plus" href=${href("propose")}>${t("propose.title")}<//>`;
   return html`
     <${Page} title=${t("proposals.title")} subtitle=${t("proposals.about")} actions=${propose}>
       <${Tabs} label=${t("proposals.title")} tabs=${tabs} />
@@ -108,8 +155,13 @@ export function Proposals({ params: [tab = "open"], caller }) {
 function Decision({ event, proposal, onClose }) {
   const form = useForm();
   const [id, setId] = useState("");
-  const statement = (payload) => ({ kind: `governance.${event}`, subject: proposal.id, payload: { proposal: fromHex(proposal.proposal), ...payload } });
-  const summary = (reason) => html`<${Facts} items=${[[t("proposal"), proposal.title], [t("field.reason"), reason]]} /><${Card} flush><${Changes} changes=${proposal.changes} /><//>`;
+  const statement = (payload) => ({
+    kind: `governance.${event}`,
+    subject: proposal.id,
+    payload: { proposal: fromHex(proposal.proposal), ...payload },
+  });
+  const summary = (reason) =>
+    html`<${Facts} items=${[[t("proposal"), proposal.title], [t("field.reason"), reason]]} /><${Card} flush><${Changes} changes=${proposal.changes} /><//>`;
   const done = () => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`;
   const approve = async () => setId((await submit(statement({}))).id);
   const approval = id
@@ -129,7 +181,8 @@ function ProposalPage({ view: { record: proposal, possible }, caller }) {
   const needsCommand = proposal.changes.some((change) => change.membership);
   const may = (event) => possible.some(({ kind, refused }) => kind === `governance.${event}` && !refused);
   const button = (event, variant) =>
-    may(event) && html`<${Button} variant=${variant} data-do=${event} onClick=${() => setDecision({ event, proposal })}>${t(`governance.do.${event}`)}<//>`;
+    may(event) &&
+    html`<${Button} variant=${variant} data-do=${event} onClick=${() => setDecision({ event, proposal })}>${t(`governance.do.${event}`)}<//>`;
   const isOurs = awaitsApproval(proposal, caller);
   const mayWithdraw = proposal.state === "approved" || proposal.authority === caller.authority;
   const approval = ({ authority, by, time_ms, statement }) => [
@@ -139,7 +192,10 @@ function ProposalPage({ view: { record: proposal, possible }, caller }) {
   const facts = [
     [t("proposals.by"), authorityName(proposal.authority)],
     ...proposal.approvals.map(approval),
-    [t("proposals.lapses"), proposal.state === "open" && proposal.lapses_ms && html`<${Time} ms=${proposal.lapses_ms} />`],
+    [
+      t("proposals.lapses"),
+      proposal.state === "open" && proposal.lapses_ms && html`<${Time} ms=${proposal.lapses_ms} />`,
+    ],
     [t("proposals.height"), proposal.effect_height && decimal(proposal.effect_height)],
     [t("field.reason"), proposal.reason && reasonText(proposal.reason)],
   ];
@@ -170,7 +226,10 @@ function ProposeForm({ parameters, first, caller }) {
   const build = ({ title, changes }) => ({
     kind: "governance.propose",
     subject: `${caller.authority}/${dayOf(Date.now())}-${hex(randomBytes(2))}`,
-    payload: { title: title.trim(), changes: changes.map(({ name, to }) => ({ parameter: { name, from: named(name).value, to: to[name] } })) },
+    payload: {
+      title: title.trim(),
+      changes: changes.map(({ name, to }) => ({ parameter: { name, from: named(name).value, to: to[name] } })),
+    },
   });
   const options = parameters.map(({ name }) => ({ value: name, label: parameterName(name) }));
   const row = (path, at) => {
@@ -182,8 +241,10 @@ function ProposeForm({ parameters, first, caller }) {
       ${parameter && html`<${ParameterField} key=${parameter.name} form=${form} name="${path}.to.${parameter.name}" label=${t("change.after")} parameter=${parameter} />`}
     `;
   };
-  const review = ({ payload }) => html`<${Facts} items=${[[t("proposal"), payload.title]]} /><${Card} flush><${Changes} changes=${payload.changes} /><//>`;
-  const done = ({ subject }) => html`<p>${t("propose.sent")}</p><div><${Button} variant="primary" data-follow href=${href("proposal", subject)}>${t("propose.open")}<//></div>`;
+  const review = ({ payload }) =>
+    html`<${Facts} items=${[[t("proposal"), payload.title]]} /><${Card} flush><${Changes} changes=${payload.changes} /><//>`;
+  const done = ({ subject }) =>
+    html`<p>${t("propose.sent")}</p><div><${Button} variant="primary" data-follow href=${href("proposal", subject)}>${t("propose.open")}<//></div>`;
   return html`
     <${SignForm} form=${form} build=${build} review=${review} done=${done} cancel=${href("proposals")}>
       <${TextField} form=${form} name="title" label=${t("propose.purpose")} hint=${t("propose.purpose.hint")} maxLength=${TEXT_CHARS} />

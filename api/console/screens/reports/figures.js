@@ -18,7 +18,8 @@ const TIME_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 240, 720, 1440, 4320].map((
 
 export const sum = (rows, value) => rows.reduce((total, row) => total + value(row), 0);
 export const tonnes = (grams, digits = 0) => t("unit.t", { n: number(grams / 1e6, digits) });
-export const directionName = (home) => `${authorityName(home)} → ${authorityName(authorities().find(({ name }) => name !== home)?.name ?? "")}`;
+export const directionName = (home) =>
+  `${authorityName(home)} → ${authorityName(authorities().find(({ name }) => name !== home)?.name ?? "")}`;
 
 /** Ask for a period in parts that the gateway accepts. */
 async function inParts(path, period, maxDays) {
@@ -41,7 +42,8 @@ export function useDwell(period, every_ms) {
 
 /** Trucks and mass by day and direction. */
 export function useTraffic(period, every_ms) {
-  const load = async () => (await inParts("v1/statistics/traffic", period, TRAFFIC_MAX_DAYS)).flatMap(({ figures }) => figures);
+  const load = async () =>
+    (await inParts("v1/statistics/traffic", period, TRAFFIC_MAX_DAYS)).flatMap(({ figures }) => figures);
   return useData(query("traffic", period), { load, every_ms });
 }
 
@@ -51,7 +53,8 @@ export function postsOf(figures) {
   return [...new Set(figures.map(({ post }) => post))].sort((one, other) => isOwn(other) - isOwn(one));
 }
 
-export const borderFigures = (figures, post) => figures.filter((figure) => figure.post === post && figure.interval === "border");
+export const borderFigures = (figures, post) =>
+  figures.filter((figure) => figure.post === post && figure.interval === "border");
 
 /** A day without its year, for an axis. */
 const shortDate = (day) => date(day).replace(/^\d{4}-|\.\d{4}$/, "");
@@ -62,7 +65,11 @@ export function WaitChart({ figures, post, period, height }) {
   if (!border.length) return html`<${NoFigures} />`;
   const days = daysOf(period);
   const series = SIDES.map((side) => {
-    const medians = new Map(border.filter((figure) => figure.side === side).flatMap((figure) => figure.days.map((each) => [each.day, each.p50_ms])));
+    const medians = new Map(
+      border
+        .filter((figure) => figure.side === side)
+        .flatMap((figure) => figure.days.map((each) => [each.day, each.p50_ms])),
+    );
     return { label: t(`figures.side.${side}`), values: days.map((day) => medians.get(day) ?? null) };
   });
   const reference = { label: t("figures.former", { time: duration(FORMER_WAIT_MS) }), value: FORMER_WAIT_MS };
@@ -76,7 +83,9 @@ export function TrafficChart({ figures, period, height }) {
   if (!figures.length) return html`<${NoFigures} />`;
   const days = daysOf(period);
   const series = authorities().map(({ name }) => {
-    const masses = new Map(figures.filter(({ departure }) => departure === name).map(({ day, mass_g }) => [day, mass_g]));
+    const masses = new Map(
+      figures.filter(({ departure }) => departure === name).map(({ day, mass_g }) => [day, mass_g]),
+    );
     return { label: directionName(name), values: days.map((day) => (masses.get(day) ?? 0) / 1e6) };
   });
   return html`
@@ -91,14 +100,21 @@ export function TrafficChart({ figures, period, height }) {
  * @returns {{ value: string, tone?: string, note?: string }} the properties of a `Stat`
  */
 export function useMedianWait(period, post, every_ms) {
-  const path = (skip, size) => query("v1/statistics/dwell/passages", { ...period, post, interval: "border", limit: 1, skip, size });
+  const path = (skip, size) =>
+    query("v1/statistics/dwell/passages", { ...period, post, interval: "border", limit: 1, skip, size });
   const load = async () => {
     const { count, size } = await get(path(0));
     return count ? (await get(path(count - Math.ceil(count / 2), size))).passages[0].took_ms : null;
   };
-  const { data: median_ms } = useData(post && dayCount(period) <= DWELL_MAX_DAYS ? `median/${path(0)}` : null, { load, every_ms });
+  const { data: median_ms } = useData(post && dayCount(period) <= DWELL_MAX_DAYS ? `median/${path(0)}` : null, {
+    load,
+    every_ms,
+  });
   if (typeof median_ms !== "number") return { value: "—" };
   const change = Math.floor(100 * (1 - median_ms / FORMER_WAIT_MS));
-  const note = t(change > 0 ? "figures.shorter" : "figures.longer", { n: Math.abs(change), time: duration(FORMER_WAIT_MS) });
+  const note = t(change > 0 ? "figures.shorter" : "figures.longer", {
+    n: Math.abs(change),
+    time: duration(FORMER_WAIT_MS),
+  });
   return { value: duration(median_ms), tone: change > 0 ? "success" : "danger", note };
 }

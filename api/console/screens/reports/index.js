@@ -8,12 +8,27 @@ import { Passages, Statistics } from "./statistics.js";
 import { WORDS as OWN } from "./words.js";
 
 export const WORDS = { ...OWN, ...CHAPTERS };
-export const screens = { overview: Overview, post: Statistics, passages: Passages, mirror: Mirror, counted: Counted, network: Network };
+export const screens = {
+  overview: Overview,
+  post: Statistics,
+  passages: Passages,
+  mirror: Mirror,
+  counted: Counted,
+  network: Network,
+};
 
 const shown = (caller) => caller.seesAll;
 export const navigation = [
   { screen: "overview", label: "overview.title", icon: "layout-dashboard", group: "work", order: 150, shown },
-  { screen: "post", label: "statistics.title", icon: "chart-column", group: "reports", order: 400, shown, also: ["passages"] },
+  {
+    screen: "post",
+    label: "statistics.title",
+    icon: "chart-column",
+    group: "reports",
+    order: 400,
+    shown,
+    also: ["passages"],
+  },
   { screen: "mirror", label: "mirror.title", icon: "scale", group: "reports", order: 410, shown, also: ["counted"] },
   { screen: "network", label: "nav.network", icon: "network", group: "administration", order: 690 },
 ];

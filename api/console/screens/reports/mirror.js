@@ -25,7 +25,9 @@ function monthsOf(query) {
   const now = new Date().toISOString().slice(0, 7);
   const given = (text, fallback) => (/^20\d\d-(0[1-9]|1[0-2])$/.test(text ?? "") ? text : fallback);
   const [from, to] = [given(query.from, addMonths(now, -5)), given(query.to, now)].sort();
-  return Array.from({ length: MAX_MONTHS }, (_, at) => addMonths(to, at + 1 - MAX_MONTHS)).filter((month) => month >= from);
+  return Array.from({ length: MAX_MONTHS }, (_, at) => addMonths(to, at + 1 - MAX_MONTHS)).filter(
+    (month) => month >= from,
+  );
 }
 
 /** The name of a heading from the operator's table, or else of its chapter in the reader's language. */
@@ -42,32 +44,50 @@ function Figures({ figures }) {
     title: t("statistics.in_tonnes", { what: t(`mirror.${name}`) }),
     type: "number",
     value: (row) => row[name] / 1e6,
-    cell: (row) => (row[name] ? html`<a class=${classes("entry-link", tone)} href=${address(row, which)}>${number(row[name] / 1e6)}</a>` : "—"),
+    cell: (row) =>
+      row[name]
+        ? html`<a class=${classes("entry-link", tone)} href=${address(row, which)}>${number(row[name] / 1e6)}</a>`
+        : "—",
     total: number(sum(figures, (row) => row[name]) / 1e6),
   });
-  const heading = (row) => html`<strong>${headingName(row)}</strong>${row.heading !== SEVERAL && html`<span class="subline">${[row.heading, row.name !== headingName(row) && row.name].filter(Boolean).join(" · ")}</span>`}`;
+  const heading = (row) =>
+    html`<strong>${headingName(row)}</strong>${row.heading !== SEVERAL && html`<span class="subline">${[row.heading, row.name !== headingName(row) && row.name].filter(Boolean).join(" · ")}</span>`}`;
   const columns = [
     { title: t("mirror.heading"), value: (row) => row.heading, cell: heading, total: t("table.total") },
     { title: t("field.description"), value: headingName, exportOnly: true },
     { title: t("mirror.month"), value: (row) => row.month, cell: (row) => date(row.month) },
     { title: t("statistics.direction"), value: (row) => directionName(row.home) },
-    { title: t("mirror.declarations"), type: "number", value: (row) => row.declarations, cell: (row) => html`<a class="entry-link" href=${address(row, "all")}>${decimal(row.declarations)}</a>` },
+    {
+      title: t("mirror.declarations"),
+      type: "number",
+      value: (row) => row.declarations,
+      cell: (row) => html`<a class="entry-link" href=${address(row, "all")}>${decimal(row.declarations)}</a>`,
+    },
     mass("declared_g", "all"),
     mass("recognised_g", "recognised"),
     mass("undecided_g", "unrecognised"),
     mass("contested_g", "unrecognised", "contested"),
   ];
-  const rows = figures.toSorted((one, other) => other.month.localeCompare(one.month) || other.declared_g - one.declared_g);
+  const rows = figures.toSorted(
+    (one, other) => other.month.localeCompare(one.month) || other.declared_g - one.declared_g,
+  );
   return html`<${Table} label=${t("mirror.title")} csv="mirror-statistics" columns=${columns} rows=${rows} rowTone=${(row) => row.contested_g > 0 && "danger"} />`;
 }
 
 function Report({ figures, months }) {
-  if (!figures.length) return html`<${Card}><${Empty} icon="scale" title=${t("mirror.empty")}>${t("period.advice")}<//><//>`;
+  if (!figures.length)
+    return html`<${Card}><${Empty} icon="scale" title=${t("mirror.empty")}>${t("period.advice")}<//><//>`;
   const total = (name, rows = figures) => sum(rows, (row) => row[name]);
   const share = (name) => t("mirror.share", { n: number((100 * total(name)) / (total("declared_g") || 1), 1) });
   const series = PARTS.map((name) => ({
     label: t(`mirror.${name}`),
-    values: months.map((month) => total(name, figures.filter((row) => row.month === month)) / 1e6),
+    values: months.map(
+      (month) =>
+        total(
+          name,
+          figures.filter((row) => row.month === month),
+        ) / 1e6,
+    ),
   }));
   return html`
     <div class="stats">
@@ -92,10 +112,18 @@ export function Mirror({ query }) {
       ${options.map(([each, text]) => html`<option value=${each}>${text}</option>`)}
     </select>
   `;
-  const month = (name) => select(name, t(`period.${name}`), period[name], choices.map((each) => [each, date(each)]));
+  const month = (name) =>
+    select(
+      name,
+      t(`period.${name}`),
+      period[name],
+      choices.map((each) => [each, date(each)]),
+    );
   const directions = [["", t("overview.both_ways")], ...authorities().map(({ name }) => [name, directionName(name)])];
   const text = (query.q ?? "").toLowerCase();
-  const isWanted = (row) => (!query.home || row.home === query.home) && `${row.heading} ${headingName(row)} ${row.name ?? ""}`.toLowerCase().includes(text);
+  const isWanted = (row) =>
+    (!query.home || row.home === query.home) &&
+    `${row.heading} ${headingName(row)} ${row.name ?? ""}`.toLowerCase().includes(text);
   return html`
     <${Page} title=${t("mirror.title")} subtitle=${t("mirror.intro")}>
       <div class="filters">
@@ -115,7 +143,11 @@ export function Counted({ params, caller }) {
   const filter = { month, heading, home, partner, recognised: RECOGNISED[which] };
   const load = () => getAll("v1/declarations", "declarations", filter, MAX_LISTED + 1);
   const result = useData(withQuery("counted", filter), { load, every_ms: 30_000 });
-  const tabs = Object.keys(RECOGNISED).map((name) => ({ label: t(`mirror.only.${name}`), href: href("counted", ...params.slice(0, 4), name), current: name === which }));
+  const tabs = Object.keys(RECOGNISED).map((name) => ({
+    label: t(`mirror.only.${name}`),
+    href: href("counted", ...params.slice(0, 4), name),
+    current: name === which,
+  }));
   return html`
     <${Page} title=${[heading !== SEVERAL && heading, headingName({ heading, name: null })].filter(Boolean).join(" · ")}
       subtitle="${date(month)} · ${directionName(home)}" back=${{ href: href("mirror"), label: t("mirror.title") }}>

@@ -12,7 +12,9 @@ import { Badge, Card, Empty, Facts, html, Notice, Page, Stat, Table, Time } from
 const Diagnostic = ({ text }) => html`<span class="subline" lang="en">${text}</span>`;
 
 function Side({ side: { name, validators_reachable, validators_missing, last_cosigned_at_s } }) {
-  const badges = (names, tone) => names.length > 0 && html`<div class="badges">${names.map((each) => html`<${Badge} tone=${tone}>${each}<//>`)}</div>`;
+  const badges = (names, tone) =>
+    names.length > 0 &&
+    html`<div class="badges">${names.map((each) => html`<${Badge} tone=${tone}>${each}<//>`)}</div>`;
   const facts = [
     [t("network.reachable"), badges(validators_reachable, "success") || "—"],
     [t("network.unreachable"), badges(validators_missing, "danger")],
@@ -22,8 +24,10 @@ function Side({ side: { name, validators_reachable, validators_missing, last_cos
 }
 
 function Nodes({ validators }) {
-  const state = ({ halted, reachable }) => (halted ? word("node.state", "halted") : t(reachable ? "network.reachable" : "network.unreachable"));
-  const badge = (node) => html`<${Badge} tone=${node.reachable && !node.halted ? "success" : "danger"}>${state(node)}<//>${node.halted && html`<${Diagnostic} text=${node.halted} />`}`;
+  const state = ({ halted, reachable }) =>
+    halted ? word("node.state", "halted") : t(reachable ? "network.reachable" : "network.unreachable");
+  const badge = (node) =>
+    html`<${Badge} tone=${node.reachable && !node.halted ? "success" : "danger"}>${state(node)}<//>${node.halted && html`<${Diagnostic} text=${node.halted} />`}`;
   const columns = [
     { title: t("network.node"), value: ({ name }) => name },
     { title: t("declaration.status"), value: state, cell: badge },
@@ -33,7 +37,8 @@ function Nodes({ validators }) {
 }
 
 function Expiries({ endings }) {
-  const ends = ({ ends_ms }) => (ends_ms < Date.now() ? html`<${Badge} tone="danger">${t("network.ended")}<//>` : html`<${Time} ms=${ends_ms} />`);
+  const ends = ({ ends_ms }) =>
+    ends_ms < Date.now() ? html`<${Badge} tone="danger">${t("network.ended")}<//>` : html`<${Time} ms=${ends_ms} />`;
   const columns = [
     { title: t("field.kind"), value: ({ code }) => word("ending", code) },
     { title: t("keys.who"), value: ({ whose }) => whose },
@@ -53,7 +58,8 @@ function Evidence({ messages, caller }) {
 
 export function Network({ caller }) {
   const { status } = useObservable(health);
-  if (!status) return html`<${Page} title=${t("nav.network")}><${Card}><${Empty} icon="wifi-off" title=${t("health.away")} /><//><//>`;
+  if (!status)
+    return html`<${Page} title=${t("nav.network")}><${Card}><${Empty} icon="wifi-off" title=${t("health.away")} /><//><//>`;
   const { state_code, size, final_size } = status;
   const isWell = state_code === "ready";
   return html`

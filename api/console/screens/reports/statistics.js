@@ -8,7 +8,17 @@ import { href, setQuery } from "../../core/router.js";
 import { postName } from "../../core/terms.js";
 import { Button, Card, Empty, EntryLink, html, Loaded, Page, RecordLink, Stat, Table, Time } from "../../ui/index.js";
 import { dayCount, PeriodPicker, periodOf } from "../../ui/period.js";
-import { directionName, postsOf, sum, TrafficChart, tonnes, useDwell, useMedianWait, useTraffic, WaitChart } from "./figures.js";
+import {
+  directionName,
+  postsOf,
+  sum,
+  TrafficChart,
+  tonnes,
+  useDwell,
+  useMedianWait,
+  useTraffic,
+  WaitChart,
+} from "./figures.js";
 
 const REFRESH_MS = 60_000;
 const PASSAGES_PAGE = 200;
@@ -26,7 +36,8 @@ function Intervals({ figures }) {
     title: t("statistics.in_minutes", { what: t(title) }),
     type: "number",
     value: ({ all }) => Math.round(all[name] / 600) / 100,
-    cell: (figure) => html`<a class="entry-link" href=${passagesHref(figure, percentile)} title=${t("passages.open")}>${number(figure.all[name] / 60_000, 1)}</a>`,
+    cell: (figure) =>
+      html`<a class="entry-link" href=${passagesHref(figure, percentile)} title=${t("passages.open")}>${number(figure.all[name] / 60_000, 1)}</a>`,
   });
   const hasParts = new Set(figures.map(({ report }) => report.from)).size > 1;
   const columns = [
@@ -49,10 +60,22 @@ function Days({ figures }) {
     value: ([, ofDay]) => Number(sum(ofDay.filter(keep), value).toFixed(digits)),
     total: number(sum(figures.filter(keep), value), digits),
   });
-  const mass = (title, keep) => column(t("statistics.in_tonnes", { what: title }), keep, ({ mass_g }) => mass_g / 1e6, 1);
+  const mass = (title, keep) =>
+    column(t("statistics.in_tonnes", { what: title }), keep, ({ mass_g }) => mass_g / 1e6, 1);
   const columns = [
-    { title: t("statistics.day"), value: ([day]) => day, cell: ([day]) => html`<a class="record-link" href=${withQuery(href("trips"), { from: day, to: day })}>${date(day)}</a>`, total: t("table.total") },
-    column(t("post.count"), () => true, ({ trucks }) => trucks, 0),
+    {
+      title: t("statistics.day"),
+      value: ([day]) => day,
+      cell: ([day]) =>
+        html`<a class="record-link" href=${withQuery(href("trips"), { from: day, to: day })}>${date(day)}</a>`,
+      total: t("table.total"),
+    },
+    column(
+      t("post.count"),
+      () => true,
+      ({ trucks }) => trucks,
+      0,
+    ),
     ...authorities().map(({ name }) => mass(directionName(name), ({ departure }) => departure === name)),
     mass(t("table.total"), () => true),
   ];
@@ -102,15 +125,40 @@ export function Statistics({ query }) {
 export function Passages({ params }) {
   const [interval = "", side = "", post = "", from, to, utc_offset_min, size] = params;
   const skip = Number(params[7]) || 0;
-  const path = withQuery("v1/statistics/dwell/passages", { interval, side, post, from, to, utc_offset_min, size, skip, limit: PASSAGES_PAGE });
+  const path = withQuery("v1/statistics/dwell/passages", {
+    interval,
+    side,
+    post,
+    from,
+    to,
+    utc_offset_min,
+    size,
+    skip,
+    limit: PASSAGES_PAGE,
+  });
   const result = useData(path, { load: () => get(path) });
   const columns = [
-    { title: t("movement"), value: ({ mrn }) => mrn, cell: ({ mrn }) => html`<${RecordLink} contract="escort" subject=${mrn} />` },
+    {
+      title: t("movement"),
+      value: ({ mrn }) => mrn,
+      cell: ({ mrn }) => html`<${RecordLink} contract="escort" subject=${mrn} />`,
+    },
     { title: t("passages.place"), type: "number", value: ({ rank }) => rank },
-    { title: t("statistics.in_minutes", { what: t("passages.took") }), type: "number", value: ({ took_ms }) => Math.round(took_ms / 600) / 100, cell: ({ took_ms }) => number(took_ms / 60_000, 1) },
-    { title: t("passages.ended"), type: "time", value: ({ ended_ms }) => ended_ms, cell: (row) => html`<${EntryLink} id=${row.statement}><${Time} ms=${row.ended_ms} /><//>` },
+    {
+      title: t("statistics.in_minutes", { what: t("passages.took") }),
+      type: "number",
+      value: ({ took_ms }) => Math.round(took_ms / 600) / 100,
+      cell: ({ took_ms }) => number(took_ms / 60_000, 1),
+    },
+    {
+      title: t("passages.ended"),
+      type: "time",
+      value: ({ ended_ms }) => ended_ms,
+      cell: (row) => html`<${EntryLink} id=${row.statement}><${Time} ms=${row.ended_ms} /><//>`,
+    },
   ];
-  const startingAt = (first, label) => html`<${Button} small href=${href("passages", ...params.slice(0, 7), first)}>${label}<//>`;
+  const startingAt = (first, label) =>
+    html`<${Button} small href=${href("passages", ...params.slice(0, 7), first)}>${label}<//>`;
   const list = ({ count, passages, ...report }) => {
     const rows = passages.map((each, at) => ({ ...each, rank: skip + at + 1 }));
     return html`
@@ -124,7 +172,9 @@ export function Passages({ params }) {
       <//>
     `;
   };
-  const title = [word("interval", interval), side && t(`figures.side.${side}`), post && postName(post)].filter(Boolean).join(" · ");
+  const title = [word("interval", interval), side && t(`figures.side.${side}`), post && postName(post)]
+    .filter(Boolean)
+    .join(" · ");
   return html`
     <${Page} title=${title} back=${{ href: withQuery(href("post"), { from, to, post }), label: t("statistics.title") }}>
       <${Loaded} result=${result}>${list}<//>
