@@ -44,6 +44,7 @@ class Gateway(BaseHTTPRequestHandler):
     """A fake gateway that counts the position fixes in every batch."""
 
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
     fixes = 0
     statements = 0
     lock = threading.Lock()
@@ -58,6 +59,9 @@ class Gateway(BaseHTTPRequestHandler):
 
     def _body(self) -> bytes:
         return self.rfile.read(int(self.headers["content-length"]))
+
+    def do_GET(self) -> None:
+        self._answer({"genesis_sha256": sha256(b"benchmark").hexdigest()})
 
     def do_POST(self) -> None:
         statement = parse_statement(self._body())
@@ -78,6 +82,11 @@ class Gateway(BaseHTTPRequestHandler):
     def handle(self) -> None:
         with suppress(ConnectionError):  # the bridge has ended
             super().handle()
+
+
+class GatewayServer(ThreadingHTTPServer):
+    daemon_threads = True
+    request_queue_size = 128  # more than the bridge's senders
 
 
 def write_file(folder: Path, trucks: int, gateway: str, broker: str, batch_s: int) -> Path:
@@ -156,8 +165,7 @@ def start_bridge(
     """Start the bridge of a source tree, with a gateway of its own."""
     folder.mkdir()
     gateway = type("OwnGateway", (Gateway,), {})
-    server = ThreadingHTTPServer(("127.0.0.1", 0), gateway)
-    server.daemon_threads = True
+    server = GatewayServer(("127.0.0.1", 0), gateway)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     stack.callback(server.shutdown)
     file = write_file(folder, trucks, f"http://127.0.0.1:{server.server_address[1]}", f"127.0.0.1:{port}", batch_s)

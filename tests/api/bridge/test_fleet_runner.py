@@ -19,10 +19,11 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
+from comity.api.bridge.inbox import Inbox, ProcessedMessage
 from comity.contracts.telemetry import check_batch, parse_telemetry
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
-from comity.nodes.cli.bridges.bridge import _BridgeOutput, reserve_low_descriptors
+from comity.nodes.cli.bridges.bridge import INBOX, _BridgeOutput, reserve_low_descriptors
 from tests.api.bridge.fleet_runner_support import publish
 from tests.api.bridge.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
 from tests.api.conftest import Running
@@ -224,3 +225,18 @@ def test_a_bridge_survives_a_full_log_disk(monkeypatch: pytest.MonkeyPatch, stre
     said.result("12 final", final=12)
     with contextlib.suppress(OSError):
         full.close()
+
+
+async def test_a_lost_session_reaches_the_officers(running: Running, tmp_path: Path) -> None:
+    (tmp_path / "bridge").mkdir()
+    with contextlib.closing(Inbox(tmp_path / "bridge" / INBOX)) as earlier_run:
+        earlier_run.keep([ProcessedMessage(b"a message")], {})
+    with mosquitto(tmp_path) as broker:
+        bridge = await asyncio.create_subprocess_exec(*command("fleet", written(tmp_path, running, broker)))
+        try:
+            await until(lambda: bool(running.gateway.attended.rows()), "an alert")
+        finally:
+            bridge.terminate()
+            assert await bridge.wait() == 0
+    (row,) = running.gateway.attended.rows()
+    assert (row["terminal"], row["why"], row["device"]) == ("kz/truck/t-001", "session_lost", "broker session")
