@@ -18,6 +18,7 @@ import structlog
 from prometheus_client import CollectorRegistry, Gauge, generate_latest
 
 from comity import consensus
+from comity.api.runtime._credentials import CredentialError, check_common_name
 from comity.api.runtime.gc import freeze_gc
 from comity.api.runtime.logs import capture_python_logs, configure_logs, flush_logs
 from comity.api.runtime.stop_signals import stop_signals
@@ -91,8 +92,10 @@ async def _serve_once(
     log = structlog.get_logger().bind(part="validator")
     present.clear()
     try:
-        validator = Validator(config, load_identity(config))
-    except ConfigError as error:
+        identity = load_identity(config)
+        check_common_name(config.certificate, config.name)  # the peers would refuse any other
+        validator = Validator(config, identity)
+    except (ConfigError, CredentialError) as error:
         log.error("bad_configuration", reason=str(error))
         return EXIT_CONFIG
     except (StoreUnavailable, WriteFailed, OSError) as error:

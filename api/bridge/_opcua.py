@@ -18,6 +18,8 @@ POLICIES: Final = {
     "Aes256_Sha256_RsaPss": "SecurityPolicyAes256Sha256RsaPss",
 }
 MODES: Final = ("SignAndEncrypt", "Sign")
+# Controllers allow few sessions, so one that a power cut has orphaned must expire soon.
+_SESSION_TIMEOUT_MS: Final = 30_000
 
 # OPC 10000-6, 5.3.1.10 and 5.3.1.11. A namespace's index may change when the controller is reprogrammed; its URI not.
 _match_node_id = re.compile(
@@ -59,6 +61,7 @@ async def session(url: str, access: OpcUaAccess | None, timeout_s: float) -> Asy
     from asyncua.crypto import security_policies
 
     client = Client(url, timeout=timeout_s)
+    client.session_timeout = _SESSION_TIMEOUT_MS
     if access is not None and access.username:
         client.set_user(access.username)
         client.set_password(access.password)

@@ -91,6 +91,14 @@ def read_key_pair(
     return chain, private
 
 
+def check_common_name(certificate: Path, name: str) -> None:
+    """Raise CredentialError unless the certificate was issued for the node `name`."""
+    subject = read_certificates(certificate)[0].subject
+    names = [str(each.value) for each in subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)]
+    if names != [name]:
+        raise CredentialError(certificate, f"is the certificate of {', '.join(names) or 'nobody'}, expected {name}")
+
+
 def _read_private_key(path: Path, *, allow_der: bool) -> PrivateKeyTypes:
     data = _read(path)
     is_pem = _PEM_START in data

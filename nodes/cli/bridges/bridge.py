@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 import os
 import resource
 import time
@@ -43,6 +44,8 @@ def bridge() -> None:
 
     One TOML file configures each bridge. Test it with `check`, then with --dry-run.
     """
+    # asyncua warns of routine events at every connection. The bridge reports real faults itself, once.
+    logging.getLogger("asyncua").setLevel(logging.CRITICAL)
 
 
 def _load_config(load: Callable[[Path], T], file: Path) -> T:

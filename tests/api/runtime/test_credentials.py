@@ -5,6 +5,8 @@ from __future__ import annotations
 import datetime
 import os
 import ssl
+import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -90,6 +92,20 @@ def test_validators_and_gateways_name_the_file_and_exit_with_2(tmp_path: Path) -
         assert result.exit_code == 2
         assert f"{public}/certificate.{suffix}: " in result.stderr
         assert words in result.stderr
+
+
+@pytest.mark.processes
+@pytest.mark.parametrize(
+    ("key", "words"),
+    [(OTHER_KEY, "certificate.key: is not the key"), (KEY, "certificate.pem: is the certificate of node")],
+    ids=["key", "name"],
+)
+def test_a_validator_process_exits_with_2(tmp_path: Path, key: bytes, words: str) -> None:
+    config = make_network(tmp_path / "net").network.validators[0].config
+    write_pair(config.parent, CERTIFICATE, key)
+    command = [sys.executable, "-m", "comity.nodes.cli", "validator", "run", "--config", os.fspath(config)]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    assert (done.returncode, words in done.stderr) == (2, True)
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])

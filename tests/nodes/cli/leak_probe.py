@@ -27,7 +27,9 @@ PASSWORD = "canary-hunter2"
 RUN_LIMIT_S = 3
 SCENARIOS = ("url everywhere", "pin everywhere", "key everywhere", "url as gateway")
 # Parameters that a command takes apart or prints back by design. Nobody passes a URL as one of them.
-ECHOED = {("identify", None), ("demo", "--scenario"), ("part", "--authority"), ("init", "--authority")}
+ECHOED = {("identify", None), ("part", "--authority"), ("init", "--authority")}
+# These start whole networks of their own, and take no URL, key or password.
+NOT_RUN = {"demo", "up"}
 PLAUSIBLE = {"participant": "kz/carrier/x", "mrn": "26KZ000000000001J9", "movement": "26KZ000000000001J9"}
 
 
@@ -126,7 +128,7 @@ def probe(root: Path) -> dict[str, Any]:
     outputs: dict[str, str] = {}
     try:
         for path, command in list(commands(command_line)):
-            for scenario in SCENARIOS:
+            for scenario in () if path[0] in NOT_RUN else SCENARIOS:
                 words = [*path, *arguments_for(command, scenario, url)]
                 if " ".join(words) not in outputs:
                     outputs[" ".join(words)] = run(words, root / str(len(outputs)), key, port)
