@@ -21,9 +21,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from comity.api.bridge._indicators.driver import EMPTY_G
 from comity.api.bridge.passage import LaneReadings
 from comity.api.bridge.readings import DeviceReading, merge_readings
-from comity.api.bridge.weighbridge import EMPTY_G
 
 # How long a vehicle that was let through may remain in front of the camera.
 CLEARANCE_S: Final = 10.0

@@ -22,7 +22,7 @@ from typing import Any, Final
 
 from comity.api.bridge._health import DEVICE_FAULT, DEVICE_SILENT, DeviceHealth
 from comity.api.bridge._indicators import FrameReader
-from comity.api.bridge._indicators.driver import GRAMS, OUT_OF_RANGE, Weighing, parse_mass_g
+from comity.api.bridge._indicators.driver import EMPTY_G, GRAMS, OUT_OF_RANGE, Weighing, parse_mass_g
 from comity.api.bridge._opcua import OpcUaAccess, explain, find_node, session
 from comity.api.runtime._redaction import redact
 
@@ -36,8 +36,6 @@ _KEEPALIVE_OPTIONS: Final = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_K
 MAX_LINE_BYTES: Final = 200
 # UNECE codes GRM, KGM and TNE, as EUInformation has them: the letters as one number.
 _UNITS: Final = {int.from_bytes(code, "big"): unit for code, unit in ((b"GRM", "g"), (b"KGM", "kg"), (b"TNE", "t"))}
-# A smaller mass, such as rain or a pedestrian, counts as an empty weighbridge.
-EMPTY_G: Final = 500_000
 
 # Without a stability flag, a mass is stable after this many readings, over `steady_s`, within one scale division.
 _STEADY_READINGS: Final = 3

@@ -8,6 +8,8 @@ from decimal import Decimal
 from typing import ClassVar, Final
 
 GRAMS: Final = {"g": 1, "kg": 1000, "t": 1_000_000}
+# A smaller mass, such as rain or a pedestrian, counts as an empty weighbridge.
+EMPTY_G: Final = 500_000
 
 # "33,400" and "33 400", with a comma or a blank between thousands.
 _in_thousands = re.compile(r"0*\d{1,3}(?:[, ]\d{3})+(?:\.\d+)?").fullmatch

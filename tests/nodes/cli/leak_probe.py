@@ -103,7 +103,10 @@ def run(words: list[str], folder: Path, key: bytes, port: int) -> str:
             sys.stdout.flush()
             os._exit(0)
     os.waitpid(child, 0)
-    return output.read_text(errors="replace")
+    text = output.read_text(errors="replace")
+    # A command that took the secret as the name of a file to create may say which file it wrote.
+    is_file_name = any(PASSWORD in path.name for path in folder.rglob("*"))
+    return text.replace(PASSWORD, "NAME") if is_file_name else text
 
 
 def refuse_requests(server: socket.socket) -> None:
