@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from comity.contracts.declaration.record import Declaration, load_declaration
-from comity.contracts.escort.record import Movement
+from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reservation_status
 from comity.contracts.kernel.listing import Listing, Summary, Task
 from comity.contracts.kernel.machine import AGENCY, OFFICER, SYSTEM
@@ -42,8 +42,16 @@ def _summary(record: OfficialDocument) -> Summary:
     return Summary(record.status(), since_ms, record.issued_ms, title, record.kind)
 
 
+def _truck_has_passed(record: OfficialDocument, working: WorkingSet) -> bool:
+    """Return whether the document is for one movement that no longer needs the partner's decision."""
+    movement = load_movement(working, record.mrn) if record.mrn else None
+    if movement is None or movement.state in NOT_STARTED:
+        return False
+    return reservation_status(movement) != UNDER_WAY or movement.custody.authority == movement.plan.destination
+
+
 def _tasks(record: OfficialDocument, working: WorkingSet) -> Iterator[Task]:
-    if record.standing() == AWAITING_RECOGNITION:
+    if record.standing() == AWAITING_RECOGNITION and not _truck_has_passed(record, working):
         events = "recognise, waive or refuse" if "inspection" in record.details() else "recognise or refuse"
         # A truck that is on the road with a replacement cannot cross until it is recognised.
         yield Task(events, record.partner, (*_CUSTOMS, AGENCY), urgent=bool(record.under_way))

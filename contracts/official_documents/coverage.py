@@ -76,6 +76,13 @@ class Shortfall(NamedTuple):
     lacking: int = 0  # in the unit of the kind
 
 
+class _Producers(NamedTuple):
+    """The approvals of the producers that goods name, and the registrations that have none."""
+
+    documents: list[OfficialDocument]
+    unknown: list[str]
+
+
 @dataclass(frozen=True, slots=True)
 class Coverage:
     """How one kind of document covers one declaration, or (with an empty `ucr`) the trip."""
@@ -179,8 +186,8 @@ class Matcher:
             yield from self._ids_of(kind, self._cited(kind, goods))
 
     @staticmethod
-    def _cited(kind: DocumentKind, goods: DeclaredGoods) -> list[str]:
-        return [number for label, number in goods.cited if label in (kind.name, kind.cited_as)]
+    def _cited(kind: DocumentKind, goods: DeclaredGoods) -> Iterator[str]:
+        return (number for label, number in goods.cited if label in (kind.name, kind.cited_as))
 
     def _ids_of(self, kind: DocumentKind, numbers: Iterable[str]) -> Iterator[str]:
         for number in numbers:
@@ -207,16 +214,17 @@ class Matcher:
         seen = {each.subject: each for each in documents}
         amounts: Counter[str] = Counter()
         shortfalls: dict[tuple[str, str], Shortfall] = {}
-        required, complete = False, True
-        for line in goods.lines:
+        needs = [rule.applies_to(line.code) for line in goods.lines]
+        required, all_need_one, complete = any(needs), all(needs), True
+        producers: dict[tuple[str, ...], _Producers] = {}  # all lines of a goods list name the same ones
+        for line, needed in zip(goods.lines, needs, strict=True):
             if kind.applies_to == kinds.PRODUCER and line.producers:
-                named = self._load(self._ids_of(kind, line.producers), goods.declarant, goods.ucr)
-                seen |= {each.subject: each for each in named}
-                shortfall = self._cover_producers(kind, line, named, amounts)
+                if line.producers not in producers:
+                    producers[line.producers] = self._producers(kind, goods, line.producers)
+                    seen |= {each.subject: each for each in producers[line.producers].documents}
+                shortfall = self._cover_producers(kind, line, producers[line.producers], all_need_one, amounts)
             else:
                 shortfall = self._cover_line(kind, line, documents, amounts)
-            needed = rule.applies_to(line.code)
-            required |= needed
             complete &= shortfall is None or (shortfall.cause == MISSING and not needed)
             if shortfall is not None and needed:
                 _merge(shortfalls, self._naming_the_cited(kind, goods, line, shortfall))
@@ -227,17 +235,31 @@ class Matcher:
         self, kind: DocumentKind, goods: DeclaredGoods, line: GoodsLine, shortfall: Shortfall
     ) -> Shortfall:
         """Add the number that the declaration gives for a missing document, which may be mistyped."""
+        if shortfall.cause != MISSING or shortfall.document:
+            return shortfall
         numbers = line.producers if kind.applies_to == kinds.PRODUCER else self._cited(kind, goods)
-        return shortfall._replace(document=numbers[0]) if shortfall.cause == MISSING and numbers else shortfall
+        return shortfall._replace(document=next(iter(numbers), ""))
+
+    def _producers(self, kind: DocumentKind, goods: DeclaredGoods, numbers: tuple[str, ...]) -> _Producers:
+        found = {each: self._load(self._ids_of(kind, (each,)), goods.declarant, goods.ucr) for each in numbers}
+        documents = {each.subject: each for records in found.values() for each in records}
+        return _Producers(list(documents.values()), [number for number, records in found.items() if not records])
 
     def _cover_producers(
-        self, kind: DocumentKind, line: GoodsLine, documents: list[OfficialDocument], amounts: Counter[str]
+        self, kind: DocumentKind, line: GoodsLine, named: _Producers, all_need_one: bool, amounts: Counter[str]
     ) -> Shortfall | None:
-        """Cover goods by their producers. A goods list does not say which made what, so all that could have must do."""
-        covering = [each for each in documents if each.match_length(line.code) is not None]
+        """Cover goods by their producers.
+
+        A goods list does not say which producer made what. So every one that is approved for these goods must be in
+        force, and an unknown one is tolerated only if the list has goods that need no approval.
+        """
+        covering = [each for each in named.documents if each.match_length(line.code) is not None]
+        if named.unknown and all_need_one:
+            return Shortfall(MISSING, (line.code,), named.unknown[0])
         if len(line.producers) == 1 or not covering:
             return self._cover_line(kind, line, covering, amounts)
-        shortfalls = [self._cover_line(kind, line, [each], amounts) for each in covering]
+        unchecked = [each for each in covering if kind.unit == kinds.MASS or each.subject not in amounts]
+        shortfalls = [self._cover_line(kind, line, [each], amounts) for each in unchecked]
         return next((each for each in shortfalls if each is not None), None)
 
     def _cover_line(

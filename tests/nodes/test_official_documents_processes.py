@@ -6,6 +6,7 @@ import json
 import time
 from importlib.resources import files
 
+import httpx
 import pytest
 from click.testing import CliRunner
 
@@ -106,6 +107,22 @@ def follow_the_manual(desk, folder):
     assert (folder / "china" / "ephyto.xml").read_bytes() == (folder / "ephyto.xml").read_bytes()
 
 
+def check_before_lodging(desk):
+    def ask(name, **content):
+        signer = TokenSigner(desk.people.keys[name], participant=name, origin=ORIGIN)
+        draft = {"home": "kz-kgd", "partner": "cn-gacc", "declarant": "kz/agro", "content": {**CONTENT, **content}}
+        headers = {"authorization": f"Bearer {signer.token()}"}
+        return httpx.post(f"{desk.urls['kz']}/v1/document-checks", json=draft, headers=headers, trust_env=False)
+
+    cited = [{"kind": "phytosanitary", "number": str(number)} for number in (*range(500), "0702 / 4711")]
+    assert not ask("kz/agro").json()["complete"]
+    assert ask("kz/agro", documents=cited).json()["complete"]
+    assert ask("kz-kgd/officer", documents=cited).json()["complete"]
+    assert not ask("kz/plants", documents=cited).json()["complete"]  # only customs may ask for somebody else
+    refused = ask("kz/agro", goods=[{"hs": "wheat"}])
+    assert (refused.status_code, refused.json()["detail"].partition(":")[0]) == (400, "content.goods.0.hs")
+
+
 def decide_and_misuse(desk):
     assert "recognition suspended" in desk.run(f"document suspend {CERTIFICATE} --reason pests $CN_OFFICER")
     assert "reason of cn-gacc: pests" in desk.run("document show phytosanitary/kz/0702/4711 $CN_OFFICER")
@@ -147,6 +164,7 @@ async def test_the_manual_works_and_a_new_kind_reaches_the_partners_queue(tmp_pa
     ):
         desk = await asyncio.to_thread(Desk, processes.network, {"kz": kz, "cn": cn}, tmp_path)
         await asyncio.to_thread(follow_the_manual, desk, tmp_path)
+        await asyncio.to_thread(check_before_lodging, desk)
         await asyncio.to_thread(decide_and_misuse, desk)
         await asyncio.to_thread(add_a_kind, desk)
 

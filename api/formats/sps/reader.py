@@ -29,7 +29,13 @@ KIND_OF_TYPE_CODE = {
 }
 # UN/EDIFACT 4405: issued and approved.
 _ISSUED = ("70", "39")
-_GRAMS = {"KGM": 1_000, "TNE": 1_000_000, "GRM": 1, "DTN": 100_000, "LBR": Decimal("453.59237")}
+_GRAMS: dict[str, int | Decimal] = {
+    "KGM": 1_000,
+    "TNE": 1_000_000,
+    "GRM": 1,
+    "DTN": 100_000,
+    "LBR": Decimal("453.59237"),
+}
 _TARIFF_SYSTEM = re.compile(r"(HS|CN|TN ?VED|Harmoni[sz]ed)\b", re.IGNORECASE)
 _NAME_CHARS = 200
 

@@ -129,7 +129,9 @@ class Corridor:
         for name, enrolment in _ENROLMENTS.items():
             key = self.run.keys.setdefault(name, PrivateKey.generate(EDDSA))
             statements.append((side_of(name), "registry.enrol", name, {**enrolment, "key": key.public.cose_key}))
-        await asyncio.gather(*(self.say(f"{side}/registrar", *statement) for side, *statement in statements))
+        await asyncio.gather(
+            *(self.say(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
+        )
         return len(_ENROLMENTS)
 
     # Documents.

@@ -55,10 +55,13 @@ def check_farm_goods(run: DemoRun, network: Network) -> None:
         files = sorted(run.places.papers.iterdir())
         ended = run_comity("verify", *map(str, files), "--policy", str(run.places.policy(CN)), "--json")
         require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
-        summaries = {file.name: each["summary"] for file, each in zip(files, ended.report()["proofs"], strict=True)}
-        certificate = summaries["phytosanitary.status-proof"]
+        verified = {file.name: each for file, each in zip(files, ended.report()["proofs"], strict=True)}
+        named = {document["id"] for each in verified.values() for document in each.get("documents", ())}
+        issued = {each["id"] for each in run.report["documents"]}
+        require(named == issued, f"the crossing certificates do not name {sorted(issued - named)}")
+        certificate = verified["phytosanitary.status-proof"]["summary"]
         require("exhausted" in certificate, f"the proof of the plant certificate says: {certificate}")
-        run.report["papers"] = {"files": [f"papers/{name}" for name in summaries], "printed": None}
+        run.report["papers"] = {"files": [f"papers/{name}" for name in verified], "printed": None}
         step.detail = f"{len(files)} files; {certificate}"
         step.summary = f"{len(files)} status proofs and crossing certificates verify offline"
     audit_archive(run, network)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import datetime
+import time
 from functools import partial
 from importlib.resources import files
 from typing import Any, Final
@@ -11,6 +12,7 @@ from typing import Any, Final
 from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.kinds import DOCUMENT
 from comity.api.client.http import NotFound
+from comity.contracts.documents.file_verifier import Context, verify_file
 from comity.contracts.official_documents.ids import document_id
 from comity.nodes.demo._farm_goods.corridor import (
     CARRIER,
@@ -29,6 +31,7 @@ from comity.nodes.demo._farm_goods.corridor import (
     Corridor,
     eventually,
 )
+from comity.nodes.demo.checks.crossing_documents import PASS
 from comity.nodes.demo.pictures import picture
 from comity.nodes.demo.steps import CheckFailed, require
 from comity.nodes.provisioning.rehearsal_network import document_statements
@@ -148,6 +151,9 @@ async def _share_the_certificate(corridor: Corridor) -> list[str]:
             trucks.append(await corridor.load(WHEAT, _TRUCK_G))
             await corridor.say(KZ_OFFICER, "escort.start", trucks[-1])
             left.append((await corridor.document(_CERTIFICATE))["remaining"] // TONNE_G)
+        raw = await corridor.client(CARRIER).crossing_pass(trucks[0], form=2)
+        gate = verify_file(raw, PASS, Context(corridor.run.places.policy(CN).read_bytes(), int(time.time())))
+        require(gate.holds and gate.facts["trusted"] == [WHEAT], f"China's gate sees no trusted trader: {gate.summary}")
         require(left == [50, 25, 0], f"expected 50, 25 and 0 t left, got {left}")
         await corridor.expect_rejection("required_document_exhausted", KZ_OFFICER, "declaration.release", MORE_WHEAT)
         step.detail = f"{_CERTIFICATE}: 75 t, then 50, 25 and 0 t; more wheat on it is not released"
@@ -168,6 +174,11 @@ async def _scan(corridor: Corridor, mrn: str) -> str:
     )
 
 
+def _waiver_counts(dwell_times: dict[str, Any]) -> list[int]:
+    counts = {each["interval"]: each["all"]["count"] for each in dwell_times["figures"]}
+    return [counts.get("border_waived", 0), counts.get("border_not_waived", 0)]
+
+
 async def _waive_a_scan(corridor: Corridor, trucks: list[str]) -> None:
     async def cross(mrn: str) -> None:
         await corridor.offer(mrn)
@@ -180,7 +191,8 @@ async def _waive_a_scan(corridor: Corridor, trucks: list[str]) -> None:
         await eventually("the image in China", lambda: reader.open_original(scan, digest))
         await corridor.say(CN_OFFICER, "document.waive", scan, {"mrn": trucks[0], "method": "scan"})
         await asyncio.gather(*map(cross, trucks))
-        step.detail = f"{scan} relied on; 3 trucks crossed"
+        await eventually("one waiver in the report", reader.dwell_times, lambda times: _waiver_counts(times) == [1, 2])
+        step.detail = f"{scan} relied on; the dwell times compare 1 truck with a waiver and 2 without"
         step.summary = "China looked at Kazakhstan's scan and waived its own; the wheat crossed"
 
 

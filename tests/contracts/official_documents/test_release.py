@@ -120,6 +120,14 @@ def test_a_goods_list_is_checked_by_its_summary(ledger):
     assert ledger.causes(ucr) == [("producer", "suspended")]
 
 
+def test_an_unapproved_plant_cannot_hide_in_a_goods_list_of_meat(ledger):
+    ledger.issue("producer", "P1", s.VETS)
+    goods = [s.item(s.BEEF, 5, "P1"), s.item(s.BEEF, 5, "P9")]
+    listed = fold(c.UCR, c.content(gross_mass_g=75 * s.T, goods=goods, containers=[]), bytes)[0]
+    assert ledger.release(ledger.lodge(**listed, goods=None)) is O.REQUIRED_DOCUMENT_MISSING
+    assert "P9" in ledger.detail
+
+
 def test_a_document_that_is_not_required_blocks_nothing():
     ledger = s.border()
     ledger.must("document.withdraw", s.PLANTS, ledger.certificate(), s.WHY)

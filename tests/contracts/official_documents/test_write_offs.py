@@ -210,7 +210,9 @@ def test_the_partner_waives_only_a_clean_inspection_of_that_truck():
         (clean, {}, O.INSPECTION_NOT_WAIVABLE),
     ):
         assert ledger.send("document.waive", s.PARTNER, name, {"mrn": mrn, "method": "scan", **payload}) is outcome
+    assert ledger.work("document", ledger.document(bad)).tasks
     ledger.hand_over(mrn)
+    assert not ledger.work("document", ledger.document(bad)).tasks
     assert [use.document for use in movement_documents(ledger.working, mrn)] == [clean]
 
 
