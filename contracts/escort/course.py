@@ -18,8 +18,12 @@ from typing import Any, NamedTuple, TypeVar
 from comity.contracts.kernel.notes import Note
 from comity.ledger.cbor import encode, encode_sequence, head
 
-# Entries kept per list: the first half and the latest half. The log has all of them.
-MAX_ENTRIES_KEPT = 128
+# Entries kept per list: the first half and the latest half. With the shortened texts, they keep a record within the
+# limit of the state whatever is sent, so that it can always be ended. The log has everything in full.
+MAX_STEPS_KEPT = 128
+MAX_READINGS_KEPT = 64
+MAX_DECISIONS_KEPT = 24  # amendments, and rulings
+MAX_KEPT_TEXT_BYTES = 300
 ENCODING_CACHE_SIZE = 4096
 
 # Phases.
@@ -334,7 +338,7 @@ _lists = attrgetter(*_LIST_TYPES)
 _START = head(4, len(_NAMES))
 _NULL = encode(None)
 _STEP_END = struct.Struct(">2s32sBQBQB")
-_LIST_HEADS = tuple(head(4, length) for length in range(4 * MAX_ENTRIES_KEPT))
+_LIST_HEADS = tuple(head(4, length) for length in range(256))
 
 
 @lru_cache(ENCODING_CACHE_SIZE)
@@ -379,9 +383,13 @@ def decode_course(values: list[Any]) -> Course:
 _Entry = TypeVar("_Entry")
 
 
-def appended(entries: tuple[_Entry, ...], entry: _Entry) -> tuple[_Entry, ...]:
+def appended(entries: tuple[_Entry, ...], entry: _Entry, limit: int = MAX_STEPS_KEPT) -> tuple[_Entry, ...]:
     """Append an entry. A full list drops one from the middle, so that it keeps how the movement began and ended."""
-    if len(entries) < MAX_ENTRIES_KEPT:
+    if len(entries) < limit:
         return (*entries, entry)
-    half = MAX_ENTRIES_KEPT // 2
-    return (*entries[:half], *entries[half + 1 :], entry)
+    return (*entries[: limit // 2], *entries[limit // 2 + 1 :], entry)
+
+
+def shortened(text: str) -> str:
+    raw = text.encode()
+    return text if len(raw) <= MAX_KEPT_TEXT_BYTES else raw[: MAX_KEPT_TEXT_BYTES - 3].decode(errors="ignore") + "…"

@@ -34,7 +34,7 @@ def _particulars(draft: Draft) -> dict[str, Any]:
         "truck": draft.truck,
         "trailer": draft.course.trailer,
         "seals": tuple(seal.id for seal in draft.seals if seal.state == m.INTACT),
-        "unsealed": draft.more.unsealed,
+        "unsealed": c.shortened(draft.more.unsealed),
         "declarations": tuple(ucr for ucr, _ in draft.plan.declarations),
         "manifest": draft.course.manifest,
         "tare_g": draft.more.tare_g,
@@ -56,7 +56,7 @@ def restate(draft: Draft, terms: Mapping[str, Any]) -> None:
             draft, m.REMOVED, [seal for seal in draft.seals if seal.container not in (None, *draft.plan.containers)]
         )
     if "seals" in terms or "unsealed" in terms:
-        restate_seals(draft, terms.get("seals", ()))
+        restate_seals(draft, terms.get("seals", ()), terms.get("kept_seals", ()))
     if "declarations" in terms or "shares" in terms:
         restate_declarations(draft, terms.get("declarations", before["declarations"]))
     course.manifest = manifest_of(terms) or course.manifest
@@ -81,9 +81,9 @@ def _frozen(value: Any) -> Any:
 
 
 def _record(draft: Draft, changes: tuple[tuple[str, Any, Any], ...]) -> None:
-    course, payload, names = draft.course, draft.payload, {name for name, _, _ in changes}
-    reason = payload.get("reason_code", ""), payload.get("reason", payload.get("note", ""))
-    course.amendments = c.appended(course.amendments, c.Amendment(changes, *reason, *draft.stamp))
+    course, names = draft.course, {name for name, _, _ in changes}
+    amendment = c.Amendment(changes, *draft.reason, *draft.stamp)
+    course.amendments = c.appended(course.amendments, amendment, c.MAX_DECISIONS_KEPT)
     draft.undoable = False
     draft.step("amended")
     if not names.isdisjoint(("exit_post", "entry_post")):
@@ -125,7 +125,7 @@ def restate_seals(draft: Draft, entries: Sequence[Mapping[str, Any]], keep: Sequ
     ended = (m.INTACT, m.OPENED, m.BROKEN)
     old = (seal for seal in draft.seals if seal.id not in new)
     stays = [seal.now(m.REPLACED) if seal.state in ended and seal not in keep else seal for seal in old]
-    draft.seals = (*stays, *new.values())
+    draft.seals, draft.course.undo, draft.undoable = (*stays, *new.values()), None, False
     unsealed = draft.payload.get("unsealed", "")
     if unsealed != draft.more.unsealed:
         draft.set_more(unsealed=unsealed)
@@ -137,8 +137,9 @@ def restate_declarations(draft: Draft, ucrs: Sequence[str], how: str = "taken of
     leaving = [lot for lot in draft.aboard() if lot.ucr not in ucrs]
     coming = [ucr for ucr in ucrs if ucr not in versions]
     place = c.DELIVERED if draft.has_crossed else c.TAKEN_OFF
-    lots = [lot._replace(place=place) if lot in leaving else lot for lot in course.lots if lot.ucr not in coming]
-    course.lots = (*lots, *map(c.Lot, coming))
+    lots = {lot.ucr: lot._replace(place=place) if lot in leaving else lot for lot in course.lots}
+    lots.update({ucr: lots.get(ucr, c.Lot(ucr))._replace(place=c.ABOARD) for ucr in coming})
+    course.lots = tuple(lots.values())
     parted = [each for each in draft.more.parted if each[0] not in coming]
     parted += [(lot.ucr, versions[lot.ucr], how, draft.time_ms, lot.mass_g) for lot in leaving]
     draft.set_more(parted=tuple(parted), empty=not ucrs)
@@ -159,7 +160,7 @@ def consent(draft: Draft) -> None:
     course = draft.course
     roles = {role: party for role, party in course.nominees if party == draft.by}
     course.nominees = tuple(each for each in course.nominees if each[0] not in roles)
-    draft.plan = replace(draft.plan, **roles)  # type: ignore[arg-type]
+    draft.plan = replace(draft.plan, **roles)
     if ("receiver" if draft.has_crossed else "carrier") in roles:
         draft.pass_custody(course.custody[-1].authority, draft.by)
     draft.step("consented")

@@ -16,13 +16,19 @@ from comity.contracts.escort.changeover import course_of
 from comity.contracts.escort.record import Custody, Movement, movement_key
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION
 from comity.contracts.escort.required_documents import update_documents
+from comity.contracts.escort.v1_2.payloads import MAX_FINDINGS
 from comity.contracts.escort.v4._reservations import book_goods, update_claims
 from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity.contracts.kernel.machine import DEADLINE, Context, DeadlineContext
 from comity.contracts.kernel.outcome import Outcome
 
 _JOURNEY_IS_OVER = frozenset((m.ARRIVED, m.UNLOADED, m.DISCREPANCY, m.RETURNED, m.ABORTED, m.DISCHARGED))
+_RESTARTING = frozenset((c.DISPUTED, c.LATE))
 _TIMED = frozenset((m.STARTED, m.OFFERED, m.HANDED_OVER))
+
+
+def _texts(findings: Sequence[c.Finding]) -> tuple[str, ...]:
+    return tuple(each.text() for each in findings[-MAX_FINDINGS:])
 
 
 class Violation(NamedTuple):
@@ -62,6 +68,12 @@ class Draft:
     @property
     def stamp(self) -> tuple[str, bytes, int, int]:
         return self.by, self.statement, self.happened_ms, self.time_ms
+
+    @property
+    def reason(self) -> tuple[str, str]:
+        """The statement's reason code and its words."""
+        payload = self.payload
+        return payload.get("reason_code", ""), c.shortened(payload.get("reason", payload.get("note", "")))
 
     @property
     def has_crossed(self) -> bool:
@@ -155,7 +167,7 @@ class Draft:
         if course.milestone not in _TIMED and record.deadline_s is None and record.remaining_s is None:
             return
         now_s, limit_s = ceil_s(self.time_ms), self.limit_s
-        same = before.milestone == course.milestone and (c.DISPUTED in before.flags) == (c.DISPUTED in course.flags)
+        same = before.milestone == course.milestone and _RESTARTING.isdisjoint({*before.flags} ^ {*course.flags})
         if course.milestone not in _TIMED or c.LATE in course.flags:
             limit_s = None
         elif limit_s is None and not same:
@@ -200,8 +212,8 @@ class Draft:
             now = course.custody[-1]
             changes["custody"] = Custody(now.authority, now.liable, now.happened_ms, now.statement)
         if course.findings is not self.before.findings:
-            changes["findings"] = tuple(each.text() for each in course.findings if each.verdict != c.MISREAD)
-            changes["differences"] = tuple(each.text() for each in course.open_findings())
+            changes["findings"] = _texts([each for each in course.findings if each.verdict != c.MISREAD])
+            changes["differences"] = _texts(course.open_findings())
         if record.before is not None:
             changes["before"] = None
         if "reason" in self.payload or "reason_code" in self.payload:

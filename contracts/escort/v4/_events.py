@@ -13,6 +13,7 @@ from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
 from comity.contracts.escort.v1_2.effects import position as timely_position
 from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.escort.v3 import effects as v3
+from comity.contracts.escort.v3.guards import reports_for_truck
 from comity.contracts.escort.v4._amendments import end_seals, manifest_of, restate, restate_declarations, restate_seals
 from comity.contracts.escort.v4._draft import Draft
 from comity.contracts.escort.v4._invariants import crossing_violations, missing_documents
@@ -44,7 +45,8 @@ def plan(ctx: Context, draft: Draft) -> None:
 
 def _documented_g(draft: Draft) -> int | None:
     manifest = draft.course.manifest
-    return draft.payload.get("estimate_g", None if manifest is None else manifest[2])
+    estimate_g: int | None = draft.payload.get("estimate_g")
+    return estimate_g or (None if manifest is None else manifest[2])
 
 
 def load(ctx: Context, draft: Draft) -> None:
@@ -63,7 +65,6 @@ def load(ctx: Context, draft: Draft) -> None:
 
 def seal(ctx: Context, draft: Draft) -> None:
     restate_seals(draft, ctx.payload.get("seals", ()))
-    draft.undoable = False
     draft.move(m.SEALED, "sealed")
 
 
@@ -85,7 +86,7 @@ def _note_gate(ctx: Context, draft: Draft) -> None:
 
 
 def reach_border(ctx: Context, draft: Draft) -> None:
-    party = "truck" if v3.reports_for_truck(ctx) else "gate"
+    party = "truck" if reports_for_truck(ctx) else "gate"
     _note_gate(ctx, draft)
     if draft.more.stood_in or "in_place_of" in ctx.payload:
         others = tuple(each for each in draft.more.stood_in if each[0] != party)
@@ -128,11 +129,11 @@ def accept(ctx: Context, draft: Draft) -> None:
     find_violations(draft, crossing_violations(draft))
     if draft.event == "accept_with_differences" and c.FINDING not in course.flags:
         find(draft, "reported", seen=ctx.payload.get("note"))
-    if not course.flags:
+    if course.flags in ((), (c.BREACH,)):
         course.count_is_final = int(course.weighed_by == draft.plan.destination)
         draft.pass_custody(draft.plan.destination, draft.plan.receiver)
         draft.move(m.HANDED_OVER, "handed_over")
-        if draft.more.empty and not draft.plan.limit_to_destination_s:
+        if draft.more.empty and not draft.plan.limit_to_destination_s and not course.flags:
             draft.move(m.DISCHARGED, "discharged")
     elif c.DISPUTED not in course.flags and any(each.authority == draft.authority for each in course.open_findings()):
         draft.changes.update(departure_decision="", destination_decision="")
@@ -221,11 +222,8 @@ def discharge(ctx: Context, draft: Draft) -> None:
 def _as_amendment(draft: Draft, replaces_seals: bool = False) -> dict[str, Any]:
     """Return the payload as the terms of an amendment, which lists all seals in force and all declarations."""
     terms = dict(draft.payload)
-    if ("seals" in terms or "unsealed" in terms) and not replaces_seals:
-        boxes = (None, *terms.get("containers", draft.plan.containers))
-        kept = [seal for seal in draft.seals if seal.state == m.INTACT and seal.container in boxes]
-        restate_seals(draft, terms.pop("seals", ()), kept)
-        terms.pop("unsealed", None)
+    if not replaces_seals:
+        terms["kept_seals"] = [seal for seal in draft.seals if seal.state == m.INTACT]
     if "taken_off" in terms:
         terms["declarations"] = [ucr for ucr, _ in draft.plan.declarations if ucr not in terms["taken_off"]]
     return terms
@@ -288,8 +286,6 @@ def resume(ctx: Context, draft: Draft) -> None:
     if any(INCIDENTS_3[each.code].moves_goods for each in since_stop) and "seals" not in terms:
         end_seals(draft, m.REMOVED, draft.seals)
     restate(draft, {**terms, "vehicle": vehicle})
-    if draft.course.phase == c.OFFERED and draft.seals != record.seals and c.DISPUTED not in draft.course.flags:
-        draft.move(m.AT_BORDER, "offer_withdrawn")
     draft.set_flag(c.HELD, False)
     draft.undoable = draft.undoable and draft.seals == record.seals
     draft.step("resumed")
@@ -372,7 +368,9 @@ def seen(ctx: Context, draft: Draft) -> None:
 
 def _check_place(ctx: Context, draft: Draft) -> None:
     """Gates can see across the line, but an officer who has the vehicle before it reached the border has found it."""
-    far_from_border = draft.course.phase == c.PLANNED or draft.course.milestone in (m.STARTED, m.ABORTED)
+    course = draft.course
+    never_there = draft.record.gate_at_border_ms is None and course.phase not in (c.OFFERED, c.CLOSED)
+    far_from_border = course.milestone == m.ABORTED or (never_there and course.milestone != m.AT_BORDER)
     abroad = draft.authority == draft.plan.destination and OFFICER in ctx.issuer.roles
     if abroad and far_from_border and not draft.has_crossed:
         find(draft, "out_of_place")

@@ -18,6 +18,7 @@ from comity.contracts.escort.v4._quantities import agrees, declared_amount, divi
 from comity.contracts.kernel.container_types import typical_tare_g
 
 MAX_FINDINGS_KEPT = 200
+MAX_UNITS = 16  # in which one movement is compared
 _SEAL_STATES = {"seal_broken": m.BROKEN, "seal_missing": m.MISSING}
 
 
@@ -27,6 +28,7 @@ def find(draft: Draft, kind: str, subject: str = "", expected: Any = None, seen:
     A full list drops its oldest answered finding. If all are open, the movement is blocked anyway, and the difference
     is found again by the next reading.
     """
+    seen = c.shortened(seen) if isinstance(seen, str) else seen
     course, new = draft.course, (kind, subject, expected, seen, line, draft.authority)
     if any(each[1:7] == new for each in course.open_findings()):
         return
@@ -78,9 +80,10 @@ def read(draft: Draft, *, with_identity: bool = True) -> None:
         _compare_identity(draft, seals, containers, vehicle, trailer)
         find_reported(draft)
     quantities = tuple([(each["unit"], each["amount"]) for each in payload.get("quantities", ())])
-    remark = payload.get("not_weighed") or payload.get("mass_reason") or payload.get("note", "")
+    remark = c.shortened(payload.get("not_weighed") or payload.get("mass_reason") or payload.get("note", ""))
     seen = (mass_g, payload.get("tare_g"), goods_g, quantities, seals, containers, vehicle, trailer, remark)
-    course.readings = c.appended(course.readings, c.Reading(draft.event, *seen, draft.authority, *draft.stamp))
+    reading = c.Reading(draft.event, *seen, draft.authority, *draft.stamp)
+    course.readings = c.appended(course.readings, reading, c.MAX_READINGS_KEPT)
 
 
 def _take_tare(draft: Draft) -> None:
@@ -155,6 +158,8 @@ def _compare_quantity(draft: Draft, unit: str, seen: int) -> None:
     declared = declared_amount(draft, unit) if draft.course.measure(unit) is None else None
     if declared is not None and (seen > declared[0] or declared[1]) and not agrees(draft, unit, seen, declared[0]):
         expected = declared[0]
+    if expected is None and len(draft.course.measures) >= MAX_UNITS and draft.course.measure(unit) is None:
+        return  # it is on record in the reading
     if expected is None:
         take_amount(draft, unit, seen, draft.authority, draft.course.finding_count)
     else:
@@ -174,20 +179,17 @@ def take_amount(draft: Draft, unit: str, seen: int, side: str, findings_before: 
     if unit != c.GRAMS:
         return
     course.weighed_by, received = side, side == draft.plan.destination
-    if not course.count_is_final and (earlier is None or confirmed or received):
+    if earlier is None or (not course.count_is_final and (confirmed or received)):
         divide(draft, seen, anew=earlier is None and not any(lot.booked_g for lot in course.lots))
-        course.count_is_final = int(received and draft.has_crossed)
+        course.count_is_final |= int(received and draft.has_crossed)
     elif confirmed and draft.has_crossed and seen > sum(lot.mass_g for lot in draft.aboard()):
         divide(draft, seen)
 
 
 def answer(draft: Draft, findings: Iterable[c.Finding], verdict: str) -> None:
     """Close findings with a verdict. The record follows those that are confirmed."""
-    course, payload = draft.course, draft.payload
-    said = (verdict, payload.get("reason_code", ""), payload.get("reason", payload.get("note", "")))
-    answered = {
-        each.number: c.Finding._make((*each[:11], *said, draft.by, draft.statement, draft.time_ms)) for each in findings
-    }
+    course, said = draft.course, (verdict, *draft.reason, draft.by, draft.statement, draft.time_ms)
+    answered = {each.number: c.Finding._make((*each[: -len(said)], *said)) for each in findings}
     if not answered:
         return
     course.findings = tuple(answered.get(each.number, each) for each in course.findings)

@@ -109,10 +109,10 @@ def due_booking(draft: Draft, lot: c.Lot) -> tuple[str, int]:
 def _stayed_abroad_g(draft: Draft, lot: c.Lot) -> int:
     """Return the part of a lot that crossed and is confirmed not to have come back."""
     measure = draft.course.measure(c.GRAMS)
-    if not draft.course.count_is_final or measure is None or not measure.findings_before:
+    if not draft.course.count_is_final or measure is None:
         return 0
     crossed_g = sum(each.mass_g for each in draft.aboard())
-    missing_g = crossed_g - measure.reference
+    missing_g = crossed_g - max(measure.reference, measure.latest)
     if missing_g * 1000 <= crossed_g * draft.parameters.explained_mass_permille:
         return 0
     return min(lot.mass_g, lot.mass_g * missing_g // max(1, crossed_g))

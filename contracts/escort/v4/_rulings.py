@@ -76,8 +76,7 @@ def _are_in_order(ctx: Context, record: Movement, entry: Terms) -> bool:
 def _proposal(draft: Draft) -> c.Proposal:
     payload = draft.payload
     terms = encode({name: value for name, value in payload.items() if name not in _NOT_TERMS})
-    reason = payload.get("reason_code", ""), payload.get("reason", "")
-    return c.Proposal(draft.authority, draft.event, terms, *reason, draft.by, draft.statement, draft.time_ms)
+    return c.Proposal(draft.authority, draft.event, terms, *draft.reason, draft.by, draft.statement, draft.time_ms)
 
 
 def _sign(draft: Draft, records: list[Movement]) -> tuple[c.Proposal, c.Proposal] | None:
@@ -113,8 +112,10 @@ def resolve(draft: Draft) -> None:
         doubtful = {each.subject for each in draft.course.open_findings()}
         keep = [seal for seal in draft.seals if seal.state == m.INTACT and seal.id not in doubtful]
         restate_seals(draft, payload.get("seals", ()), keep)
-    side = "departure" if draft.authority == draft.plan.departure else "destination"
-    draft.changes[f"{side}_decision"] = payload["decision"]
+    own, other = ("departure", "destination")[:: 1 if draft.authority == draft.plan.departure else -1]
+    draft.changes[f"{own}_decision"] = payload["decision"]
+    if not any(each.authority != draft.authority for each in draft.course.proposals):
+        draft.changes[f"{other}_decision"] = ""  # one from before version 4 must be signed again
     signatures = _sign(draft, [draft.record])
     if signatures is not None:
         _apply(draft, payload["decision"], {"happened_ms": draft.time_ms}, signatures)
@@ -148,7 +149,9 @@ def _apply(draft: Draft, result: str, entry: Terms, signatures: tuple[c.Proposal
         draft.move(m.DISCHARGED, "discharged")
     signed = tuple((each.authority, each.by, each.statement, each.reason_code, each.reason) for each in signatures)
     ruled = (result, entry.get("goods_g"), payload.get("paper_sha256"), signed_on or draft.plan.mrn, signed)
-    course.rulings = c.appended(course.rulings, c.Ruling(*ruled, draft.happened_ms, draft.time_ms))
+    course.rulings = c.appended(
+        course.rulings, c.Ruling(*ruled, draft.happened_ms, draft.time_ms), c.MAX_DECISIONS_KEPT
+    )
     draft.step("ruled")
 
 
@@ -171,14 +174,17 @@ def _rule_custody(draft: Draft, result: str, crossed_ms: int | None) -> None:
         first, *later = course.custody
         course.custody = (first, *(each for each in later if each.happened_ms < draft.happened_ms))
         # Goods that came back were abroad for a time. Otherwise the handover on record never took place.
-        course.count_is_final = int(draft.has_crossed and result == "returned")
+        course.count_is_final = int(draft.has_crossed)
         if draft.has_crossed:
             draft.pass_custody(plan.departure, plan.carrier)
         else:
-            course.lots = tuple(lot._replace(breached=0) for lot in course.lots)
+            places = {c.DELIVERED: c.TAKEN_OFF}
+            course.lots = tuple(lot._replace(place=places.get(lot.place, lot.place), breached=0) for lot in course.lots)
             draft.set_flag(c.BREACH, False)
             if course.custody[-1].liable != plan.carrier:
                 draft.pass_custody(plan.departure, plan.carrier)
+    if result == "departing":  # the receiving side has yet to accept them
+        course.count_is_final = 0
 
 
 def _rule_mass(draft: Draft, goods_g: int) -> None:

@@ -7,12 +7,13 @@ from dataclasses import replace
 from types import MappingProxyType
 
 from comity.contracts.declaration.content_schemas import CONTAINER, MASS
+from comity.contracts.declaration.quantities import parse_decimal
 from comity.contracts.declaration.v1.payloads import PARTICIPANT
 from comity.contracts.declaration.v3.payloads import MAX_QUANTITIES, QUANTITY
 from comity.contracts.escort.course import CONFIRMED, MISREAD
 from comity.contracts.escort.v1_2 import payloads as v2
 from comity.contracts.escort.v3 import payloads as v3
-from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
+from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_ucr
 from comity.contracts.kernel.notes import MAX_LINE, NOTE_SCHEMA
 from comity.contracts.kernel.reasons import REASON_CODE
 from comity.contracts.kernel.schema import (
@@ -30,6 +31,7 @@ from comity.contracts.kernel.schema import (
 )
 
 MAX_RULED_MOVEMENTS = 100
+MAX_AMOUNT_DIGITS = 12
 RESULTS = ("departing", "handed_over", "delivered", "returned", "lost")
 # The earlier times that a ruling may state, in the order in which they happen.
 RULED_TIMES = ("started_ms", "truck_at_border_ms", "gate_at_border_ms", "offered_ms", "handed_over_ms", "arrived_ms")
@@ -49,13 +51,24 @@ def _field(event: str, name: str, meaning: str = "") -> Field:
     return replace(found, required=False, meaning=meaning or found.meaning)
 
 
+def _parse_amount(text: str) -> str:
+    """Check a decimal number whose millionths fit in a record."""
+    if len(parse_decimal(text).partition(".")[0]) > MAX_AMOUNT_DIGITS:
+        raise IdentifierError("decimal number", 1, f"at most {MAX_AMOUNT_DIGITS} digits before the point", repr(text))
+    return text
+
+
+_AMOUNT, _UNIT = QUANTITY.fields[:2]
+_AMOUNT = replace(
+    _AMOUNT, type=replace(identifier(_parse_amount, "decimal number"), json_schema=_AMOUNT.type.json_schema)
+)
 _REASON = (REASON_CODE, _optional("reason", text(), "in words; required without `reason_code`"))
 _VERDICT = choice(CONFIRMED, MISREAD)
 _TRAILER = _optional("trailer", v2.VEHICLE, "the trailer's plate")
 _CONTAINERS = list_of(CONTAINER, 0, v2.MAX_CONTAINERS, unique=True)
 _QUANTITIES = _optional(
     "quantities",
-    _maps("counted quantity", MAX_QUANTITIES, *QUANTITY.fields[:2]),
+    _maps("counted quantity", MAX_QUANTITIES, _AMOUNT, _UNIT),
     "other than mass, such as `LTR` litres, `HEA` head or `XPK` packages",
 )
 _MANIFEST = _optional(

@@ -271,6 +271,6 @@ def test_repeated_readings_keep_the_record_bounded(p):
     for n in range(260):
         p.do("read", GATE, m, {"mass_g": 20 * T + n})
     view = p.view(m)
-    assert (len(view["readings"]), len(view["finding_details"]), len(view["steps"])) == (128, 200, 128)
+    assert (len(view["readings"]), len(view["finding_details"]), len(view["steps"])) == (64, 200, 128)
     assert view["readings"][0]["event"] == "load"
     assert p.answer(KZ, m, "misread") == "started"

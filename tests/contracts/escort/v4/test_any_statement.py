@@ -1,0 +1,213 @@
+"""Whatever is sent, in whatever order and across the changeover, the counts add up and the officers can end it."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.record import decode_movement
+from comity.contracts.escort.v4._reservations import claims
+from comity.contracts.kernel.outcome import Outcome
+from comity.ledger.state.statemap import MAX_STATE_VALUE_BYTES
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    DAY,
+    FAR,
+    GATE,
+    HOUR,
+    KZ,
+    MILL,
+    SILK,
+    STEPPE,
+    T1,
+    T2,
+    WHY,
+    Post,
+    T,
+    bolt,
+    box,
+    intact,
+)
+
+SCHEMAS = CONTRACTS["escort", 4].schemas
+SENDERS = (KZ, CN, GATE, FAR, T1, STEPPE, MILL)
+STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived", "discharged")
+EXIT = c.plan()["exit_post"]
+
+
+def values(dice, post, mrn, mrns, ucrs):
+    """Return plausible values for every field, by name."""
+    record = post.movement(mrn)
+    undo = course_of(record).undo
+    some = dice.sample(ucrs, dice.randint(1, 2))
+    past_ms = post.now_ms - dice.choice((0, 5_000, HOUR * 1000, DAY * 1000))
+    return {
+        "mass_g": dice.choice((45, 45, 45, 35, 55, 10)) * T,
+        "tare_g": dice.choice((15, 15, 16, 50)) * T,
+        "goods_g": dice.choice((0, 20, 30, 70)) * T,
+        "estimate_g": 20 * T,
+        "containers": dice.choice(([], [box(1)], [box(2)], list(record.plan.containers))),
+        "vehicle": f"fleet/V-{dice.randint(3, 6)}",
+        "trailer": f"KZ/1{dice.randint(1, 2)}ABC16",
+        "truck": dice.choice((T1, T2)),
+        "carrier": dice.choice((STEPPE, SILK)),
+        "receiver": dice.choice((STEPPE, MILL)),
+        "declarations": some,
+        "taken_off": some[:1],
+        "shares": [{"ucr": each, "mass_g": T} for each in some],
+        "by_declaration": [{"ucr": some[0], "missing": True}],
+        "quantities": [{"unit": "HEA", "amount": dice.choice(("40", "39", "999999999999.999999"))}],
+        "seal": dice.choice([seal.id for seal in record.seals] or ["X"]),
+        "new_seals": [bolt(f"N{dice.randint(1, 6)}")],
+        "statement": undo.statement if undo else record.since_statement or bytes(32),
+        "exit_post": dice.choice((EXIT, "KZ/BAKHTY@1,1")),
+        "entry_post": "CNBKT",
+        "onward": {"country": "UZ", "number": "1"},
+        "fix": c.FIX,
+        "limit_s": HOUR,
+        "happened_ms": past_ms,
+        "handed_over_ms": past_ms - 2,
+        "gate_at_border_ms": past_ms - 3,
+        "also": [{"mrn": dice.choice(mrns), "happened_ms": past_ms}],
+        "photo_sha256": c.PHOTO,
+        "reason": "because",
+        "unsealed": "bulk",
+        "found": ["wet"],
+        "findings": ["wet"],
+    }
+
+
+def payload_of(dice, event, post, mrn, mrns, ucrs):
+    known = values(dice, post, mrn, mrns, ucrs)
+    if event == "answer":
+        known["findings"] = [each.number for each in course_of(post.movement(mrn)).open_findings()][:2] or [1]
+    payload = {}
+    for field in SCHEMAS[event].fields:
+        described = field.type.json_schema
+        if field.name == "seals":
+            is_new = field.type.maps[0][0] == "new seal"
+            known["seals"] = known["new_seals"] if is_new else intact(*post.movement(mrn).seals_in_force())
+            known["seals"] = intact("OTHER") if not is_new and dice.random() < 0.1 else known["seals"]
+        elif "enum" in described or described["type"] == "boolean":
+            known[field.name] = dice.choice(described.get("enum", (True, False)))
+        if field.name in known and (field.required or field.name == "reason" or dice.random() < 0.2):
+            payload[field.name] = known[field.name]
+    return payload
+
+
+def check(post, mrns, ucrs):
+    records = [post.movement(mrn) for mrn in mrns]
+    for ucr in ucrs:
+        declaration = post.declaration(ucr)
+        lots = [lot for record in records for lot in course_of(record).lots if lot.ucr == ucr]
+        masses = [[lot.booked_g for lot in lots if lot.booked == how] for how in ("under_way", "exported", "breached")]
+        assert (declaration.movements_open, declaration.exits) == tuple(map(len, masses[:2]))
+        if count := declaration.consignment:
+            assert [count.under_way_g(), count.gone_g(), count.breached[1]] == list(map(sum, masses))
+    for record in records:
+        times = [each.happened_ms for each in course_of(record).custody]
+        assert times == sorted(times)
+        assert record.state in CONTRACTS["escort", 3].machines[0].states
+        if record.course is not None:  # a validator that has not cached the record must come to the same result
+            assert record.course.claims in (None, claims(record, record.course))
+            assert decode_movement(record.encode()) == record
+
+
+def wander(seed, taken):
+    dice = random.Random(seed)
+    post = Post(dice.choice((3, 4)))
+    ucrs = [post.declare(90, [box(1), box(2)]) for _ in range(2)]
+    mrns = [
+        post.trip(ucrs[:1], dice.choice(STATES), truck=T1, containers=[box(1)]),
+        post.trip(ucrs, dice.choice(STATES)),
+    ]
+    for step in range(70):
+        if step == 12:
+            post.under("escort", 4)
+        mrn, event = dice.choice(mrns), dice.choice([*SCHEMAS, "undo", "answer", "resolve", "accept", "offer"])
+        payload = payload_of(dice, event, post, mrn, mrns, ucrs)
+        for who in dice.sample(SENDERS, len(SENDERS)):
+            outcome = post.send(f"escort.{event}", who, mrn, payload, age_s=dice.choice((0, 0, 0, HOUR)))
+            if outcome is Outcome.ACCEPTED:
+                taken.add(event)
+                check(post, mrns, ucrs)
+            if outcome not in (Outcome.ROLE_NOT_ALLOWED, Outcome.SIDE_NOT_ALLOWED) and event not in ("rule", "resolve"):
+                break
+        if dice.random() < 0.06:
+            post.wait(dice.choice((HOUR, 3 * HOUR, 15 * DAY)))
+    for mrn in mrns:
+        assert post.view(mrn)["pending"] or post.view(mrn)["phase"] == "closed"
+        assert post.rule(mrn, "returned") == "returned"
+        assert post.say("discharge", KZ, mrn, WHY) == "discharged"
+    check(post, mrns, ucrs)
+    assert not [key for key in post.state.records if key.startswith(("vehicle/", "truck/", "container/", "due"))]
+
+
+@pytest.mark.parametrize("walks", [15, pytest.param(3000, marks=pytest.mark.soak)])
+def test_no_sequence_of_statements_breaks_the_counts_or_leads_to_a_dead_end(walks):
+    taken = set()
+    for seed in range(walks):
+        print(f"seed {seed}")  # noqa: T201
+        wander(seed, taken)
+    assert len(taken) >= 26
+
+
+@pytest.mark.parametrize("state", STATES[:-1])
+def test_a_movement_that_is_under_way_at_the_changeover_is_finished_under_version_4(state):
+    post = Post(3)
+    ucr = post.declare(30, [box(1)])
+    mrn = post.trip(ucr, state, truck=T1, containers=[box(1)])
+    post.under("escort", 4)
+    post.on(mrn, "discharged")
+    assert (post.exported(ucr), post.clear(ucr), post.story(mrn).count("handed_over")) == (30, "accepted", 1)
+    assert not [key for key in post.state.records if key.startswith(("vehicle/", "truck/", "container/", "due"))]
+
+
+def test_a_weighing_under_version_3_is_compared_with_one_under_version_4():
+    post = Post(3)
+    ucr = post.declare()
+    mrn = post.trip(ucr, "offered")
+    post.do("accept_with_differences", FAR, mrn, post.weighed(mrn, 35))
+    post.do("resolve", KZ, mrn, {"decision": "handed_over", "reason": "lost"})
+    post.under("escort", 4)
+    assert post.open(mrn) == ["mass"]
+    results = [post.say("resolve", who, mrn, {"decision": "handed_over", **WHY}) for who in (CN, KZ)]
+    assert results == ["disputed", "handed_over"]
+    assert (post.deliver(mrn, 35), post.exported(ucr)) == ("discharged", 20)
+
+
+def test_a_time_limit_of_version_3_passes_under_version_4():
+    post = Post(3)
+    mrn = post.trip(post.declare(), "started")
+    post.under("escort", 4)
+    post.wait(2 * HOUR)
+    assert post.movement(mrn).state == "overdue"
+    post.on(mrn, "discharged")
+    assert post.view(mrn)["late_s"] == pytest.approx(HOUR, abs=5)
+
+
+def test_an_amount_that_no_record_can_hold_is_rejected():
+    post = Post()
+    mrn = post.trip(post.declare(), "started")
+    huge = {"quantities": [{"unit": "LTR", "amount": "9" * 13}]}
+    assert post.say("read", GATE, mrn, huge) == "payload_identifier_invalid"
+
+
+def test_a_record_that_is_filled_with_the_longest_texts_can_still_be_ended():
+    post = Post()
+    mrn = post.trip(post.declare(), "started")
+    for n in range(70):
+        text = f"{n:03}" + "𠀀" * 497
+        route = [f"KZ/{'P' * 13}{n:03}@-89999999,-179999{k:03}" for k in range(50)]
+        seals = [{"id": f"{'S' * 14}{n:03}{k:03}", "state": "broken"} for k in range(32)]
+        post.do("read", GATE, mrn, {"seals": seals, "note": text, "found": [f"{k}{text[:-1]}" for k in range(3)]})
+        post.do("note", KZ, mrn, {"kind": "remark", "note": text, "record": text[:128], "ledger": text[:128]})
+        post.do("amend", KZ, mrn, {"route": route, "unsealed": text, "reason": text})
+        for who in (KZ, CN):
+            post.do("rule", who, mrn, {"result": "departing", "happened_ms": c.NUMBERS_MS, "reason": text})
+    assert len(post.state.records[f"escort/{mrn}"]) < MAX_STATE_VALUE_BYTES * 3 // 4
+    assert post.rule(mrn, "returned") == "returned"
