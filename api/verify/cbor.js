@@ -37,10 +37,12 @@ export function concat(...parts) {
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 export function decode(data, maxBytes) {
-  if (data.length > maxBytes) throw new Malformed(`cbor is too large: expected at most ${maxBytes} bytes, got ${data.length}`);
+  if (data.length > maxBytes)
+    throw new Malformed(`cbor is too large: expected at most ${maxBytes} bytes, got ${data.length}`);
   const reader = { data, at: 0, items: 0 };
   const value = item(reader, MAX_DEPTH);
-  if (reader.at !== data.length) throw new Malformed(`bytes follow the cbor item: expected ${reader.at} bytes, got ${data.length}`);
+  if (reader.at !== data.length)
+    throw new Malformed(`bytes follow the cbor item: expected ${reader.at} bytes, got ${data.length}`);
   return value;
 }
 
@@ -114,8 +116,10 @@ function map(reader, count, depth) {
     const start = reader.at;
     const key = item(reader, depth);
     const spelling = reader.data.subarray(start, reader.at);
-    if (typeof key !== "string" && typeof key !== "number" && typeof key !== "bigint") throw new Malformed("map key must be text or an integer");
-    if (before !== null && compare(before, spelling) >= 0) throw new Malformed("map keys are not in order, or one occurs twice");
+    if (typeof key !== "string" && typeof key !== "number" && typeof key !== "bigint")
+      throw new Malformed("map key must be text or an integer");
+    if (before !== null && compare(before, spelling) >= 0)
+      throw new Malformed("map keys are not in order, or one occurs twice");
     before = spelling;
     values.set(key, item(reader, depth));
   }

@@ -7,15 +7,66 @@
 
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { checkStatements, describe, readCourse, supportingDocuments, withWarnings } from "./course.js";
-import { checkUnaltered, decimal, fromBase64, kidOf, NoEd25519, parseCheckpoint, parseNote, verifyEd25519, witnessed } from "./notes.js";
-import { authorityOf, hasKey, isStatement, Order, parseBlock, parseGenesis, parseStatement, readRecord } from "./records.js";
-import { MAX_RECEIPT_BYTES, MAX_TRANSPARENT_BYTES, openHeaderOf, parseReceipt, receiptsIn, verifyReceipts, withoutOpenHeader } from "./receipts.js";
-import { inclusionRoot, leafHash, parseStateProof, sha256, Untrue, verifyInclusion, verifyMultiproof, verifyStateProof } from "./trees.js";
-import { checkTime, checkTree, CLOCK_TOLERANCE_S, parseAnyPolicy, periodOfSigners, STATEMENT_AHEAD_S, weighInPeriod } from "./trust.js";
-import { said, Said, term } from "./languages.js";
+import { Said, said, term } from "./languages.js";
+import {
+  checkUnaltered,
+  decimal,
+  fromBase64,
+  kidOf,
+  NoEd25519,
+  parseCheckpoint,
+  parseNote,
+  verifyEd25519,
+  witnessed,
+} from "./notes.js";
+import {
+  MAX_RECEIPT_BYTES,
+  MAX_TRANSPARENT_BYTES,
+  openHeaderOf,
+  parseReceipt,
+  receiptsIn,
+  verifyReceipts,
+  withoutOpenHeader,
+} from "./receipts.js";
+import {
+  authorityOf,
+  hasKey,
+  isStatement,
+  Order,
+  parseBlock,
+  parseGenesis,
+  parseStatement,
+  readRecord,
+} from "./records.js";
 import { EVENTS } from "./tables.js";
+import {
+  inclusionRoot,
+  leafHash,
+  parseStateProof,
+  sha256,
+  Untrue,
+  verifyInclusion,
+  verifyMultiproof,
+  verifyStateProof,
+} from "./trees.js";
+import {
+  CLOCK_TOLERANCE_S,
+  checkTime,
+  checkTree,
+  parseAnyPolicy,
+  periodOfSigners,
+  STATEMENT_AHEAD_S,
+  weighInPeriod,
+} from "./trust.js";
 
-const MAX_BYTES = { "tlog-proof": 353_621, "transparent-statement": MAX_TRANSPARENT_BYTES, receipt: MAX_RECEIPT_BYTES, "status-proof": 539_824, pass: 16_384, crossing: 4 * 1024 * 1024 };
+const MAX_BYTES = {
+  "tlog-proof": 353_621,
+  "transparent-statement": MAX_TRANSPARENT_BYTES,
+  receipt: MAX_RECEIPT_BYTES,
+  "status-proof": 539_824,
+  pass: 16_384,
+  crossing: 4 * 1024 * 1024,
+};
 const SIGNATURE = said("not.signature");
 const SIGNATURES = said("not.signatures");
 const NOT_IN_THE_RECORD = said("not.record");
@@ -29,7 +80,8 @@ const encoder = new TextEncoder();
 class Checks {
   made = [];
   holds = (name, detail) => this.#add(name, "holds", detail);
-  fails = (name, detail) => this.#add(name, "fails", detail instanceof Error ? (detail.why ?? detail.message) : detail);
+  fails = (name, detail) =>
+    this.#add(name, "fails", detail instanceof Error ? ("why" in detail && detail.why) || detail.message : detail);
   notReached = (name, needs) => this.#add(name, "not reached", `needs ${needs}`);
   #add(name, verdict, detail) {
     this.made.push({ number: this.made.length + 1, name, verdict, detail });
@@ -51,7 +103,9 @@ class Checks {
 
 export const time = (seconds) => {
   const at = new Date(Number(seconds) * 1000);
-  return Number.isNaN(at.getTime()) || Number(seconds) > 253_402_300_799 ? `${seconds} s` : at.toISOString().replace("T", " ").replace(".000Z", "Z");
+  return Number.isNaN(at.getTime()) || Number(seconds) > 253_402_300_799
+    ? `${seconds} s`
+    : at.toISOString().replace("T", " ").replace(".000Z", "Z");
 };
 
 const startsWith = (data, start) => data.length >= start.length && equal(data.subarray(0, start.length), start);
@@ -71,14 +125,19 @@ const START_IN_RUSSIAN = "ЖАК"; // the same keys on a Russian layout
 function scannedText(data) {
   if (![0x3a, 0xef, 0xff, 0xfe, 0xd0].includes(data[0])) return null;
   const lines = new TextDecoder(encodingOf(data)).decode(data).split(/[\r\n]+/);
-  const text = lines.filter((line) => line.trim()).map((line) => line.replace(/^\t+|\t+$/g, "")).join("").toUpperCase();
+  const text = lines
+    .filter((line) => line.trim())
+    .map((line) => line.replace(/^\t+|\t+$/g, ""))
+    .join("")
+    .toUpperCase();
   return text.startsWith(CODE_START) || text.startsWith(START_IN_RUSSIAN) ? text : null;
 }
 export const isTypedInRussian = (data) => scannedText(data)?.startsWith(START_IN_RUSSIAN) ?? false;
 function passOf(data) {
   const text = scannedText(data);
   if (text === null) return data;
-  if (isTypedInRussian(data)) throw new Malformed("the scanner typed on a Russian keyboard: switch the keyboard to English and scan again");
+  if (isTypedInRussian(data))
+    throw new Malformed("the scanner typed on a Russian keyboard: switch the keyboard to English and scan again");
   const values = Array.from(text, (letter) => ALPHABET.indexOf(letter));
   const raw = [];
   const damaged = () => new Malformed("text of a code is damaged: expected complete base45");
@@ -103,10 +162,21 @@ export function kindOf(data) {
   const text = beginning(data);
   if (text.startsWith("c2sp.org/tlog-proof@")) return "tlog-proof";
   if (startsWith(data, tagged(7, "comity.status.v1"))) return "status-proof";
-  if (startsWith(data, tagged(6, "comity.crossing.v1")) || startsWith(data, tagged(7, "comity.crossing.v2")) || startsWith(data, tagged(8, "comity.crossing.v3"))) return "crossing";
+  if (
+    startsWith(data, tagged(6, "comity.crossing.v1")) ||
+    startsWith(data, tagged(7, "comity.crossing.v2")) ||
+    startsWith(data, tagged(8, "comity.crossing.v3"))
+  )
+    return "crossing";
   if (startsWith(data, Uint8Array.of(0xd8, 0x62, 0x84)) || scannedText(data) !== null) return "pass";
-  if (startsWith(data, Uint8Array.of(0xd2, 0x84))) return { receipts: "transparent-statement", proof: "receipt" }[openHeaderOf(data)] ?? "statement";
-  if (data[0] >= 0xa3 && data[0] <= 0xa5 && new TextDecoder("latin1").decode(data.subarray(0, 8192)).includes("dtypercomity.evidence.v1")) return "evidence";
+  if (startsWith(data, Uint8Array.of(0xd2, 0x84)))
+    return { receipts: "transparent-statement", proof: "receipt" }[openHeaderOf(data)] ?? "statement";
+  if (
+    data[0] >= 0xa3 &&
+    data[0] <= 0xa5 &&
+    new TextDecoder("latin1").decode(data.subarray(0, 8192)).includes("dtypercomity.evidence.v1")
+  )
+    return "evidence";
   if (/^(log|witness|quorum|comity trust) /m.test(text)) return "policy";
   return "unknown";
 }
@@ -117,10 +187,22 @@ export async function verify(data, context) {
   // Verify a bare statement too, so that the report explains that its receipts are missing.
   const kind = found === "statement" ? "transparent-statement" : found;
   const checks = new Checks();
-  const check = { "tlog-proof": tlogProof, "transparent-statement": transparent, receipt: singleReceipt, "status-proof": statusProof, pass, crossing }[kind];
+  const check = {
+    "tlog-proof": tlogProof,
+    "transparent-statement": transparent,
+    receipt: singleReceipt,
+    "status-proof": statusProof,
+    pass,
+    crossing,
+  }[kind];
   const report = { kind, checks: checks.made, notChecked: [], summary: "", told: [] };
-  if (!check) checks.fails("kind", "nothing that this page can verify: expected a tlog-proof with its statement, a statement with its receipts, a status proof, a pass or a crossing certificate");
-  else if (data.length > MAX_BYTES[kind]) checks.fails("size", `too large: expected at most ${MAX_BYTES[kind]} bytes, got ${data.length}`);
+  if (!check)
+    checks.fails(
+      "kind",
+      "nothing that this page can verify: expected a tlog-proof with its statement, a statement with its receipts, a status proof, a pass or a crossing certificate",
+    );
+  else if (data.length > MAX_BYTES[kind])
+    checks.fails("size", `too large: expected at most ${MAX_BYTES[kind]} bytes, got ${data.length}`);
   else await check(checks, data, context, report);
   report.holds = checks.made.length > 0 && checks.made.every(({ verdict }) => verdict === "holds");
   if (!report.holds) report.summary = "";
@@ -130,15 +212,22 @@ export async function verify(data, context) {
 async function policyOf(checks, context) {
   return checks.make("policy", async () => {
     const policy = await parseAnyPolicy(context.policy);
-    return [policy, said("policy", { logs: policy.logs.length, witnesses: policy.witnesses.length, quorum: policy.quorum })];
+    return [
+      policy,
+      said("policy", { logs: policy.logs.length, witnesses: policy.witnesses.length, quorum: policy.quorum }),
+    ];
   });
 }
 
-const signers = (times) => (times.size ? [...times].map(([name, at]) => (at ? said("signer", { name, time: time(at) }) : said("signer.undated", { name }))) : said("nobody"));
+const signers = (times) =>
+  times.size
+    ? [...times].map(([name, at]) => (at ? said("signer", { name, time: time(at) }) : said("signer.undated", { name })))
+    : said("nobody");
 
 // Check a checkpoint's signatures under its key period. Retired keys cannot have signed anything
 // dated after their retirement.
 async function weighDated(policy, note, report, dates) {
+  /** @type {Awaited<ReturnType<typeof weighInPeriod>> & { end?: object }} */
   const weighed = await weighInPeriod(policy, note);
   if (weighed.log && weighed.met) checkRetired(weighed.end, weighed.checkpoint, report, dates);
   else adviseUpdate(policy, report);
@@ -151,7 +240,8 @@ function checkRetired(end, tree, report, dates) {
   for (const [seconds, tolerance] of dates) checkTime(end, seconds, tolerance);
   // A pass names a tree but is not in it, so retired keys can sign any facts together with a real tree.
   if (report.kind === "pass") report.notChecked = [...report.notChecked, said("not.backdated_pass")];
-  else if (BigInt(tree.size) !== end.size || !equal(tree.root, end.root)) report.notChecked = [...report.notChecked, said("not.backdated")];
+  else if (BigInt(tree.size) !== end.size || !equal(tree.root, end.root))
+    report.notChecked = [...report.notChecked, said("not.backdated")];
 }
 
 function adviseUpdate(policy, report) {
@@ -188,8 +278,13 @@ async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
     return [found, said("size", { origin: found.origin, size: found.size })];
   });
   if (weighed === null) checks.notReached("quorum", "a checkpoint with valid signatures");
-  else if (weighed.met) checks.holds("quorum", said("cosigned", { quorum: weighed.quorum, names: signers(weighed.times) }));
-  else checks.fails("quorum", said("cosigned.missing", { quorum: weighed.quorum, names: signers(weighed.times), missing: weighed.missing }));
+  else if (weighed.met)
+    checks.holds("quorum", said("cosigned", { quorum: weighed.quorum, names: signers(weighed.times) }));
+  else
+    checks.fails(
+      "quorum",
+      said("cosigned.missing", { quorum: weighed.quorum, names: signers(weighed.times), missing: weighed.missing }),
+    );
   if (weighed?.unchecked.length) report.notChecked.push(said("not.post_quantum", { names: weighed.unchecked }));
   return weighed === null ? checkpoint : weighed.checkpoint;
 }
@@ -205,7 +300,8 @@ function parseTlogProof(data) {
   if (header !== "c2sp.org/tlog-proof@v1") throw new Malformed(`first line is wrong: got ${header.slice(0, 40)}`);
   if (lines[0]?.startsWith("extra ")) {
     const extra = fromBase64(lines.shift().slice(6), "extra data");
-    if (extra.length < 1 || extra.length > 64 * 1024) throw new Malformed(`extra data must be 1 to 65536 bytes: got ${extra.length}`);
+    if (extra.length < 1 || extra.length > 64 * 1024)
+      throw new Malformed(`extra data must be 1 to 65536 bytes: got ${extra.length}`);
   }
   if (!lines[0]?.startsWith("index ")) throw new Malformed("index line is missing");
   const index = decimal(lines[0].slice(6), "index");
@@ -230,31 +326,51 @@ async function tlogProof(checks, data, context, report) {
     return [parsed, said("proof", { index: parsed.index, size: parseCheckpoint(parseNote(parsed.note).text).size })];
   });
   const statement = await checks.make("statement", async () => {
-    if (context.statement === null) throw new Malformed("a proof needs its statement, which is a separate file: drop it too");
+    if (context.statement === null)
+      throw new Malformed("a proof needs its statement, which is a separate file: drop it too");
     const parsed = await parseStatement(withoutOpenHeader(context.statement));
-    return [parsed, said("statement", { kind: kindSaid(parsed.kind), subject: parsed.subject, issuer: parsed.issuer, time: time(parsed.signedAt) })];
+    return [
+      parsed,
+      said("statement", {
+        kind: kindSaid(parsed.kind),
+        subject: parsed.subject,
+        issuer: parsed.issuer,
+        time: time(parsed.signedAt),
+      }),
+    ];
   });
-  const checkpoint = await logAndQuorum(checks, policy, proof?.note ?? null, report, "a policy and a proof", statement === null ? [] : [[statement.signedAt, STATEMENT_AHEAD_S]]);
-  if (proof === null || checkpoint === null || context.statement === null) return checks.notReached("inclusion", "a proof and a statement");
+  const checkpoint = await logAndQuorum(
+    checks,
+    policy,
+    proof?.note ?? null,
+    report,
+    "a policy and a proof",
+    statement === null ? [] : [[statement.signedAt, STATEMENT_AHEAD_S]],
+  );
+  if (proof === null || checkpoint === null || context.statement === null)
+    return checks.notReached("inclusion", "a proof and a statement");
   await checks.make("inclusion", async () => {
     const leaf = await leafHash(withoutOpenHeader(context.statement));
     await verifyInclusion(proof.index, checkpoint.size, leaf, proof.hashes, checkpoint.root);
     return [null, said("entry", { index: proof.index, id: hex(leaf) })];
   });
-  if (statement !== null) report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
+  if (statement !== null)
+    report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
   return null;
 }
 
 // --- COSE receipts: attached to a statement, or standalone
 
-const told = ({ kind, subject, issuer, signedAt }) => said("statement.short", { kind: kindSaid(kind), subject, issuer, time: time(signedAt) });
+const told = ({ kind, subject, issuer, signedAt }) =>
+  said("statement.short", { kind: kindSaid(kind), subject, issuer, time: time(signedAt) });
 
 async function transparent(checks, data, context, report) {
   report.notChecked = OF_RECEIPTS;
   const policy = await policyOf(checks, context);
   let receipts = null;
   const statement = await checks.make("statement", async () => {
-    if (kindOf(data) === "statement") throw new Malformed("a statement by itself proves nothing: fetch its receipts or its proof");
+    if (kindOf(data) === "statement")
+      throw new Malformed("a statement by itself proves nothing: fetch its receipts or its proof");
     const parsed = await parseStatement(withoutOpenHeader(data));
     receipts = receiptsIn(data);
     return [parsed, told(parsed)];
@@ -270,7 +386,8 @@ async function singleReceipt(checks, data, context, report) {
     return [parsed, said("receipt", { signer: parsed.signer, origin: parsed.origin })];
   });
   const statement = await checks.make("statement", async () => {
-    if (context.statement === null) throw new Malformed("a receipt needs its statement, which is a separate file: drop it too");
+    if (context.statement === null)
+      throw new Malformed("a receipt needs its statement, which is a separate file: drop it too");
     const parsed = await parseStatement(withoutOpenHeader(context.statement));
     return [parsed, told(parsed)];
   });
@@ -283,7 +400,11 @@ async function enoughReceipts(checks, statement, receipts, policy, report) {
     checks.notReached("quorum", "receipts");
     return;
   }
-  const period = await periodOfKids(policy, receipts.map(({ kid }) => kid), report);
+  const period = await periodOfKids(
+    policy,
+    receipts.map(({ kid }) => kid),
+    report,
+  );
   const names = await checks.make("receipts", async () => {
     const signed = await verifyReceipts(receipts, statement.id, period);
     const first = receipts.find((_, at) => signed[at] !== null);
@@ -292,11 +413,23 @@ async function enoughReceipts(checks, statement, receipts, policy, report) {
       checkRetired(period.end, { size: first.size, root }, report, [[statement.signedAt, STATEMENT_AHEAD_S]]);
     }
     const known = signed.filter((name) => name !== null);
-    const by = { names: known.length ? known : said("receipts.nobody"), origin: (receipts.find((_, at) => signed[at] !== null) ?? receipts[0]).origin };
-    return [known, known.length < signed.length ? said("receipts.unknown", { ...by, count: signed.length - known.length }) : said("receipts", by)];
+    const by = {
+      names: known.length ? known : said("receipts.nobody"),
+      origin: (receipts.find((_, at) => signed[at] !== null) ?? receipts[0]).origin,
+    };
+    return [
+      known,
+      known.length < signed.length
+        ? said("receipts.unknown", { ...by, count: signed.length - known.length })
+        : said("receipts", by),
+    ];
   });
   if (names === null) checks.notReached("quorum", "valid receipts");
-  else await checks.make("quorum", async () => [null, said("signed", { quorum: period.quorum, names: enough(period, names) })]);
+  else
+    await checks.make("quorum", async () => [
+      null,
+      said("signed", { quorum: period.quorum, names: enough(period, names) }),
+    ]);
   report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
 }
 
@@ -305,7 +438,9 @@ function enough(policy, names) {
   const found = witnessed(policy, names);
   if (names.length && (policy.quorum === "none" || found.has(policy.quorum))) return names;
   const missing = policy.witnesses.map(({ name }) => name).filter((name) => !found.has(name));
-  throw new Untrue(`quorum_not_met: quorum ${policy.quorum} is not met: signed ${names.join(", ") || "none"}; missing ${missing.join(", ") || "none"}`);
+  throw new Untrue(
+    `quorum_not_met: quorum ${policy.quorum} is not met: signed ${names.join(", ") || "none"}; missing ${missing.join(", ") || "none"}`,
+  );
 }
 
 // --- status proof
@@ -321,8 +456,11 @@ const canBe = (key) => NAMED.test(key) || (key.startsWith("escort/") && isMrn(ke
 const isMrn = (text) => /^[0-9]{2}[A-Z]{2}[A-Z0-9]{13}[0-9]$/.test(text) && Number(text[17]) === checkDigit(text);
 
 export function checkDigit(text) {
-  const worth = (letter) => (letter <= "9" ? Number(letter) : letter.charCodeAt(0) - 55 + Math.ceil((letter.charCodeAt(0) - 65) / 10));
-  const sum = Array.from(text.slice(0, 17), (letter, at) => worth(letter) * 2 ** at).reduce((one, other) => one + other);
+  const worth = (letter) =>
+    letter <= "9" ? Number(letter) : letter.charCodeAt(0) - 55 + Math.ceil((letter.charCodeAt(0) - 65) / 10);
+  const sum = Array.from(text.slice(0, 17), (letter, at) => worth(letter) * 2 ** at).reduce(
+    (one, other) => one + other,
+  );
   return (sum % 11) % 10;
 }
 
@@ -333,9 +471,24 @@ async function statusProof(checks, data, context, report) {
     const parts = decode(data, MAX_BYTES["status-proof"]);
     if (!Array.isArray(parts) || parts.length !== 7) throw new Malformed("status proof must be an array of seven");
     const [, key, value, stateProof, block, path, note] = parts;
-    if (typeof key !== "string" || !(value === null || value instanceof Uint8Array) || ![stateProof, block, note].every((part) => part instanceof Uint8Array)) throw new Malformed("a part of the status proof is of another type");
-    if (!PRINTABLE.test(key) || (value === null && !canBe(key))) throw new Malformed("key of no record that there can be");
-    const parsed = { key, value, stateProof: parseStateProof(decode(stateProof, 16_384)), block: parseBlock(block), blockBytes: block, hashes: hashesOf(path), note, stated: parseCheckpoint(parseNote(note).text) };
+    if (
+      typeof key !== "string" ||
+      !(value === null || value instanceof Uint8Array) ||
+      ![stateProof, block, note].every((part) => part instanceof Uint8Array)
+    )
+      throw new Malformed("a part of the status proof is of another type");
+    if (!PRINTABLE.test(key) || (value === null && !canBe(key)))
+      throw new Malformed("key of no record that there can be");
+    const parsed = {
+      key,
+      value,
+      stateProof: parseStateProof(decode(stateProof, 16_384)),
+      block: parseBlock(block),
+      blockBytes: block,
+      hashes: hashesOf(path),
+      note,
+      stated: parseCheckpoint(parseNote(note).text),
+    };
     return [parsed, value === null ? said("no_record", { key }) : said("a_record", { key, bytes: value.length })];
   });
   if (proof === null || policy === null) {
@@ -343,15 +496,31 @@ async function statusProof(checks, data, context, report) {
     return;
   }
   const weighed = await checks.make("checkpoint", async () => {
-    const found = await weighDated(policy, proof.note, report, [[Number(proof.block.time_ms) / 1000, CLOCK_TOLERANCE_S]]);
+    const found = await weighDated(policy, proof.note, report, [
+      [Number(proof.block.time_ms) / 1000, CLOCK_TOLERANCE_S],
+    ]);
     if (!found.log) throw new Untrue(`no listed log signed the checkpoint of ${found.checkpoint.origin}`);
-    if (!found.met) throw new Untrue(`quorum ${policy.quorum} is not met: signed ${[...found.times.keys()].join(", ") || "none"}; missing ${found.missing.join(", ")}`);
-    return [found, said("checkpoint", { origin: found.checkpoint.origin, size: found.checkpoint.size, quorum: found.quorum, names: signers(found.times) })];
+    if (!found.met)
+      throw new Untrue(
+        `quorum ${policy.quorum} is not met: signed ${[...found.times.keys()].join(", ") || "none"}; missing ${found.missing.join(", ")}`,
+      );
+    return [
+      found,
+      said("checkpoint", {
+        origin: found.checkpoint.origin,
+        size: found.checkpoint.size,
+        quorum: found.quorum,
+        names: signers(found.times),
+      }),
+    ];
   });
   const checkpoint = weighed?.checkpoint ?? proof.stated;
   await checks.make("block", async () => {
     const index = BigInt(proof.block.first + proof.block.count);
-    if (index !== checkpoint.size - 1n) throw new Untrue(`the block record is not the last entry of the checkpoint: expected entry ${checkpoint.size - 1n}, got ${index}: the state may be older than the checkpoint`);
+    if (index !== checkpoint.size - 1n)
+      throw new Untrue(
+        `the block record is not the last entry of the checkpoint: expected entry ${checkpoint.size - 1n}, got ${index}: the state may be older than the checkpoint`,
+      );
     await verifyInclusion(index, checkpoint.size, await leafHash(proof.blockBytes), proof.hashes, checkpoint.root);
     return [null, said("block", { height: proof.block.height, time: time(Math.floor(proof.block.time_ms / 1000)) })];
   });
@@ -365,18 +534,47 @@ async function statusProof(checks, data, context, report) {
     const { sort, name, state, custody, version, recognition, keys } = readRecord(proof.key, proof.value);
     const about = { time: as_of, sort: sortSaid(sort), name };
     if (keys && !hasKey(keys, proof.block.time_ms)) report.summary = said("says.no_key", about);
-    else if (recognition) report.summary = said("says.declaration", { ...about, state: term("declaration.state", state), version, recognition: term("recognition.state", recognition) });
+    else if (recognition)
+      report.summary = said("says.declaration", {
+        ...about,
+        state: term("declaration.state", state),
+        version,
+        recognition: term("recognition.state", recognition),
+      });
     else if (!state) report.summary = said("says.record", about);
-    else report.summary = said(custody ? "says.custody" : "says.state", { ...about, state: term(`${sort}.state`, state), ...(custody && { custody }) });
+    else
+      report.summary = said(custody ? "says.custody" : "says.state", {
+        ...about,
+        state: term(`${sort}.state`, state),
+        ...(custody && { custody }),
+      });
   }
 }
 
-const sortSaid = (sort) => new Said(sort === "movement" || sort === "declaration" ? sort : `check.sort.${sort}`, {}, sort);
+const sortSaid = (sort) =>
+  new Said(sort === "movement" || sort === "declaration" ? sort : `check.sort.${sort}`, {}, sort);
 
 // --- crossing pass
 
 const PASSING = ["started", "at_border", "offered", "handed_over", "sent_back"];
-const PASS_FIELDS = ["as_of_s", "containers", "custody", "declarations", "entry_post", "exit_post", "mrn", "origin", "root", "seals", "size", "state", "truck", "truck_keys", "until_s", "vehicle"];
+const PASS_FIELDS = [
+  "as_of_s",
+  "containers",
+  "custody",
+  "declarations",
+  "entry_post",
+  "exit_post",
+  "mrn",
+  "origin",
+  "root",
+  "seals",
+  "size",
+  "state",
+  "truck",
+  "truck_keys",
+  "until_s",
+  "vehicle",
+];
 const PASS_HEADER = concat(Uint8Array.of(0xa1, 0x03), spellText("application/comity.pass.v1+cbor"));
 const LONGEST_PASS_S = 24 * 60 * 60;
 
@@ -384,30 +582,66 @@ function parsePass(data) {
   const parts = decode(data.subarray(2), MAX_BYTES.pass);
   if (!Array.isArray(parts) || parts.length !== 4) throw new Malformed("pass must be an array of four");
   const [body, unprotected, payload, signed] = parts;
-  if (!(body instanceof Uint8Array) || !equal(body, PASS_HEADER) || !(unprotected instanceof Map) || unprotected.size) throw new Malformed("pass has another header");
-  if (!(payload instanceof Uint8Array) || !Array.isArray(signed) || signed.length < 1 || signed.length > 16) throw new Malformed("pass must have a payload and 1 to 16 signatures");
+  if (!(body instanceof Uint8Array) || !equal(body, PASS_HEADER) || !(unprotected instanceof Map) || unprotected.size)
+    throw new Malformed("pass has another header");
+  if (!(payload instanceof Uint8Array) || !Array.isArray(signed) || signed.length < 1 || signed.length > 16)
+    throw new Malformed("pass must have a payload and 1 to 16 signatures");
   const facts = decode(payload, MAX_BYTES.pass);
   const some = facts instanceof Map && facts.has("dangerous") ? 1 : 0; // optional field
-  if (!(facts instanceof Map) || facts.size !== PASS_FIELDS.length + some + facts.has("trusted") || PASS_FIELDS.some((name) => !facts.has(name))) throw new Malformed("facts of a pass have other fields");
+  if (
+    !(facts instanceof Map) ||
+    facts.size !== PASS_FIELDS.length + some + Number(facts.has("trusted")) ||
+    PASS_FIELDS.some((name) => !facts.has(name))
+  )
+    throw new Malformed("facts of a pass have other fields");
   const values = Object.fromEntries(facts);
-  for (const name of ["as_of_s", "until_s"]) if (typeof values[name] !== "number") throw new Malformed(`${name} must be a number`);
-  if (values.until_s <= values.as_of_s || values.until_s > values.as_of_s + LONGEST_PASS_S) throw new Malformed("pass counts for no time, or for longer than any does");
-  for (const name of ["custody", "entry_post", "exit_post", "mrn", "origin", "state", "truck", "vehicle"]) if (typeof values[name] !== "string" || !values[name]) throw new Malformed(`${name} must be text`);
-  for (const name of ["containers", "seals"]) if (!Array.isArray(values[name]) || values[name].some((each) => typeof each !== "string")) throw new Malformed(`${name} must be texts`);
-  if (!Array.isArray(values.truck_keys) || values.truck_keys.some((each) => !(each instanceof Uint8Array))) throw new Malformed("truck_keys must be thumbprints");
-  if (!Array.isArray(values.declarations) || values.declarations.some((each) => !Array.isArray(each) || each.length !== 6)) throw new Malformed("declarations must be arrays of six");
+  for (const name of ["as_of_s", "until_s"])
+    if (typeof values[name] !== "number") throw new Malformed(`${name} must be a number`);
+  if (values.until_s <= values.as_of_s || values.until_s > values.as_of_s + LONGEST_PASS_S)
+    throw new Malformed("pass counts for no time, or for longer than any does");
+  for (const name of ["custody", "entry_post", "exit_post", "mrn", "origin", "state", "truck", "vehicle"])
+    if (typeof values[name] !== "string" || !values[name]) throw new Malformed(`${name} must be text`);
+  for (const name of ["containers", "seals"])
+    if (!Array.isArray(values[name]) || values[name].some((each) => typeof each !== "string"))
+      throw new Malformed(`${name} must be texts`);
+  if (!Array.isArray(values.truck_keys) || values.truck_keys.some((each) => !(each instanceof Uint8Array)))
+    throw new Malformed("truck_keys must be thumbprints");
+  if (
+    !Array.isArray(values.declarations) ||
+    values.declarations.some((each) => !Array.isArray(each) || each.length !== 6)
+  )
+    throw new Malformed("declarations must be arrays of six");
   const { dangerous, trusted = [] } = values;
   const ucrs = values.declarations.map(([ucr]) => ucr);
-  if (!Array.isArray(trusted) || JSON.stringify(trusted.map(String)) !== JSON.stringify(ucrs.filter((ucr) => trusted.includes(ucr)))) throw new Malformed("trusted must name declarations of the pass, in their order");
-  const named = (each) => Array.isArray(each) && each.length === 3 && each.every((part) => typeof part === "string" && part.length <= 4) && /^[0-9]{4}$/.test(each[0]);
-  if (some && (!Array.isArray(dangerous) || !dangerous.length || dangerous.length > 99 || !dangerous.every(named))) throw new Malformed("dangerous must name UN numbers, classes and packing groups");
+  if (
+    !Array.isArray(trusted) ||
+    JSON.stringify(trusted.map(String)) !== JSON.stringify(ucrs.filter((ucr) => trusted.includes(ucr)))
+  )
+    throw new Malformed("trusted must name declarations of the pass, in their order");
+  const named = (each) =>
+    Array.isArray(each) &&
+    each.length === 3 &&
+    each.every((part) => typeof part === "string" && part.length <= 4) &&
+    /^[0-9]{4}$/.test(each[0]);
+  if (some && (!Array.isArray(dangerous) || !dangerous.length || dangerous.length > 99 || !dangerous.every(named)))
+    throw new Malformed("dangerous must name UN numbers, classes and packing groups");
   const signatures = signed.map((each) => {
-    const header = Array.isArray(each) && each.length === 3 && each[0] instanceof Uint8Array ? decode(each[0], 128) : null;
+    const header =
+      Array.isArray(each) && each.length === 3 && each[0] instanceof Uint8Array ? decode(each[0], 128) : null;
     const kid = header instanceof Map && header.size === 2 && header.get(1) === -8 ? header.get(4) : null;
-    if (!(kid instanceof Uint8Array) || kid.length !== 32 || !(each[1] instanceof Map) || each[1].size || !(each[2] instanceof Uint8Array) || each[2].length !== 64) throw new Malformed("signature of a pass must be of EdDSA and name a kid");
+    if (
+      !(kid instanceof Uint8Array) ||
+      kid.length !== 32 ||
+      !(each[1] instanceof Map) ||
+      each[1].size ||
+      !(each[2] instanceof Uint8Array) ||
+      each[2].length !== 64
+    )
+      throw new Malformed("signature of a pass must be of EdDSA and name a kid");
     return { header: each[0], kid, signature: each[2] };
   });
-  if (new Set(signatures.map(({ kid }) => hex(kid))).size !== signatures.length) throw new Malformed("one key has signed twice");
+  if (new Set(signatures.map(({ kid }) => hex(kid))).size !== signatures.length)
+    throw new Malformed("one key has signed twice");
   return { facts: values, payload, signatures };
 }
 
@@ -416,11 +650,23 @@ async function pass(checks, data, context, report) {
   const policy = await policyOf(checks, context);
   const parsed = await checks.make("format", async () => {
     const found = parsePass(passOf(data));
-    return [found, said("pass", { mrn: found.facts.mrn, vehicle: found.facts.vehicle, exit: found.facts.exit_post, entry: found.facts.entry_post })];
+    return [
+      found,
+      said("pass", {
+        mrn: found.facts.mrn,
+        vehicle: found.facts.vehicle,
+        exit: found.facts.exit_post,
+        entry: found.facts.entry_post,
+      }),
+    ];
   });
   if (parsed === null || policy === null) checks.notReached("signatures", "a policy and a pass");
   else {
-    const period = await periodOfKids(policy, parsed.signatures.map(({ kid }) => kid), report);
+    const period = await periodOfKids(
+      policy,
+      parsed.signatures.map(({ kid }) => kid),
+      report,
+    );
     await checks.make("signatures", async () => {
       const found = await passSignatures(parsed, period);
       checkRetired(period.end, parsed.facts, report, [[parsed.facts.as_of_s, CLOCK_TOLERANCE_S]]);
@@ -433,48 +679,83 @@ async function pass(checks, data, context, report) {
   }
   const { facts } = parsed;
   await checks.make("time", async () => {
-    if (context.now > facts.until_s) throw new Untrue(said("expired", { seconds: context.now - facts.until_s, until: time(facts.until_s) }));
+    if (context.now > facts.until_s)
+      throw new Untrue(said("expired", { seconds: context.now - facts.until_s, until: time(facts.until_s) }));
     if (context.now < facts.as_of_s - 60) throw new Untrue(said("early", { seconds: facts.as_of_s - context.now }));
     return [null, said("time", { from: time(facts.as_of_s), until: time(facts.until_s) })];
   });
   await checks.make("movement", async () => {
-    if (!PASSING.includes(facts.state)) throw new Untrue(said("movement.other", { mrn: facts.mrn, state: stateSaid(facts.state), expected: PASSING.map(stateSaid) }));
+    if (!PASSING.includes(facts.state))
+      throw new Untrue(
+        said("movement.other", { mrn: facts.mrn, state: stateSaid(facts.state), expected: PASSING.map(stateSaid) }),
+      );
     if (!facts.truck_keys.length) throw new Untrue(said("truck.key", { truck: facts.truck }));
     return [null, said("movement", { mrn: facts.mrn, state: stateSaid(facts.state), custody: facts.custody })];
   });
   await checks.make("goods", async () => {
     if (!facts.declarations.length) return [null, said("goods.none")];
-    if (facts.state === "sent_back") return [null, said("goods.back", { names: facts.declarations.map(([ucr]) => ucr) })];
+    if (facts.state === "sent_back")
+      return [null, said("goods.back", { names: facts.declarations.map(([ucr]) => ucr) })];
     for (const [ucr, planned, version, status, recognition, recognised] of facts.declarations) {
-      if (status !== "released") throw new Untrue(said("goods.status", { ucr, status: new Said(`declaration.state.${status}`, {}, status) }));
-      if (recognition !== "recognised") throw new Untrue(said("goods.recognition", { ucr, recognition: new Said(`recognition.state.${recognition}`, {}, recognition) }));
-      if (recognised !== version || planned !== version) throw new Untrue(said("goods.versions", { ucr, version, recognised, planned }));
+      if (status !== "released")
+        throw new Untrue(said("goods.status", { ucr, status: new Said(`declaration.state.${status}`, {}, status) }));
+      if (recognition !== "recognised")
+        throw new Untrue(
+          said("goods.recognition", {
+            ucr,
+            recognition: new Said(`recognition.state.${recognition}`, {}, recognition),
+          }),
+        );
+      if (recognised !== version || planned !== version)
+        throw new Untrue(said("goods.versions", { ucr, version, recognised, planned }));
     }
-    return [null, said("goods", { names: facts.declarations.map(([ucr, , version]) => said("goods.version", { ucr, version })) })];
+    return [
+      null,
+      said("goods", { names: facts.declarations.map(([ucr, , version]) => said("goods.version", { ucr, version })) }),
+    ];
   });
   if (facts.dangerous?.length === 99) report.notChecked.push(said("not.more_dangers", { count: 99 }));
   const some = (names) => (names.length ? names : said("none"));
-  const goods = (facts.dangerous ?? []).map(([number, ...more]) => `UN ${number}${more.some(Boolean) ? ` (${more.filter(Boolean).join(", ")})` : ""}`);
+  const goods = (facts.dangerous ?? []).map(
+    ([number, ...more]) => `UN ${number}${more.some(Boolean) ? ` (${more.filter(Boolean).join(", ")})` : ""}`,
+  );
   const seen = { vehicle: facts.vehicle, containers: some(facts.containers), seals: some(facts.seals) };
   report.summary = goods.length ? said("says.dangerous", { goods, ...seen }) : said("says.compare", seen);
-  if (facts.declarations.length && facts.trusted?.length === facts.declarations.length) report.summary = said("says.trusted", { says: report.summary });
+  if (facts.declarations.length && facts.trusted?.length === facts.declarations.length)
+    report.summary = said("says.trusted", { says: report.summary });
 }
 
 // For a pass, the command line prints the ledger's raw state names.
 const stateSaid = (state) => new Said(`movement.state.${state}`, {}, state);
 
 async function passSignatures({ facts, payload, signatures }, policy) {
-  if (!policy.logs.some(({ key }) => key.name === facts.origin)) throw new Untrue(`made for another log: got ${facts.origin}`);
+  if (!policy.logs.some(({ key }) => key.name === facts.origin))
+    throw new Untrue(`made for another log: got ${facts.origin}`);
   const names = [];
   for (const { header, kid, signature } of signatures) {
     for (const { name, key } of policy.witnesses) {
       if (key.algorithm !== 4 || !equal(await kidOf(key.publicKey), kid)) continue;
-      const message = concat(Uint8Array.of(0x85), spellText("Signature"), spellBytes(PASS_HEADER), spellBytes(header), Uint8Array.of(0x40), spellBytes(payload));
+      const message = concat(
+        Uint8Array.of(0x85),
+        spellText("Signature"),
+        spellBytes(PASS_HEADER),
+        spellBytes(header),
+        Uint8Array.of(0x40),
+        spellBytes(payload),
+      );
       await verifyEd25519(key.publicKey, message, signature, name);
       names.push(name);
     }
   }
-  return [names, said("signed.from", { quorum: policy.quorum, names: enough(policy, names), size: facts.size, origin: facts.origin })];
+  return [
+    names,
+    said("signed.from", {
+      quorum: policy.quorum,
+      names: enough(policy, names),
+      size: facts.size,
+      origin: facts.origin,
+    }),
+  ];
 }
 
 // --- crossing certificate
@@ -486,29 +767,47 @@ async function crossing(checks, data, context, report) {
     const found = await parseCrossing(data);
     return [found, said("certificate", { mrn: found.mrn, count: found.statements.length })];
   });
-  const dates = (certificate?.entries ?? []).filter(({ block }) => block).map(({ block }) => [Number(block.time_ms) / 1000, CLOCK_TOLERANCE_S]);
-  const checkpoint = await logAndQuorum(checks, policy, certificate?.note ?? null, report, "a policy and a certificate", dates);
+  const dates = (certificate?.entries ?? [])
+    .filter(({ block }) => block)
+    .map(({ block }) => [Number(block.time_ms) / 1000, CLOCK_TOLERANCE_S]);
+  const checkpoint = await logAndQuorum(
+    checks,
+    policy,
+    certificate?.note ?? null,
+    report,
+    "a policy and a certificate",
+    dates,
+  );
   if (certificate === null || checkpoint === null) {
-    for (const name of ["inclusion", "genesis", "blocks", "story"]) checks.notReached(name, "a certificate and a checkpoint");
+    for (const name of ["inclusion", "genesis", "blocks", "story"])
+      checks.notReached(name, "a certificate and a checkpoint");
     return;
   }
   await checks.make("inclusion", async () => {
-    const leaves = await Promise.all(certificate.entries.map(async ({ index, raw }) => [BigInt(index), await leafHash(raw)]));
+    const leaves = await Promise.all(
+      certificate.entries.map(async ({ index, raw }) => [BigInt(index), await leafHash(raw)]),
+    );
     await verifyMultiproof(leaves, checkpoint.size, certificate.hashes, checkpoint.root);
     return [null, said("entries", { count: leaves.length, size: checkpoint.size })];
   });
   const isProven = checks.made.every(({ verdict }) => verdict === "holds");
-  if (!isProven && certificate.genesis.origin === checkpoint.origin) checks.notReached("genesis", "entries that are proven under a final checkpoint");
-  else await checks.make("genesis", async () => {
-    const { genesis } = certificate;
-    if (genesis.origin !== checkpoint.origin) throw new Untrue(`it belongs to another log: expected ${checkpoint.origin}, got ${genesis.origin}`);
-    if (policy?.trust && policy.trust.registers[0].network !== hex(await sha256(certificate.entries[0].raw))) throw new Untrue("it is of another network: the trust file has another genesis record");
-    const named = policy?.logs.some(({ key }) => genesis.authorities.some(({ logKey }) => equal(logKey, key.publicKey)));
-    const names = genesis.authorities.map(({ name, country }) => `${name} (${country})`);
-    // Log keys can be replaced, but the genesis record cannot. The previous check ties it to the
-    // cosigned root.
-    return [null, said(named ? "genesis" : "genesis.replaced", { names })];
-  });
+  if (!isProven && certificate.genesis.origin === checkpoint.origin)
+    checks.notReached("genesis", "entries that are proven under a final checkpoint");
+  else
+    await checks.make("genesis", async () => {
+      const { genesis } = certificate;
+      if (genesis.origin !== checkpoint.origin)
+        throw new Untrue(`it belongs to another log: expected ${checkpoint.origin}, got ${genesis.origin}`);
+      if (policy?.trust && policy.trust.registers[0].network !== hex(await sha256(certificate.entries[0].raw)))
+        throw new Untrue("it is of another network: the trust file has another genesis record");
+      const named = policy?.logs.some(({ key }) =>
+        genesis.authorities.some(({ logKey }) => equal(logKey, key.publicKey)),
+      );
+      const names = genesis.authorities.map(({ name, country }) => `${name} (${country})`);
+      // Log keys can be replaced, but the genesis record cannot. The previous check ties it to the
+      // cosigned root.
+      return [null, said(named ? "genesis" : "genesis.replaced", { names })];
+    });
   const times = await checks.make("blocks", async () => blockTimes(certificate, checkpoint));
   if (certificate.states !== null) {
     await storyOfRecord(checks, certificate, checkpoint, times, report);
@@ -534,26 +833,39 @@ function sayAbridged({ omitted }, until, report) {
 
 function parseAbridgement(value, statements) {
   const [omitted, listed, partial] = Array.isArray(value) && value.length === 3 ? value : [];
-  if (!Array.isArray(omitted) || omitted.length > 1024 || !Array.isArray(listed) || typeof partial !== "boolean") throw new Malformed("expected [omitted, listed, partial]");
-  const isRow = (row) => Array.isArray(row) && row.length === 3 && row.slice(0, 2).every((name) => typeof name === "string" && name.length <= 64) && /^(escort|declaration)\.[a-z_]+$/.test(row[1]) && Number.isSafeInteger(row[2]) && row[2] > 0;
-  const follows = ([subject, kind], at) => at === 0 || omitted[at - 1][0] < subject || (omitted[at - 1][0] === subject && omitted[at - 1][1] < kind);
-  if (!omitted.every(isRow) || !omitted.every(follows)) throw new Malformed("expected omitted statements as [subject, kind, count], sorted by subject and kind");
+  if (!Array.isArray(omitted) || omitted.length > 1024 || !Array.isArray(listed) || typeof partial !== "boolean")
+    throw new Malformed("expected [omitted, listed, partial]");
+  const isRow = (row) =>
+    Array.isArray(row) &&
+    row.length === 3 &&
+    row.slice(0, 2).every((name) => typeof name === "string" && name.length <= 64) &&
+    /^(escort|declaration)\.[a-z_]+$/.test(row[1]) &&
+    Number.isSafeInteger(row[2]) &&
+    row[2] > 0;
+  const follows = ([subject, kind], at) =>
+    at === 0 || omitted[at - 1][0] < subject || (omitted[at - 1][0] === subject && omitted[at - 1][1] < kind);
+  if (!omitted.every(isRow) || !omitted.every(follows))
+    throw new Malformed("expected omitted statements as [subject, kind, count], sorted by subject and kind");
   const indexes = new Set(statements.map(({ index }) => index));
-  if (!listed.every((index, at) => indexes.has(index) && (at === 0 || listed[at - 1] < index))) throw new Malformed("expected the listed statements as ascending indexes of statements in the file");
+  if (!listed.every((index, at) => indexes.has(index) && (at === 0 || listed[at - 1] < index)))
+    throw new Malformed("expected the listed statements as ascending indexes of statements in the file");
   return { omitted, listed: new Set(listed), partial };
 }
 
 async function parseCrossing(data) {
   const parts = decode(data, MAX_BYTES.crossing);
-  if (!Array.isArray(parts) || parts.length !== ({ "comity.crossing.v2": 7, "comity.crossing.v3": 8 }[parts[0]] ?? 6)) throw new Malformed("certificate has another number of parts than its format");
+  if (!Array.isArray(parts) || parts.length !== ({ "comity.crossing.v2": 7, "comity.crossing.v3": 8 }[parts[0]] ?? 6))
+    throw new Malformed("certificate has another number of parts than its format");
   const [, mrn, note, hashes, pairs, record] = parts;
-  if (typeof mrn !== "string" || !isMrn(mrn) || !(note instanceof Uint8Array)) throw new Malformed("certificate has no movement or no checkpoint");
+  if (typeof mrn !== "string" || !isMrn(mrn) || !(note instanceof Uint8Array))
+    throw new Malformed("certificate has no movement or no checkpoint");
   if (!Array.isArray(pairs) || !pairs.length || pairs.length > 2048) throw new Malformed("expected 1 to 2048 entries");
   let before = -1;
   const entries = [];
   for (const pair of pairs) {
     const [index, raw] = Array.isArray(pair) && pair.length === 2 ? pair : [];
-    if (typeof index !== "number" || index <= before || !(raw instanceof Uint8Array)) throw new Malformed("expected entries by ascending index");
+    if (typeof index !== "number" || index <= before || !(raw instanceof Uint8Array))
+      throw new Malformed("expected entries by ascending index");
     before = index;
     const entry = { index, raw };
     if (index === 0) entry.genesis = parseGenesis(raw);
@@ -562,18 +874,43 @@ async function parseCrossing(data) {
     entries.push(entry);
   }
   if (!entries[0].genesis) throw new Malformed("expected the genesis record first");
-  const good = record === null || (Array.isArray(record) && record.length === 2 && record.every((part) => part instanceof Uint8Array));
+  const good =
+    record === null ||
+    (Array.isArray(record) && record.length === 2 && record.every((part) => part instanceof Uint8Array));
   if (!good) throw new Malformed("expected null or [record, proof]");
   const statements = entries.filter(({ statement }) => statement);
   const states = parts.length === 8 ? parseStates(parts[7]) : null;
-  const abridgement = parts.length === 6 || (states !== null && parts[6] === null) ? null : parseAbridgement(parts[6], statements);
-  if (states !== null && (record === null || abridgement?.partial || abridgement?.listed.size)) throw new Malformed("comity.crossing.v3 must have the movement's record, and no replay");
-  return { mrn, note, hashes: hashesOf(hashes), entries, record, genesis: entries[0].genesis, statements, abridgement, states };
+  const abridgement =
+    parts.length === 6 || (states !== null && parts[6] === null) ? null : parseAbridgement(parts[6], statements);
+  if (states !== null && (record === null || abridgement?.partial || abridgement?.listed.size))
+    throw new Malformed("comity.crossing.v3 must have the movement's record, and no replay");
+  return {
+    mrn,
+    note,
+    hashes: hashesOf(hashes),
+    entries,
+    record,
+    genesis: entries[0].genesis,
+    statements,
+    abridgement,
+    states,
+  };
 }
 
 function parseStates(rows) {
-  const isRow = (row) => Array.isArray(row) && row.length === 3 && typeof row[0] === "string" && PRINTABLE.test(row[0]) && (row[1] === null || row[1] instanceof Uint8Array) && row[2] instanceof Uint8Array;
-  if (!Array.isArray(rows) || rows.length > 256 || !rows.every((row, at) => isRow(row) && (at === 0 || rows[at - 1][0] < row[0]))) throw new Malformed("expected states as [key, value, proof], sorted by key");
+  const isRow = (row) =>
+    Array.isArray(row) &&
+    row.length === 3 &&
+    typeof row[0] === "string" &&
+    PRINTABLE.test(row[0]) &&
+    (row[1] === null || row[1] instanceof Uint8Array) &&
+    row[2] instanceof Uint8Array;
+  if (
+    !Array.isArray(rows) ||
+    rows.length > 256 ||
+    !rows.every((row, at) => isRow(row) && (at === 0 || rows[at - 1][0] < row[0]))
+  )
+    throw new Malformed("expected states as [key, value, proof], sorted by key");
   return rows;
 }
 
@@ -587,8 +924,10 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   const key = `escort/${certificate.mrn}`;
   let course;
   try {
-    if (!last.block || BigInt(last.index) !== checkpoint.size - 1n) throw new Untrue("the block record that closes the log is not in the certificate");
-    for (const [name, value, proof] of [[key, ...certificate.record], ...certificate.states]) await verifyStateProof(last.block.state_root, name, value, parseStateProof(decode(proof, 16_384)));
+    if (!last.block || BigInt(last.index) !== checkpoint.size - 1n)
+      throw new Untrue("the block record that closes the log is not in the certificate");
+    for (const [name, value, proof] of [[key, ...certificate.record], ...certificate.states])
+      await verifyStateProof(last.block.state_root, name, value, parseStateProof(decode(proof, 16_384)));
     course = readCourse(certificate.record[0]);
     if (course === null) throw new Untrue("the record has no history");
   } catch (error) {
@@ -601,7 +940,13 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   await checks.make("story", async () => {
     checkStatements(certificate, course);
     const at = (time_ms) => time(Math.floor(Number(time_ms) / 1000));
-    for (const { index, statement } of certificate.statements) report.told.push({ at: at(times.get(index)), what: describe(course, hex(statement.id), eventOf(statement.kind), at), by: statement.issuer, index });
+    for (const { index, statement } of certificate.statements)
+      report.told.push({
+        at: at(times.get(index)),
+        what: describe(course, hex(statement.id), eventOf(statement.kind), at),
+        by: statement.issuer,
+        index,
+      });
     return [null, said("story", { state, custody, liable })];
   });
   const states = new Map(certificate.states);
@@ -621,11 +966,16 @@ function blockTimes(certificate, checkpoint) {
   for (const { index, statement, block } of certificate.entries) {
     if (statement) waiting.push(index);
     if (!block) continue;
-    if (block.first + block.count !== index || block.first < before.end) throw new Untrue(`entry ${index} is not the record of a block that ends there`);
-    if (block.height <= before.height) throw new Untrue(`block record ${index}: expected a height above ${before.height}, got ${block.height}`);
-    if (block.time_ms < before.time_ms) throw new Untrue(`block record ${index}: its time is before that of block ${before.height}`);
-    if (!waiting.length && !(certificate.record !== null && BigInt(index) === checkpoint.size - 1n)) throw new Untrue(`block record ${index} closes none of the statements`);
-    if (waiting.some((each) => each < block.first)) throw new Untrue(`statement ${waiting[0]}: the record of its block is not in the certificate`);
+    if (block.first + block.count !== index || block.first < before.end)
+      throw new Untrue(`entry ${index} is not the record of a block that ends there`);
+    if (block.height <= before.height)
+      throw new Untrue(`block record ${index}: expected a height above ${before.height}, got ${block.height}`);
+    if (block.time_ms < before.time_ms)
+      throw new Untrue(`block record ${index}: its time is before that of block ${before.height}`);
+    if (!waiting.length && !(certificate.record !== null && BigInt(index) === checkpoint.size - 1n))
+      throw new Untrue(`block record ${index} closes none of the statements`);
+    if (waiting.some((each) => each < block.first))
+      throw new Untrue(`statement ${waiting[0]}: the record of its block is not in the certificate`);
     for (const each of waiting) times.set(each, block.time_ms);
     waiting = [];
     before = { ...block, end: index + 1 };
@@ -644,10 +994,15 @@ function storyOf(certificate, times, report) {
   }
 }
 
-const sealsIn = (seals) => [...seals].map(([id, state]) => `${id} ${state}`).sort().join(", ");
+const sealsIn = (seals) =>
+  [...seals]
+    .map(([id, state]) => `${id} ${state}`)
+    .sort()
+    .join(", ");
 
 function story(certificate, times, report) {
-  if (certificate.genesis.escortVersion > 3) throw new Untrue("this ledger's movements are told by their records: get a newer certificate");
+  if (certificate.genesis.escortVersion > 3)
+    throw new Untrue("this ledger's movements are told by their records: get a newer certificate");
   const order = new Order();
   const custody = [];
   const declared = [];
@@ -666,51 +1021,99 @@ function story(certificate, times, report) {
       if (order.passes) {
         const other = certificate.genesis.authorities.map(({ name }) => name).filter((name) => name !== custody[0][0]);
         const [carrier, over] = [plan.get("carrier"), event === "accept" ? authority : other.join(" or ")];
-        custody.push(event === "take_back" ? [custody[0][0], carrier, index] : [over, plan.get("receiver") ?? carrier, index]);
+        custody.push(
+          event === "take_back" ? [custody[0][0], carrier, index] : [over, plan.get("receiver") ?? carrier, index],
+        );
       }
     } else if (contract === "declaration") {
       declared.push([index, statement]);
     } else if (!isOfMovement || event === "position") {
       throw new Untrue(`entry ${index}: ${statement.kind} about ${statement.subject} does not belong`);
     }
-    report.told.push({ at: time(Math.floor(times.get(index) / 1000)), what: eventOf(statement.kind), by: statement.issuer, index });
+    report.told.push({
+      at: time(Math.floor(times.get(index) / 1000)),
+      what: eventOf(statement.kind),
+      by: statement.issuer,
+      index,
+    });
   }
   if (plan === null) throw new Untrue(`no statement plans movement ${certificate.mrn}`);
   for (const [index, { kind, subject }] of declared) {
-    if (!plan.get("declarations").includes(subject)) throw new Untrue(`entry ${index}: ${kind} about ${subject} does not belong`);
+    if (!plan.get("declarations").includes(subject))
+      throw new Untrue(`entry ${index}: ${kind} about ${subject} does not belong`);
   }
   const [holder, liable, since] = custody.at(-1);
   const state = term("movement.state", order.state);
   const until = partial ? certificate.statements.findLast(({ index }) => !listed.has(index)).index : null;
-  report.summary = said(certificate.record === null && !partial ? "says.unproven" : "says.movement", { mrn: certificate.mrn, state, custody: holder, liable });
+  report.summary = said(certificate.record === null && !partial ? "says.unproven" : "says.movement", {
+    mrn: certificate.mrn,
+    state,
+    custody: holder,
+    liable,
+  });
   if (partial) report.summary = said("says.partial", { index: until, says: report.summary });
   report.notChecked.push(said("not.order"));
-  const incidents = certificate.statements.filter(({ statement }) => statement.kind === "escort.incident" && statement.subject === certificate.mrn).length + countOmitted(omitted.filter(([, kind]) => kind === "escort.incident"));
+  const incidents =
+    certificate.statements.filter(
+      ({ statement }) => statement.kind === "escort.incident" && statement.subject === certificate.mrn,
+    ).length + countOmitted(omitted.filter(([, kind]) => kind === "escort.incident"));
   const idAt = (index) => hex(certificate.statements.find((each) => each.index === index).statement.id);
-  const facts = { custody: holder, "liable party": liable, handover: idAt(since), plan: idAt(custody[0][2]), vehicle: order.vehicle, containers: order.containers.join(" "), incidents, seals: sealsIn(order.seals) };
+  const facts = {
+    custody: holder,
+    "liable party": liable,
+    handover: idAt(since),
+    plan: idAt(custody[0][2]),
+    vehicle: order.vehicle,
+    containers: order.containers.join(" "),
+    incidents,
+    seals: sealsIn(order.seals),
+  };
   const detail = said("story", { state, custody: holder, liable });
-  return [{ facts, states: order.statesNow(), until }, partial ? said("story.partial", { index: until, story: detail }) : detail];
+  return [
+    { facts, states: order.statesNow(), until },
+    partial ? said("story.partial", { index: until, story: detail }) : detail,
+  ];
 }
 
 async function movementRecord(checks, certificate, checkpoint, told, report) {
-  if (checks.made.some(({ verdict }) => verdict !== "holds")) return checks.notReached("record", "all earlier checks to pass");
+  if (checks.made.some(({ verdict }) => verdict !== "holds"))
+    return checks.notReached("record", "all earlier checks to pass");
   await checks.make("record", async () => {
     const last = certificate.entries.at(-1);
-    if (!last.block || BigInt(last.index) !== checkpoint.size - 1n) throw new Untrue("the block record that closes the log is not in the certificate");
+    if (!last.block || BigInt(last.index) !== checkpoint.size - 1n)
+      throw new Untrue("the block record that closes the log is not in the certificate");
     const [value, proof] = certificate.record;
     const key = `escort/${certificate.mrn}`;
     await verifyStateProof(last.block.state_root, key, value, parseStateProof(decode(proof, 16_384)));
     const record = readRecord(key, value);
-    const found = { custody: record.custody, "liable party": record.liable, handover: hex(record.handover), plan: hex(record.planned), vehicle: record.vehicle, containers: record.containers.join(" "), incidents: Number(record.incidents), seals: sealsIn(record.seals) };
+    const found = {
+      custody: record.custody,
+      "liable party": record.liable,
+      handover: hex(record.handover),
+      plan: hex(record.planned),
+      vehicle: record.vehicle,
+      containers: record.containers.join(" "),
+      incidents: Number(record.incidents),
+      seals: sealsIn(record.seals),
+    };
     // A history that stops early can be compared with the record only on these fields.
-    const compared = Object.entries(found).filter(([name]) => told.until === null || name === "plan" || name === "incidents");
-    for (const [name, got] of compared) if (got !== told.facts[name]) throw new Untrue(`${name}: the record says ${got}, the statements ${told.facts[name]}`);
+    const compared = Object.entries(found).filter(
+      ([name]) => told.until === null || name === "plan" || name === "incidents",
+    );
+    for (const [name, got] of compared)
+      if (got !== told.facts[name])
+        throw new Untrue(`${name}: the record says ${got}, the statements ${told.facts[name]}`);
     // A deadline can pass without a statement; every other state change needs one.
-    if (told.until === null && !told.states.includes(record.state)) throw new Untrue(`state: the record says ${record.state}, the statements ${told.states[0]}`);
+    if (told.until === null && !told.states.includes(record.state))
+      throw new Untrue(`state: the record says ${record.state}, the statements ${told.states[0]}`);
     const state = term("movement.state", record.state);
-    report.summary = said("says.movement", { mrn: certificate.mrn, state, custody: record.custody, liable: record.liable });
+    report.summary = said("says.movement", {
+      mrn: certificate.mrn,
+      state,
+      custody: record.custody,
+      liable: record.liable,
+    });
     return [null, said("record", { state, index: last.index })];
   });
   return null;
 }
-

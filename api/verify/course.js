@@ -14,7 +14,8 @@ export function readCourse(value) {
   const [, plan, custody, , , , incidents, , , extension, values] = decode(value, MAX_RECORD_BYTES);
   if (values === undefined) return null;
   const course = named(COURSE, values);
-  for (const [name, fields] of Object.entries(COURSE_ENTRIES)) course[name] = course[name].map((each) => named(fields, each));
+  for (const [name, fields] of Object.entries(COURSE_ENTRIES))
+    course[name] = course[name].map((each) => named(fields, each));
   // The extension alternates field numbers and values.
   const particulars = extension[0] ?? [];
   const parted = particulars.find((_, at) => at % 2 === 1 && particulars[at - 1] === EXTENSION.indexOf("parted")) ?? [];
@@ -43,7 +44,8 @@ export function checkStatements(certificate, course) {
     const { kind, subject } = statement;
     const isOfMovement = kind.startsWith("escort.") && kind !== "escort.position" && subject === certificate.mrn;
     const isOfGoods = kind.startsWith("declaration.") && course.declarations.includes(subject);
-    if (!isOfMovement && !isOfGoods && !wanted.has(hex(statement.id))) throw new Untrue(`entry ${index}: ${kind} about ${subject} does not belong`);
+    if (!isOfMovement && !isOfGoods && !wanted.has(hex(statement.id)))
+      throw new Untrue(`entry ${index}: ${kind} about ${subject} does not belong`);
   }
   for (const id of certificate.abridgement === null ? wanted : course.needed) {
     if (!present.has(id)) throw new Untrue(`statement ${id}, which the record names, is not in the certificate`);
@@ -54,7 +56,8 @@ const word = (prefix, name) => new Said(`${prefix}.${name}`, {}, undefined);
 const text = (key, values) => new Said(`course.${key}`, values);
 const kilograms = (grams) => new Said("unit.kg", { n: Number(grams) / 1000 });
 const amount = (value) => (value === null ? "–" : typeof value === "string" ? value : kilograms(value));
-const kindOf = ({ kind, subject }) => (subject && subject !== "g" ? [word("finding", kind), subject] : word("finding", kind));
+const kindOf = ({ kind, subject }) =>
+  subject && subject !== "g" ? [word("finding", kind), subject] : word("finding", kind);
 
 // Describe what the record says of a statement: its title, when it really happened, and what it found or decided.
 export function describe(course, id, title, time) {
@@ -63,15 +66,21 @@ export function describe(course, id, title, time) {
   const step = own("steps").at(-1);
   const parts = [title];
   if (step?.void) parts.push(text("void"));
-  if (step && Math.abs(step.recorded_ms - step.happened_ms) >= 60_000) parts.push(text("happened_at", { time: time(step.happened_ms) }));
+  if (step && Math.abs(step.recorded_ms - step.happened_ms) >= 60_000)
+    parts.push(text("happened_at", { time: time(step.happened_ms) }));
   for (const { mass_g } of own("readings")) if (mass_g !== null) parts.push(kilograms(mass_g));
   for (const each of own("findings")) {
-    const compared = each.expected === null && each.seen === null ? [] : [text("compared", { expected: amount(each.expected), seen: amount(each.seen) })];
+    const compared =
+      each.expected === null && each.seen === null
+        ? []
+        : [text("compared", { expected: amount(each.expected), seen: amount(each.seen) })];
     parts.push(kindOf(each), ...compared, word("verdict", each.verdict || "open"));
   }
-  for (const { changes } of own("amendments")) parts.push(...changes.map(([name, old, now]) => `${name}: ${old ?? "–"} → ${now ?? "–"}`));
+  for (const { changes } of own("amendments"))
+    parts.push(...changes.map(([name, old, now]) => `${name}: ${old ?? "–"} → ${now ?? "–"}`));
   for (const each of own("breaches")) parts.push(text("breach", { what: kindOf(each) }));
-  for (const each of own("notes")) parts.push(...[each.text, each.record, each.status === "pending" && text("pending")].filter(Boolean));
+  for (const each of own("notes"))
+    parts.push(...[each.text, each.record, each.status === "pending" && text("pending")].filter(Boolean));
   return text("one", { each: parts });
 }
 
@@ -84,7 +93,11 @@ export function supportingDocuments(mrn, states) {
     const value = states.get(`document/${id}`);
     if (!value) return text("document_unproven", { id });
     const { state, recognition, waived } = named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
-    const described = text("document", { id, state: word("course.document", state), recognition: word("course.document", recognition) });
+    const described = text("document", {
+      id,
+      state: word("course.document", state),
+      recognition: word("course.document", recognition),
+    });
     return waived ? [described, text("waived")] : described;
   });
 }

@@ -13,7 +13,12 @@ export function say(language, key, values = {}) {
   return said.replace(/\{(\w+)\}/g, (whole, name) => spelled(language, values[name] ?? whole));
 }
 
-const spelled = (language, value) => (value instanceof Said ? value.in(language) : Array.isArray(value) ? value.map((each) => spelled(language, each)).join(language === "zh" ? "、" : ", ") : String(value));
+const spelled = (language, value) =>
+  value instanceof Said
+    ? value.in(language)
+    : Array.isArray(value)
+      ? value.map((each) => spelled(language, each)).join(language === "zh" ? "、" : ", ")
+      : String(value);
 
 // A message that is translated when it is displayed; its string form is English. Values may be
 // messages too. `english` overrides the English text where the command line uses a different name.
@@ -24,7 +29,12 @@ export class Said {
     this.english = english;
   }
 
-  in = (language) => (language === "en" && this.english !== undefined ? this.english : known(this.key) ? say(language, this.key, this.values) : (this.english ?? this.key));
+  in = (language) =>
+    language === "en" && this.english !== undefined
+      ? this.english
+      : known(this.key)
+        ? say(language, this.key, this.values)
+        : (this.english ?? this.key);
   toString = () => this.in("en");
   toJSON = () => this.in("en");
 }

@@ -5,7 +5,7 @@
 // counts their signers as missing and reports that. `comity verify` checks them.
 
 import { equal, hex, Malformed, spellBytes } from "./cbor.js";
-import { sha256, Untrue, MAX_TREE_SIZE } from "./trees.js";
+import { MAX_TREE_SIZE, sha256, Untrue } from "./trees.js";
 
 const LOG = 1;
 const COSIGNATURE = 4;
@@ -66,22 +66,31 @@ const SMALL_ORDER = new Set([
   "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
   "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
 ]);
-const isOfSmallOrder = (point) => SMALL_ORDER.has(hex(Uint8Array.from(point.subarray(0, 32), (octet, at) => (at === 31 ? octet & 0x7f : octet))));
+const isOfSmallOrder = (point) =>
+  SMALL_ORDER.has(hex(Uint8Array.from(point.subarray(0, 32), (octet, at) => (at === 31 ? octet & 0x7f : octet))));
 
 export async function verifyEd25519(publicKey, message, signature, name) {
-  if (isOfSmallOrder(publicKey) || isOfSmallOrder(signature)) throw new Untrue(`bad_signature: signature of ${name} does not verify`);
+  if (isOfSmallOrder(publicKey) || isOfSmallOrder(signature))
+    throw new Untrue(`bad_signature: signature of ${name} does not verify`);
   let key;
   try {
     key = await crypto.subtle.importKey("raw", publicKey, "Ed25519", false, ["verify"]);
   } catch (error) {
     throw new NoEd25519(`this browser cannot check Ed25519 signatures (${error.name})`);
   }
-  if (!(await crypto.subtle.verify("Ed25519", key, signature, message))) throw new Untrue(`bad_signature: signature of ${name} does not verify`);
+  if (!(await crypto.subtle.verify("Ed25519", key, signature, message)))
+    throw new Untrue(`bad_signature: signature of ${name} does not verify`);
 }
 
 export async function canVerify() {
   try {
-    await crypto.subtle.importKey("raw", new Uint8Array(32).fill(0).map((_, at) => (at ? 0 : 1)), "Ed25519", false, ["verify"]);
+    await crypto.subtle.importKey(
+      "raw",
+      new Uint8Array(32).fill(0).map((_, at) => (at ? 0 : 1)),
+      "Ed25519",
+      false,
+      ["verify"],
+    );
     return true;
   } catch {
     return false;
@@ -91,11 +100,13 @@ export async function canVerify() {
 // --- notes and checkpoints
 
 export function parseNote(bytes) {
-  if (bytes.length > MAX_NOTE_BYTES) throw new Malformed(`note is too large: expected at most ${MAX_NOTE_BYTES} bytes, got ${bytes.length}`);
+  if (bytes.length > MAX_NOTE_BYTES)
+    throw new Malformed(`note is too large: expected at most ${MAX_NOTE_BYTES} bytes, got ${bytes.length}`);
   const whole = utf8(bytes, "note");
   if (/[\x00-\x09\x0b-\x1f]/.test(whole)) throw new Malformed("note contains a control character other than newline");
   const blank = whole.lastIndexOf("\n\n");
-  if (blank < 0 || !whole.endsWith("\n")) throw new Malformed("note must be text, an empty line, and signature lines that end in a newline");
+  if (blank < 0 || !whole.endsWith("\n"))
+    throw new Malformed("note must be text, an empty line, and signature lines that end in a newline");
   const lines = whole.slice(blank + 2, -1).split("\n");
   if (lines.length > 64) throw new Malformed(`too many signatures: expected at most 64, got ${lines.length}`);
   const signatures = lines.map((line) => {
@@ -110,7 +121,8 @@ export function parseNote(bytes) {
 
 export function parseCheckpoint(text) {
   const lines = text.split("\n");
-  if (lines.length !== 4 || lines[3] !== "") throw new Malformed(`checkpoint must be three lines: got ${lines.length - 1}`);
+  if (lines.length !== 4 || lines[3] !== "")
+    throw new Malformed(`checkpoint must be three lines: got ${lines.length - 1}`);
   const [origin, sizeLine, rootLine] = lines;
   if (!isKeyName(origin)) throw new Malformed("origin must be usable as a key name");
   const size = decimal(sizeLine, "tree size");
@@ -120,8 +132,10 @@ export function parseCheckpoint(text) {
 }
 
 export function decimal(text, what) {
-  if (!/^(0|[1-9][0-9]*)$/.test(text)) throw new Malformed(`${what} is not a canonical decimal: got ${text.slice(0, 40)}`);
-  if (text.length > 19 || BigInt(text) > MAX_TREE_SIZE) throw new Malformed(`${what} is too large: expected at most ${MAX_TREE_SIZE}, got ${text.slice(0, 40)}`);
+  if (!/^(0|[1-9][0-9]*)$/.test(text))
+    throw new Malformed(`${what} is not a canonical decimal: got ${text.slice(0, 40)}`);
+  if (text.length > 19 || BigInt(text) > MAX_TREE_SIZE)
+    throw new Malformed(`${what} is too large: expected at most ${MAX_TREE_SIZE}, got ${text.slice(0, 40)}`);
   return BigInt(text);
 }
 
@@ -132,10 +146,13 @@ async function parseVkey(text) {
   if (!isKeyName(name) || encoded === undefined) throw new Malformed(`not a vkey, name+id+key: ${text.slice(0, 80)}`);
   const data = fromBase64(encoded, `vkey of ${name}`);
   const expected = hex((await sha256(encoder.encode(`${name}\n`), data)).subarray(0, 4));
-  if (expected !== id) throw new Malformed(`vkey of ${name} has the wrong id: expected ${expected}, got ${id.slice(0, 8)}`);
+  if (expected !== id)
+    throw new Malformed(`vkey of ${name} has the wrong id: expected ${expected}, got ${id.slice(0, 8)}`);
   const key = { name, id, algorithm: data[0], publicKey: data.subarray(1) };
-  if (![LOG, COSIGNATURE, ...UNCHECKED].includes(key.algorithm)) throw new Malformed(`vkey of ${name} is of an unknown type: ${key.algorithm}`);
-  if (!UNCHECKED.includes(key.algorithm) && (key.publicKey.length !== 32 || isOfSmallOrder(key.publicKey))) throw new Malformed(`vkey of ${name} contains an invalid key`);
+  if (![LOG, COSIGNATURE, ...UNCHECKED].includes(key.algorithm))
+    throw new Malformed(`vkey of ${name} is of an unknown type: ${key.algorithm}`);
+  if (!UNCHECKED.includes(key.algorithm) && (key.publicKey.length !== 32 || isOfSmallOrder(key.publicKey)))
+    throw new Malformed(`vkey of ${name} contains an invalid key`);
   return key;
 }
 
@@ -145,16 +162,22 @@ export function checkUnaltered(bytes) {
   let altered = null;
   if (start.startsWith("fffe") || start.startsWith("feff")) altered = "it is UTF-16";
   else if (start === "efbbbf") altered = "it begins with a byte order mark";
-  else if (bytes.subarray(0, bytes.includes(10) ? bytes.indexOf(10) : 4096).includes(13)) altered = "it has Windows line endings";
-  if (altered !== null) throw new Malformed(`an editor or a mail program has changed the file: ${altered}; use the original file, or save it as UTF-8 without a byte order mark and with Unix line endings`);
+  else if (bytes.subarray(0, bytes.includes(10) ? bytes.indexOf(10) : 4096).includes(13))
+    altered = "it has Windows line endings";
+  if (altered !== null)
+    throw new Malformed(
+      `an editor or a mail program has changed the file: ${altered}; use the original file, or save it as UTF-8 without a byte order mark and with Unix line endings`,
+    );
 }
 
 export async function parsePolicy(bytes) {
-  if (bytes.length > MAX_POLICY_BYTES) throw new Malformed(`policy is too large: expected at most ${MAX_POLICY_BYTES} bytes`);
+  if (bytes.length > MAX_POLICY_BYTES)
+    throw new Malformed(`policy is too large: expected at most ${MAX_POLICY_BYTES} bytes`);
   checkUnaltered(bytes);
   const text = octets(bytes);
   if (!text.endsWith("\n")) throw new Malformed("last line does not end in a newline: is the file truncated?");
-  if (/[^\t\n\x20-\x7e\x80-\uffff]/u.test(text.replace(/[\u{10000}-\u{10ffff}]/gu, ""))) throw new Malformed("octet is not allowed");
+  if (/[^\t\n\x20-\x7e\x80-\uffff]/u.test(text.replace(/[\u{10000}-\u{10ffff}]/gu, "")))
+    throw new Malformed("octet is not allowed");
   const policy = { logs: [], witnesses: [], groups: [], quorum: null };
   const names = new Set();
   const grouped = new Set();
@@ -163,8 +186,8 @@ export async function parsePolicy(bytes) {
     names.add(name);
   };
   for (const [number, line] of text.split("\n").entries()) {
-    const items = line.split(/[ \t]+/).filter((item) => item !== "");
-    if (items.length === 0 || items[0].startsWith("#")) continue;
+    const items = /** @type {[string, ...string[]]} */ (line.split(/[ \t]+/).filter((item) => item !== ""));
+    if (!items[0] || items[0].startsWith("#")) continue;
     try {
       await policyLine(policy, items, define, names, grouped);
     } catch (error) {
@@ -180,13 +203,15 @@ async function policyLine(policy, [keyword, ...items], define, names, grouped) {
     if (items.length < least || items.length > most) throw new Malformed("line has the wrong number of items");
   };
   const fresh = (known, key) => {
-    if (known.some((each) => equal(each.key.publicKey, key.publicKey))) throw new Malformed(`key is listed twice: ${key.name}`);
+    if (known.some((each) => equal(each.key.publicKey, key.publicKey)))
+      throw new Malformed(`key is listed twice: ${key.name}`);
   };
   if (keyword === "log") {
     count(1, 2);
     const key = await parseVkey(items[0]);
     fresh(policy.logs, key);
-    if (key.algorithm === COSIGNATURE || key.algorithm === IDENTIFIED) throw new Malformed(`key of ${key.name} is no log's`);
+    if (key.algorithm === COSIGNATURE || key.algorithm === IDENTIFIED)
+      throw new Malformed(`key of ${key.name} is no log's`);
     policy.logs.push({ key });
   } else if (keyword === "witness") {
     count(2, 3);
@@ -203,7 +228,8 @@ async function policyLine(policy, [keyword, ...items], define, names, grouped) {
       if (grouped.has(member)) throw new Malformed(`${member} is a member twice`);
       grouped.add(member);
     }
-    const threshold = word === "all" ? members.length : word === "any" ? 1 : /^[1-9][0-9]{0,2}$/.test(word) ? Number(word) : 0;
+    const threshold =
+      word === "all" ? members.length : word === "any" ? 1 : /^[1-9][0-9]{0,2}$/.test(word) ? Number(word) : 0;
     if (threshold < 1 || threshold > members.length) throw new Malformed(`threshold of group ${name} is wrong`);
     define(name);
     policy.groups.push({ name, threshold, members });
@@ -219,7 +245,8 @@ async function policyLine(policy, [keyword, ...items], define, names, grouped) {
 
 export function witnessed(policy, names) {
   const found = new Set(names);
-  for (const group of policy.groups) if (group.members.filter((member) => found.has(member)).length >= group.threshold) found.add(group.name);
+  for (const group of policy.groups)
+    if (group.members.filter((member) => found.has(member)).length >= group.threshold) found.add(group.name);
   return found;
 }
 
@@ -241,10 +268,16 @@ export async function weigh(policy, noteBytes) {
       log ||= checkpoint.origin === name;
     }
     if (witness && witness.key.algorithm === COSIGNATURE) {
-      if (signature.length !== 72) throw new Malformed(`cosignature of ${name} has wrong length: expected 72 bytes, got ${signature.length}`);
+      if (signature.length !== 72)
+        throw new Malformed(`cosignature of ${name} has wrong length: expected 72 bytes, got ${signature.length}`);
       const at = signature.subarray(0, 8).reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
       if (at > MAX_TREE_SIZE) throw new Malformed(`time of the cosignature of ${name} exceeds 2^63-1 s`);
-      await verifyEd25519(witness.key.publicKey, encoder.encode(`cosignature/v1\ntime ${at}\n${note.text}`), signature.subarray(8), name);
+      await verifyEd25519(
+        witness.key.publicKey,
+        encoder.encode(`cosignature/v1\ntime ${at}\n${note.text}`),
+        signature.subarray(8),
+        name,
+      );
       if (!times.has(witness.name)) times.set(witness.name, at);
     }
   }
@@ -256,4 +289,3 @@ export async function weigh(policy, noteBytes) {
 
 // Return the thumbprint (RFC 9679) that identifies a validator's Ed25519 key in COSE.
 export const kidOf = (publicKey) => sha256(Uint8Array.of(0xa3, 0x01, 0x01, 0x20, 0x06, 0x21), spellBytes(publicKey));
-

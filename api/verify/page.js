@@ -3,23 +3,33 @@
 
 import { equal, hex } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
-import { canVerify, fromBase64, toBase64 } from "./notes.js";
-import { continues, parseAnyPolicy } from "./trust.js";
-import { sha256 } from "./trees.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
+import { canVerify, fromBase64, toBase64 } from "./notes.js";
+import { sha256 } from "./trees.js";
+import { continues, parseAnyPolicy } from "./trust.js";
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const POLICY_KEY = "comity.policy";
 const LANGUAGE_KEY = "comity.language";
 const SCAN_EVERY_MS = 250;
 
-const KINDS = { "tlog-proof": "paper.proof", "transparent-statement": "paper.receipt", receipt: "paper.receipt", "status-proof": "paper.proof", pass: "paper.pass", crossing: "paper.certificate" };
+const KINDS = {
+  "tlog-proof": "paper.proof",
+  "transparent-statement": "paper.receipt",
+  receipt: "paper.receipt",
+  "status-proof": "paper.proof",
+  pass: "paper.pass",
+  crossing: "paper.certificate",
+};
 const BROKEN = {
   ...Object.fromEntries(["log", "quorum", "checkpoint", "receipts", "signatures"].map((name) => [name, "signatures"])),
-  ...Object.fromEntries(["inclusion", "genesis", "block", "blocks", "story", "record"].map((name) => [name, "contents"])),
+  ...Object.fromEntries(
+    ["inclusion", "genesis", "block", "blocks", "story", "record"].map((name) => [name, "contents"]),
+  ),
   ...Object.fromEntries(["time", "movement", "goods"].map((name) => [name, "passing"])),
 };
 
+/** @type {(id: string) => any} */
 const element = (id) => document.getElementById(id);
 let language = localStorage.getItem(LANGUAGE_KEY) ?? navigator.language.slice(0, 2);
 let policy = null;
@@ -29,7 +39,8 @@ let camera = null;
 const open = new Map(); // the displayed reports and their render functions
 
 // Escape control, invisible and bidirectional characters: names in a file are untrusted.
-const plain = (text) => text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (each) => `\\u{${each.codePointAt(0).toString(16)}}`);
+const plain = (text) =>
+  text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (each) => `\\u{${each.codePointAt(0).toString(16)}}`);
 
 function make(tag, className, text) {
   const made = document.createElement(tag);
@@ -46,7 +57,7 @@ function speak(code) {
   document.documentElement.lang = language;
   document.title = own.title;
   element("language").setAttribute("aria-label", say(language, "language"));
-  for (const each of document.querySelectorAll("[data-word]")) each.textContent = own[each.dataset.word];
+  for (const each of document.querySelectorAll("[data-word]")) each.textContent = own[each.getAttribute("data-word")];
   if (camera !== null) element("camera").textContent = own.stop;
   for (const [shown, write] of open) {
     if (shown.isConnected) write();
@@ -72,7 +83,10 @@ function showPolicy() {
 
 async function takePolicy(bytes, name) {
   const parsed = await parseAnyPolicy(bytes);
-  const [logs, witnesses] = [parsed.logs.map(({ key }) => key.name), parsed.witnesses.map(({ name: witness }) => witness)];
+  const [logs, witnesses] = [
+    parsed.logs.map(({ key }) => key.name),
+    parsed.witnesses.map(({ name: witness }) => witness),
+  ];
   policy = { bytes, parsed, text: said("trust", { name, logs, witnesses, quorum: parsed.quorum }) };
   if (localStorage.getItem(POLICY_KEY) !== null) keepPolicy();
   showPolicy();
@@ -87,7 +101,8 @@ async function take(files) {
   const read = [];
   for (const file of files) {
     if (file.type.startsWith("image/")) await takePicture(file);
-    else if (file.size > MAX_FILE_BYTES) trouble(t("verify.tooLarge", { name: file.name, most: MAX_FILE_BYTES, got: file.size }));
+    else if (file.size > MAX_FILE_BYTES)
+      trouble(t("verify.tooLarge", { name: file.name, most: MAX_FILE_BYTES, got: file.size }));
     else read.push({ name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) });
   }
   await takeRead(read);
@@ -106,7 +121,8 @@ async function takeRead(read) {
     }
     if (policy !== null) {
       // An update of the current trust file is self-authenticating, so its source does not matter.
-      if (!equal(policy.bytes, bytes) && continues(policy.parsed, await parseAnyPolicy(bytes).catch(() => ({})))) await takePolicy(bytes, name);
+      if (!equal(policy.bytes, bytes) && continues(policy.parsed, await parseAnyPolicy(bytes).catch(() => ({}))))
+        await takePolicy(bytes, name);
       if (!equal(policy.bytes, bytes)) {
         trouble(`${name}: ${words(language).policyKept}`);
         return;
@@ -146,7 +162,9 @@ async function verifyAll(read) {
     }
     // Use the statement with the same base name, or the only statement.
     const stem = name.replace(/\.[^.]*$/, "");
-    const statement = statements.find((each) => each.name.replace(/\.[^.]*$/, "") === stem) ?? (statements.length === 1 ? statements[0] : null);
+    const statement =
+      statements.find((each) => each.name.replace(/\.[^.]*$/, "") === stem) ??
+      (statements.length === 1 ? statements[0] : null);
     if (["tlog-proof", "receipt"].includes(kindOf(bytes))) shown.add(statement);
     await report(name, bytes, statement?.bytes ?? null);
   }
@@ -174,21 +192,51 @@ async function report(name, bytes, statement) {
 function written(shown, name, found, matches) {
   const own = words(language);
   shown.className = `report ${found.holds ? "holds" : "fails"}`;
-  shown.replaceChildren(make("h2", found.holds ? "holds" : "fails", found.holds ? own.holds : own.fails), make("p", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`));
+  shown.replaceChildren(
+    make("h2", found.holds ? "holds" : "fails", found.holds ? own.holds : own.fails),
+    make("p", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`),
+  );
   if (found.summary) shown.append(make("p", "summary", found.summary.in(language)));
-  if (matches !== null) shown.append(make("p", matches ? "holds" : "fails", matches ? own.codeMatches : own.codeDiffers));
+  if (matches !== null)
+    shown.append(make("p", matches ? "holds" : "fails", matches ? own.codeMatches : own.codeDiffers));
   const checks = make("ol", "checks");
   for (const { name: check, verdict, detail } of found.checks) {
     const line = make("li");
     const called = known(`check.name.${check}`) ? t(`check.name.${check}`) : check;
     const [colon, stop] = language === "zh" ? ["：", "。"] : [": ", ". "];
-    line.append(make("span", `verdict ${verdict === "not reached" ? "" : verdict}`, `${called}${colon}${own.verdicts[verdict]}${stop}`), ...explained(check, verdict, detail));
+    line.append(
+      make(
+        "span",
+        `verdict ${verdict === "not reached" ? "" : verdict}`,
+        `${called}${colon}${own.verdicts[verdict]}${stop}`,
+      ),
+      ...explained(check, verdict, detail),
+    );
     checks.append(line);
   }
   shown.append(checks);
-  if (found.told.length) shown.append(list(own.told, found.told.map((each) => t("check.told", each))));
-  if (found.documents?.length) shown.append(list(t("course.documents"), found.documents.map((each) => t("course.one", { each }))));
-  if (found.notChecked.length) shown.append(list(own.notChecked, found.notChecked.map((each) => each.in(language)), true));
+  if (found.told.length)
+    shown.append(
+      list(
+        own.told,
+        found.told.map((each) => t("check.told", each)),
+      ),
+    );
+  if (found.documents?.length)
+    shown.append(
+      list(
+        t("course.documents"),
+        found.documents.map((each) => t("course.one", { each })),
+      ),
+    );
+  if (found.notChecked.length)
+    shown.append(
+      list(
+        own.notChecked,
+        found.notChecked.map((each) => each.in(language)),
+        true,
+      ),
+    );
 }
 
 // Explain a finding in the reader's language. Byte-level details are for developers and stay in
@@ -229,7 +277,9 @@ async function takeCode(text) {
 
 async function codesIn(picture) {
   if (!("BarcodeDetector" in globalThis)) throw new Error(words(language).noScanner);
-  return (await new BarcodeDetector({ formats: ["qr_code"] }).detect(picture)).map(({ rawValue }) => rawValue);
+  return (await new globalThis.BarcodeDetector({ formats: ["qr_code"] }).detect(picture)).map(
+    ({ rawValue }) => rawValue,
+  );
 }
 
 async function takePicture(file) {
@@ -255,7 +305,11 @@ async function toggleCamera() {
     await scan(video);
   } catch (error) {
     stopCamera();
-    trouble(error.message.startsWith(words(language).noScanner) ? error.message : `${words(language).noCamera}${error.message}`);
+    trouble(
+      error.message.startsWith(words(language).noScanner)
+        ? error.message
+        : `${words(language).noCamera}${error.message}`,
+    );
   }
   return null;
 }
@@ -288,7 +342,9 @@ element("language").addEventListener("change", ({ target }) => {
 });
 element("files").addEventListener("change", ({ target }) => take([...target.files]).finally(() => (target.value = "")));
 element("camera").addEventListener("click", toggleCamera);
-element("remember").addEventListener("change", ({ target }) => (target.checked ? keepPolicy() : localStorage.removeItem(POLICY_KEY)));
+element("remember").addEventListener("change", ({ target }) =>
+  target.checked ? keepPolicy() : localStorage.removeItem(POLICY_KEY),
+);
 element("forget").addEventListener("click", () => {
   localStorage.removeItem(POLICY_KEY);
   waiting = [];
@@ -299,7 +355,7 @@ for (const type of ["dragover", "dragleave", "drop"]) {
   document.addEventListener(type, (event) => {
     event.preventDefault();
     element("drop").classList.toggle("over", type === "dragover");
-    if (type === "drop") take([...event.dataTransfer.files]);
+    if (type === "drop") take([.../** @type {DragEvent} */ (event).dataTransfer.files]);
   });
 }
 speak(language);

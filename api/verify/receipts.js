@@ -15,13 +15,16 @@ const [EDDSA, RFC9162_SHA256] = [-8, 1];
 const [ALG, KID, CLAIMS, TYPE, RECEIPTS, TREE, PROOFS] = [1, 4, 15, 16, 394, 395, 396];
 
 const isBytes = (value, length = value?.length) => value instanceof Uint8Array && value.length === length;
-const hasOnly = (map, ...labels) => map instanceof Map && map.size === labels.length && labels.every((label) => map.has(label));
+const hasOnly = (map, ...labels) =>
+  map instanceof Map && map.size === labels.length && labels.every((label) => map.has(label));
 
 function sign1(data, what, maxBytes) {
-  if (data.length > maxBytes) throw new Malformed(`${what} is too large: expected at most ${maxBytes} bytes, got ${data.length}`);
+  if (data.length > maxBytes)
+    throw new Malformed(`${what} is too large: expected at most ${maxBytes} bytes, got ${data.length}`);
   if (data[0] !== 0xd2) throw new Malformed(`${what} must start with tag 18 (cose_sign1)`);
   const parts = decode(data.subarray(1), maxBytes);
-  if (!Array.isArray(parts) || parts.length !== 4 || !isBytes(parts[0])) throw new Malformed(`${what} must be an array of four that begins with a byte string`);
+  if (!Array.isArray(parts) || parts.length !== 4 || !isBytes(parts[0]))
+    throw new Malformed(`${what} must be an array of four that begins with a byte string`);
   return parts;
 }
 
@@ -43,17 +46,29 @@ export function withoutOpenHeader(data) {
   }
   const [header, open, payload, signature] = parts;
   if (!(open instanceof Map) || !open.size || !isBytes(payload) || !isBytes(signature)) return data;
-  return concat(Uint8Array.of(0xd2, 0x84), spellBytes(header), Uint8Array.of(0xa0), spellBytes(payload), spellBytes(signature));
+  return concat(
+    Uint8Array.of(0xd2, 0x84),
+    spellBytes(header),
+    Uint8Array.of(0xa0),
+    spellBytes(payload),
+    spellBytes(signature),
+  );
 }
 
 export function parseReceipt(data) {
   const [signed, open, payload, signature] = sign1(data, "receipt", MAX_RECEIPT_BYTES);
   const header = decode(signed, 1024);
   if (!hasOnly(header, ALG, KID, CLAIMS, TYPE, TREE)) throw new Malformed("header of a receipt has other labels");
-  if (header.get(ALG) !== EDDSA || header.get(TYPE) !== "application/scitt-receipt+cose" || header.get(TREE) !== RFC9162_SHA256) throw new Malformed("receipt is of another algorithm, type or tree");
+  if (
+    header.get(ALG) !== EDDSA ||
+    header.get(TYPE) !== "application/scitt-receipt+cose" ||
+    header.get(TREE) !== RFC9162_SHA256
+  )
+    throw new Malformed("receipt is of another algorithm, type or tree");
   const [kid, claims] = [header.get(KID), header.get(CLAIMS)];
   if (!isBytes(kid, 32)) throw new Malformed("kid of a receipt must be 32 bytes");
-  if (!hasOnly(claims, 1, 2) || ![...claims.values()].every((name) => typeof name === "string" && isKeyName(name))) throw new Malformed("claims of a receipt must be exactly iss and sub, which are key names");
+  if (!hasOnly(claims, 1, 2) || ![...claims.values()].every((name) => typeof name === "string" && isKeyName(name)))
+    throw new Malformed("claims of a receipt must be exactly iss and sub, which are key names");
   if (payload !== null) throw new Malformed("payload of a receipt must be detached: the verifier computes the root");
   if (!isBytes(signature, 64)) throw new Malformed("signature of a receipt must be 64 bytes");
   return { signed, kid, signer: claims.get(1), origin: claims.get(2), signature, ...pathIn(open) };
@@ -62,13 +77,17 @@ export function parseReceipt(data) {
 function pathIn(open) {
   const proofs = hasOnly(open, PROOFS) ? open.get(PROOFS) : null;
   const paths = hasOnly(proofs, -1) ? proofs.get(-1) : null;
-  if (!Array.isArray(paths) || paths.length !== 1 || !isBytes(paths[0])) throw new Malformed("receipt must have one inclusion proof, and nothing else, in its unprotected header");
+  if (!Array.isArray(paths) || paths.length !== 1 || !isBytes(paths[0]))
+    throw new Malformed("receipt must have one inclusion proof, and nothing else, in its unprotected header");
   const items = decode(paths[0], MAX_RECEIPT_BYTES);
   const isNumber = (value) => typeof value === "number" || typeof value === "bigint";
-  if (!Array.isArray(items) || items.length !== 3 || !isNumber(items[0]) || !isNumber(items[1])) throw new Malformed("inclusion proof must be an array of size, index and hashes");
+  if (!Array.isArray(items) || items.length !== 3 || !isNumber(items[0]) || !isNumber(items[1]))
+    throw new Malformed("inclusion proof must be an array of size, index and hashes");
   const [size, index, hashes] = [BigInt(items[0]), BigInt(items[1]), items[2]];
-  if (index < 0n || index >= size || size > MAX_TREE_SIZE) throw new Malformed("index of the inclusion proof must be within its tree");
-  if (!Array.isArray(hashes) || hashes.length < 1 || hashes.length > 63 || !hashes.every((hash) => isBytes(hash, 32))) throw new Malformed("inclusion proof must have 1 to 63 hashes of 32 bytes");
+  if (index < 0n || index >= size || size > MAX_TREE_SIZE)
+    throw new Malformed("index of the inclusion proof must be within its tree");
+  if (!Array.isArray(hashes) || hashes.length < 1 || hashes.length > 63 || !hashes.every((hash) => isBytes(hash, 32)))
+    throw new Malformed("inclusion proof must have 1 to 63 hashes of 32 bytes");
   return { size, index, hashes };
 }
 
@@ -76,14 +95,19 @@ function pathIn(open) {
 export function receiptsIn(data) {
   const [, open] = sign1(data, "transparent statement", MAX_TRANSPARENT_BYTES);
   const found = hasOnly(open, RECEIPTS) ? open.get(RECEIPTS) : null;
-  if (!Array.isArray(found) || found.length < 1 || found.length > MAX_RECEIPTS || !found.every((each) => isBytes(each))) throw new Malformed(`transparent statement must have 1 to ${MAX_RECEIPTS} receipts, and nothing else, in its unprotected header`);
+  if (!Array.isArray(found) || found.length < 1 || found.length > MAX_RECEIPTS || !found.every((each) => isBytes(each)))
+    throw new Malformed(
+      `transparent statement must have 1 to ${MAX_RECEIPTS} receipts, and nothing else, in its unprotected header`,
+    );
   const receipts = found.map(parseReceipt);
-  if (new Set(receipts.map(({ kid }) => hex(kid))).size !== receipts.length) throw new Malformed("one key has signed twice");
+  if (new Set(receipts.map(({ kid }) => hex(kid))).size !== receipts.length)
+    throw new Malformed("one key has signed twice");
   return receipts;
 }
 
 function checkLog(receipt, policy) {
-  if (!policy.logs.some(({ key }) => key.name === receipt.origin)) throw new Untrue(`unknown_log: made for another log: got ${receipt.origin}`);
+  if (!policy.logs.some(({ key }) => key.name === receipt.origin))
+    throw new Untrue(`unknown_log: made for another log: got ${receipt.origin}`);
 }
 
 // Apply verifyReceipt to each receipt. If no key is known and a receipt names another log, report
@@ -100,9 +124,16 @@ async function verifyReceipt(receipt, leaf, policy) {
   for (const { name, key } of policy.witnesses) {
     if (key.algorithm !== 4 || !equal(await kidOf(key.publicKey), receipt.kid)) continue;
     checkLog(receipt, policy);
-    if (key.name !== receipt.signer) throw new Untrue(`bad_receipt: receipt names another signer: expected ${key.name}, got ${receipt.signer}`);
+    if (key.name !== receipt.signer)
+      throw new Untrue(`bad_receipt: receipt names another signer: expected ${key.name}, got ${receipt.signer}`);
     const root = await inclusionRoot(receipt.index, receipt.size, leaf, receipt.hashes);
-    const message = concat(Uint8Array.of(0x84), spellText("Signature1"), spellBytes(receipt.signed), Uint8Array.of(0x40), spellBytes(root));
+    const message = concat(
+      Uint8Array.of(0x84),
+      spellText("Signature1"),
+      spellBytes(receipt.signed),
+      Uint8Array.of(0x40),
+      spellBytes(root),
+    );
     await verifyEd25519(key.publicKey, message, receipt.signature, receipt.signer);
     return name;
   }

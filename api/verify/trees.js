@@ -27,10 +27,12 @@ const bitCount = (value) => value.toString(2).replaceAll("0", "").length;
 
 // Compute the root from a leaf and its inclusion proof. The caller must authenticate that root.
 export async function inclusionRoot(index, size, leaf, proof) {
-  if (index < 0n || index >= size) throw new Untrue(`leaf is not in the tree: expected an index below ${size}, got ${index}`);
+  if (index < 0n || index >= size)
+    throw new Untrue(`leaf is not in the tree: expected an index below ${size}, got ${index}`);
   const inner = bitLength(index ^ (size - 1n));
   const expected = inner + bitCount(index >> BigInt(inner));
-  if (proof.length !== expected) throw new Untrue(`inclusion proof has wrong length: expected ${expected}, got ${proof.length}`);
+  if (proof.length !== expected)
+    throw new Untrue(`inclusion proof has wrong length: expected ${expected}, got ${proof.length}`);
   let computed = leaf;
   for (let height = 0; height < proof.length; height++) {
     const left = height >= inner || (index >> BigInt(height)) & 1n;
@@ -41,7 +43,8 @@ export async function inclusionRoot(index, size, leaf, proof) {
 
 export async function verifyInclusion(index, size, leaf, proof, root) {
   const computed = await inclusionRoot(index, size, leaf, proof);
-  if (!equal(computed, root)) throw new Untrue(`inclusion proof leads to another root: expected ${hex(root)}, got ${hex(computed)}`);
+  if (!equal(computed, root))
+    throw new Untrue(`inclusion proof leads to another root: expected ${hex(root)}, got ${hex(computed)}`);
 }
 
 const split = (count) => 1n << BigInt(bitLength(count - 1n) - 1);
@@ -50,12 +53,15 @@ const split = (count) => 1n << BigInt(bitLength(count - 1n) - 1);
 // hash], ...] in ascending order of index.
 export async function verifyMultiproof(leaves, size, proof, root) {
   const last = leaves.at(-1)?.[0];
-  if (last === undefined || last >= size) throw new Untrue(`leaf is not in the tree: expected an index below ${size}, got ${last}`);
+  if (last === undefined || last >= size)
+    throw new Untrue(`leaf is not in the tree: expected an index below ${size}, got ${last}`);
   const expected = countParts(leaves, 0n, size);
-  if (proof.length !== expected) throw new Untrue(`inclusion proof has wrong length: expected ${expected}, got ${proof.length}`);
+  if (proof.length !== expected)
+    throw new Untrue(`inclusion proof has wrong length: expected ${expected}, got ${proof.length}`);
   const rest = proof[Symbol.iterator]();
   const computed = await rootOf(leaves, 0n, size, rest);
-  if (!equal(computed, root)) throw new Untrue(`inclusion proof leads to another root: expected ${hex(root)}, got ${hex(computed)}`);
+  if (!equal(computed, root))
+    throw new Untrue(`inclusion proof leads to another root: expected ${hex(root)}, got ${hex(computed)}`);
 }
 
 function halves(leaves, start, stop) {
@@ -64,6 +70,7 @@ function halves(leaves, start, stop) {
   return [middle, left, leaves.slice(left.length)];
 }
 
+/** @type {(leaves: any[], start: bigint, stop: bigint) => number} */
 function countParts(leaves, start, stop) {
   if (leaves.length === 0) return 1;
   if (stop - start === 1n) return 0;
@@ -71,6 +78,7 @@ function countParts(leaves, start, stop) {
   return countParts(left, start, middle) + countParts(right, middle, stop);
 }
 
+/** @type {(leaves: any[], start: bigint, stop: bigint, proof: Iterator<Uint8Array>) => Promise<Uint8Array>} */
 async function rootOf(leaves, start, stop, proof) {
   if (leaves.length === 0) return proof.next().value;
   if (stop - start === 1n) return leaves[0][1];
@@ -82,13 +90,15 @@ async function rootOf(leaves, start, stop, proof) {
 // --- the state map: docs/formats.md, "State proof"
 
 const digit = (path, depth) => (depth & 1 ? path[depth >> 1] & 15 : path[depth >> 1] >> 4);
-const quadHash = (children) => (children.every((child) => equal(child, EMPTY)) ? EMPTY : sha256(Uint8Array.of(3), ...children));
+const quadHash = (children) =>
+  children.every((child) => equal(child, EMPTY)) ? EMPTY : sha256(Uint8Array.of(3), ...children);
 
 export function parseStateProof(fields) {
   const bad = (why) => new Malformed(`state proof: ${why}`);
   if (!Array.isArray(fields) || fields.length !== 3) throw bad("expected an array of three");
   const [bitmaps, hashes, other] = fields;
-  if (!(bitmaps instanceof Uint8Array) || !(hashes instanceof Uint8Array)) throw bad("bitmaps and hashes are not byte strings");
+  if (!(bitmaps instanceof Uint8Array) || !(hashes instanceof Uint8Array))
+    throw bad("bitmaps and hashes are not byte strings");
   if (bitmaps.length > 64 || bitmaps.some((bitmap) => bitmap >> 6)) throw bad("too deep, or a spare bit is set");
   let at = 0;
   const pages = [];
@@ -98,12 +108,14 @@ export function parseStateProof(fields) {
       if (!((bitmap >> bit) & 1)) continue;
       page[bit] = hashes.subarray(at, at + 32);
       at += 32;
-      if (page[bit].length !== 32 || equal(page[bit], EMPTY)) throw bad("a hash is missing, or an empty one is spelled out");
+      if (page[bit].length !== 32 || equal(page[bit], EMPTY))
+        throw bad("a hash is missing, or an empty one is spelled out");
     }
     pages.push(page);
   }
   if (at !== hashes.length) throw bad(`expected ${at} bytes of hashes, got ${hashes.length}`);
-  if (other !== null && !(other instanceof Uint8Array && other.length === 64)) throw bad("the other entry is not 64 bytes");
+  if (other !== null && !(other instanceof Uint8Array && other.length === 64))
+    throw bad("the other entry is not 64 bytes");
   return { pages, other };
 }
 
@@ -115,7 +127,8 @@ export async function verifyStateProof(root, key, value, proof) {
     if (value !== null) throw new Untrue("state proof shows another entry in place of the key, expected its value");
     if (equal(otherPath, path)) throw new Untrue("state proof of absence shows the key itself");
     for (let depth = 0; depth < proof.pages.length; depth++)
-      if (digit(otherPath, depth) !== digit(path, depth)) throw new Untrue("state proof shows an entry that does not sit where the key would");
+      if (digit(otherPath, depth) !== digit(path, depth))
+        throw new Untrue("state proof shows an entry that does not sit where the key would");
     found = await sha256(Uint8Array.of(1), proof.other);
   } else if (value !== null) {
     found = await sha256(Uint8Array.of(1), path, await sha256(value));

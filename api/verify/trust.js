@@ -6,15 +6,27 @@
 // change.
 
 import { decode, equal, hex, Malformed } from "./cbor.js";
-import { checkUnaltered, decimal, fromBase64, parseCheckpoint, parseNote, parsePolicy, toBase64, verifyEd25519, weigh, witnessed } from "./notes.js";
+import { said } from "./languages.js";
+import {
+  checkUnaltered,
+  decimal,
+  fromBase64,
+  parseCheckpoint,
+  parseNote,
+  parsePolicy,
+  toBase64,
+  verifyEd25519,
+  weigh,
+  witnessed,
+} from "./notes.js";
 import { parseGenesis } from "./records.js";
 import { sha256, Untrue } from "./trees.js";
-import { said } from "./languages.js";
 
 const MAX_TRUST_BYTES = 4 * 1024 * 1024;
 const CHANGE = "comity membership change v1\n";
 const HISTORY = "comity key history v1\n";
-const HEAD = /^comity trust v1\nauthority ([a-z0-9._-]{1,64})\nquorum (any|majority)\nfurther (yes|no)\ngenesis ([A-Za-z0-9+/=]+)\nsteps (0|[1-9][0-9]{0,8})\n/;
+const HEAD =
+  /^comity trust v1\nauthority ([a-z0-9._-]{1,64})\nquorum (any|majority)\nfurther (yes|no)\ngenesis ([A-Za-z0-9+/=]+)\nsteps (0|[1-9][0-9]{0,8})\n/;
 const [SIGNATURE, COSIGNATURE] = [1, 4];
 export const CLOCK_TOLERANCE_S = 60;
 export const STATEMENT_AHEAD_S = 30 * 24 * 60 * 60;
@@ -48,24 +60,45 @@ function keyOfVkey(vkey) {
 }
 
 async function parseTrust(bytes) {
-  if (bytes.length > MAX_TRUST_BYTES) throw new Malformed(`trust file is too large: expected at most ${MAX_TRUST_BYTES} bytes`);
+  if (bytes.length > MAX_TRUST_BYTES)
+    throw new Malformed(`trust file is too large: expected at most ${MAX_TRUST_BYTES} bytes`);
   const text = new TextDecoder().decode(bytes);
   const head = HEAD.exec(text);
-  if (!head) throw new Malformed("expected a trust file of version 1 with the lines authority, quorum, further, genesis and steps: is the file cut short?");
+  if (!head)
+    throw new Malformed(
+      "expected a trust file of version 1 with the lines authority, quorum, further, genesis and steps: is the file cut short?",
+    );
   const [, authority, quorum, further, record, count] = head;
   const raw = fromBase64(record, "genesis record");
   const genesis = parseGenesis(raw);
-  if (!genesis.authorities.some(({ name }) => name === authority)) throw new Malformed(`${authority} is no authority of the genesis record`);
-  const steps = text.slice(head[0].length).split(/(?<=\n)(?=comity (?:membership change|key history) v1\n)/).filter((step) => step !== "");
-  if (steps.length !== Number(count)) throw new Malformed(`expected ${count} steps, got ${steps.length}: is the file cut short?`);
-  const trust = { terms: head.slice(1, 5).join(" "), genesis, authority, majority: quorum === "majority", further: further === "yes", decisions: [], pins: new Map() };
+  if (!genesis.authorities.some(({ name }) => name === authority))
+    throw new Malformed(`${authority} is no authority of the genesis record`);
+  const steps = text
+    .slice(head[0].length)
+    .split(/(?<=\n)(?=comity (?:membership change|key history) v1\n)/)
+    .filter((step) => step !== "");
+  if (steps.length !== Number(count))
+    throw new Malformed(`expected ${count} steps, got ${steps.length}: is the file cut short?`);
+  const trust = {
+    terms: head.slice(1, 5).join(" "),
+    genesis,
+    authority,
+    majority: quorum === "majority",
+    further: further === "yes",
+    decisions: [],
+    pins: new Map(),
+  };
   trust.registers = [await firstRegister(raw)];
-  for (const step of steps.slice(0, -1)) trust.registers.push(await after(trust.registers.at(-1), parseNote(encoder.encode(step))));
+  for (const step of steps.slice(0, -1))
+    trust.registers.push(await after(trust.registers.at(-1), parseNote(encoder.encode(step))));
   if (steps.length) await readHistory(trust, parseNote(encoder.encode(steps.at(-1))));
   trust.periods = await periodsOf(trust);
   const first = genesis.authorities.find(({ name }) => name === authority).logKey;
   const keys = [first, ...about(trust, `log_key/${authority}`).map(({ value }) => value)];
-  const logKeys = keys.map(async (key, at) => ({ key: await keyOf(genesis.origin, SIGNATURE, key), end: trust.pins.get(`log_key/${authority}/${at}`) }));
+  const logKeys = keys.map(async (key, at) => ({
+    key: await keyOf(genesis.origin, SIGNATURE, key),
+    end: trust.pins.get(`log_key/${authority}/${at}`),
+  }));
   trust.logKeys = (await Promise.all(logKeys)).reverse();
   return trust;
 }
@@ -76,7 +109,15 @@ const about = (trust, topic) => trust.decisions.filter((each) => each.topic === 
 
 async function firstRegister(raw) {
   const genesis = decode(raw, 1 << 20);
-  const register = { origin: genesis.get("origin"), network: hex(await sha256(raw)), number: 0, members: new Map(), retired: new Map(), signers: new Map(), signersChanged: false };
+  const register = {
+    origin: genesis.get("origin"),
+    network: hex(await sha256(raw)),
+    number: 0,
+    members: new Map(),
+    retired: new Map(),
+    signers: new Map(),
+    signersChanged: false,
+  };
   try {
     for (const authority of genesis.get("authorities")) {
       const party = authority.get("name");
@@ -85,10 +126,20 @@ async function firstRegister(raw) {
         register.members.set(name, { role: "voter", party, address: "-", credential: vkey });
       }
       const key = decode(authority.get("registrar_key"), 1 << 16);
-      register.signers.set(party, key.get(1) === 1 && key.get(-1) === 6 ? [await keyOf(authority.get("registrar_id"), SIGNATURE, key.get(-2))] : []);
+      register.signers.set(
+        party,
+        key.get(1) === 1 && key.get(-1) === 6
+          ? [await keyOf(authority.get("registrar_id"), SIGNATURE, key.get(-2))]
+          : [],
+      );
     }
     for (const witness of genesis.get("witnesses") ?? []) {
-      register.members.set(witness.get("name"), { role: "witness", party: witness.get("party"), address: "-", credential: `ca:${toBase64(witness.get("ca_certificate"))}` });
+      register.members.set(witness.get("name"), {
+        role: "witness",
+        party: witness.get("party"),
+        address: "-",
+        credential: `ca:${toBase64(witness.get("ca_certificate"))}`,
+      });
     }
   } catch (error) {
     throw error instanceof TypeError ? new Malformed("not a genesis record") : error;
@@ -96,13 +147,16 @@ async function firstRegister(raw) {
   return withDigest(register);
 }
 
-const signerLines = ({ signers }) => [...signers].flatMap(([party, keys]) => keys.map(({ vkey }) => `signer ${party} ${vkey}\n`));
+const signerLines = ({ signers }) =>
+  [...signers].flatMap(([party, keys]) => keys.map(({ vkey }) => `signer ${party} ${vkey}\n`));
 
 async function withDigest(register) {
   const sorted = (map) => [...map.keys()].sort().map((name) => [name, map.get(name)]);
   const lines = [
     `comity membership v1\norigin ${register.origin}\nnetwork ${register.network}\nnumber ${register.number}\n`,
-    ...sorted(register.members).map(([name, { role, party, address, credential }]) => `${role} ${name} ${party} ${address} ${credential}\n`),
+    ...sorted(register.members).map(
+      ([name, { role, party, address, credential }]) => `${role} ${name} ${party} ${address} ${credential}\n`,
+    ),
     ...sorted(register.retired).map(([name, credential]) => `retired ${name} ${credential}\n`),
     ...(register.signersChanged ? signerLines(register).sort() : []),
   ];
@@ -115,14 +169,21 @@ async function after(before, { text, signatures }) {
   const number = before.number + 1;
   const place = `${CHANGE}origin ${before.origin}\nnetwork ${before.network}\nnumber ${number}\npresent ${before.digest}\n`;
   if (!text.startsWith(place)) throw new Untrue(`change ${number} does not follow from the step before it`);
-  if (signatures.length !== before.signers.size) throw new Untrue(`change ${number}: expected one signature of each authority`);
+  if (signatures.length !== before.signers.size)
+    throw new Untrue(`change ${number}: expected one signature of each authority`);
   for (const [at, [party, keys]] of [...before.signers].entries()) {
     const { name, keyId, signature } = signatures[at];
     const key = keys.find((each) => each.name === name && each.id === keyId);
     if (!key) throw new Untrue(`change ${number}: ${name} does not sign for ${party}`);
     await verifyEd25519(key.publicKey, encoder.encode(text), signature, name);
   }
-  const register = { ...before, number, members: new Map(before.members), retired: new Map(before.retired), signers: new Map(before.signers) };
+  const register = {
+    ...before,
+    number,
+    members: new Map(before.members),
+    retired: new Map(before.retired),
+    signers: new Map(before.signers),
+  };
   for (const line of text.slice(place.length, -1).split("\n")) await applyStep(register, line.split(" "));
   register.signersChanged ||= signerLines(register).join("") !== signerLines(before).join("");
   return withDigest(register);
@@ -131,16 +192,27 @@ async function after(before, { text, signatures }) {
 async function applyStep({ members, retired, signers }, [verb, name, ...items]) {
   const member = members.get(name);
   if (verb === "add" || verb === "appoint") {
-    members.set(name, { role: verb === "add" ? "observer" : "voter", party: items[0], address: items[1], credential: items[2] ?? "" });
+    members.set(name, {
+      role: verb === "add" ? "observer" : "voter",
+      party: items[0],
+      address: items[1],
+      credential: items[2] ?? "",
+    });
   } else if (verb === "trust" && signers.has(name)) {
     signers.set(name, [...signers.get(name), await keyOfVkey(items[0])]);
   } else if (verb === "distrust" && signers.has(name)) {
-    signers.set(name, signers.get(name).filter(({ vkey }) => vkey !== items[0]));
+    signers.set(
+      name,
+      signers.get(name).filter(({ vkey }) => vkey !== items[0]),
+    );
   } else if (member && (verb === "remove" || verb === "lost")) {
     members.delete(name);
     retired.set(name, member.credential);
   } else if (member && (verb === "promote" || verb === "demote")) {
-    members.set(name, { ...member, role: verb === "demote" ? "observer" : member.credential.startsWith("ca:") ? "witness" : "voter" });
+    members.set(name, {
+      ...member,
+      role: verb === "demote" ? "observer" : member.credential.startsWith("ca:") ? "witness" : "voter",
+    });
   } else {
     throw new Malformed(`a membership change has a step that cannot be applied: ${verb.slice(0, 40)}`);
   }
@@ -151,7 +223,11 @@ async function votersOf({ genesis, majority }, register) {
   for (const { name: party, country } of genesis.authorities) {
     const voters = [...register.members].filter(([, member]) => member.role === "voter" && member.party === party);
     for (const [name, { credential }] of voters) witnesses.push({ name, key: await keyOfVkey(credential) });
-    groups.push({ name: country.toLowerCase(), threshold: majority ? (voters.length >> 1) + 1 : 1, members: voters.map(([name]) => name) });
+    groups.push({
+      name: country.toLowerCase(),
+      threshold: majority ? (voters.length >> 1) + 1 : 1,
+      members: voters.map(([name]) => name),
+    });
   }
   groups.push({ name: "both", threshold: groups.length, members: groups.map(({ name }) => name) });
   return { witnesses, groups, quorum: "both" };
@@ -164,26 +240,51 @@ const isMet = (policy, names) => witnessed(policy, names).has(policy.quorum);
 async function readHistory(trust, { text, signatures }) {
   const register = trust.registers.at(-1);
   const place = `${HISTORY}membership ${register.number} ${register.digest}\n`;
-  if (!text.startsWith(place)) throw new Untrue("the key history does not follow from the membership changes before it");
+  if (!text.startsWith(place))
+    throw new Untrue("the key history does not follow from the membership changes before it");
   const voters = await votersOf(trust, register);
   for (const { name, keyId, signature } of signatures) {
     const voter = voters.witnesses.find((each) => each.name === name);
-    if (!voter || (await keyOf(name, SIGNATURE, voter.key.publicKey)).id !== keyId) throw new Untrue(`key history: ${name} is no voter of membership ${register.number}`);
+    if (!voter || (await keyOf(name, SIGNATURE, voter.key.publicKey)).id !== keyId)
+      throw new Untrue(`key history: ${name} is no voter of membership ${register.number}`);
     await verifyEd25519(voter.key.publicKey, encoder.encode(text), signature, name);
   }
-  if (!isMet(voters, signatures.map(({ name }) => name))) throw new Untrue("key history: not enough validators of each authority have signed it");
+  if (
+    !isMet(
+      voters,
+      signatures.map(({ name }) => name),
+    )
+  )
+    throw new Untrue("key history: not enough validators of each authority have signed it");
   for (const line of text.slice(place.length).split("\n").slice(0, -1)) {
     const [word, subject, size, ...rest] = line.split(" ");
-    if (rest.length !== 2 || !["decision", "end"].includes(word)) throw new Malformed(`key history: expected a decision or end line, got ${line.slice(0, 80)}`);
-    if (word === "end") trust.pins.set(subject, { subject, size: decimal(size, "size"), root: fromBase64(rest[0], "root"), time: Number(decimal(rest[1], "time")) });
-    else trust.decisions.push({ line, topic: subject, size: decimal(size, "size"), value: fromBase64(rest[1] === "-" ? "" : rest[1], "value") });
+    if (rest.length !== 2 || !["decision", "end"].includes(word))
+      throw new Malformed(`key history: expected a decision or end line, got ${line.slice(0, 80)}`);
+    if (word === "end")
+      trust.pins.set(subject, {
+        subject,
+        size: decimal(size, "size"),
+        root: fromBase64(rest[0], "root"),
+        time: Number(decimal(rest[1], "time")),
+      });
+    else
+      trust.decisions.push({
+        line,
+        topic: subject,
+        size: decimal(size, "size"),
+        value: fromBase64(rest[1] === "-" ? "" : rest[1], "value"),
+      });
   }
 }
 
 // Return each voter set with the end of its period, newest first.
 async function periodsOf(trust) {
   const periods = [];
-  const names = ({ witnesses }) => witnesses.map(({ name }) => name).sort().join(" ");
+  const names = ({ witnesses }) =>
+    witnesses
+      .map(({ name }) => name)
+      .sort()
+      .join(" ");
   for (const register of trust.registers) {
     const voters = await votersOf(trust, register);
     if (periods.length && names(periods[0].voters) === names(voters)) continue;
@@ -220,7 +321,11 @@ async function policyOfPeriod(trust, { voters }, logs, size) {
   return {
     logs,
     witnesses: [...policy.witnesses, ...further.witnesses.map((each) => ({ ...each, name: own(each.name) }))],
-    groups: [...policy.groups, ...further.groups.map((each) => ({ ...each, name: own(each.name), members: each.members.map(own) })), { name: "everybody", threshold: 2, members: [policy.quorum, own(further.quorum)] }],
+    groups: [
+      ...policy.groups,
+      ...further.groups.map((each) => ({ ...each, name: own(each.name), members: each.members.map(own) })),
+      { name: "everybody", threshold: 2, members: [policy.quorum, own(further.quorum)] },
+    ],
     quorum: "everybody",
   };
 }
@@ -239,14 +344,16 @@ async function bestPeriod(trust, hasSigned, covers) {
   return best;
 }
 
-const isWithin = (end, { size, root }) => !end || BigInt(size) < end.size || (BigInt(size) === end.size && equal(root, end.root));
+const isWithin = (end, { size, root }) =>
+  !end || BigInt(size) < end.size || (BigInt(size) === end.size && equal(root, end.root));
 
 export function checkTree(end, tree) {
   if (!isWithin(end, tree)) throw new Untrue(said("retired.size", { size: end.size, got: tree.size }));
 }
 
 export function checkTime(end, seconds, tolerance) {
-  if (end?.subject.startsWith("voters/") && Number(seconds) > end.time + tolerance) throw new Untrue(said("retired.time", { date: new Date(end.time * 1000).toISOString().slice(0, 10) }));
+  if (end?.subject.startsWith("voters/") && Number(seconds) > end.time + tolerance)
+    throw new Untrue(said("retired.time", { date: new Date(end.time * 1000).toISOString().slice(0, 10) }));
 }
 
 // Call `weigh` with the period of the note's keys. Also return that period's `quorum`, and its

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import shutil
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import pytest
 from playwright.sync_api import Browser
 
-from tests.browser.console_support import Computers, browsing, chromium
+from tests.browser.console_support import Computers, browsing, chromium, without_gateway
 from tests.browser.corridor import Corridor
 
 MINIMUM_NODE = 20
@@ -48,3 +49,11 @@ def computers(browser: Browser) -> Iterator[Computers]:
     yield computers
     computers.close()
     assert computers.problems == []
+
+
+@pytest.fixture(scope="module")
+def call(browser: Browser) -> Iterator[Callable[..., list[Any]]]:
+    """Calls functions of the console's modules, on a page that has no gateway."""
+    computers = Computers(browser)
+    yield without_gateway(computers)
+    computers.close()

@@ -5,18 +5,20 @@ from __future__ import annotations
 import os
 import re
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, Page, expect, sync_playwright
+from playwright.sync_api import Browser, BrowserContext, Page, Route, expect, sync_playwright
 
+from comity.api.gateway.routes.pages import MEDIA_TYPES, pages_of
 from tests.browser.corridor import KZ, PATIENCE_S, Corridor
 
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
+LANGUAGES = ("en", "ru", "kk", "zh")
 DESKTOP = {"width": 1440, "height": 900}
 PHONE = {"width": 390, "height": 844}
 AXE = Path(__file__).parents[2] / "node_modules/axe-core/axe.min.js"
@@ -135,3 +137,45 @@ def accessibility_faults(page: Page) -> list[str]:
 def overflows(page: Page) -> bool:
     """Whether the page is wider than the window."""
     return bool(page.evaluate("document.documentElement.scrollWidth > innerWidth"))
+
+
+def give_reason(page: Page, code: str, remark: str = "") -> None:
+    page.select_option("[name='reason#code']", code)
+    if remark:
+        page.fill("[name=reason]", remark)
+
+
+def stored(page: Page, store: str) -> list[str]:
+    """The keys in one of the browser's stores."""
+    keys: list[str] = page.evaluate("(name) => import('./core/store.js').then(({ readKeys }) => readKeys(name))", store)
+    return keys
+
+
+_CALL = """async (calls) => {
+  const { setLanguage } = await import("./core/i18n.js");
+  const answers = [];
+  for (const [language, module, name, ...values] of calls) {
+    if (document.documentElement.lang !== language) setLanguage(language);
+    document.documentElement.lang = language;
+    answers.push(await (await import(`./${module}.js`))[name](...values));
+  }
+  return answers;
+}"""
+
+
+def without_gateway(computers: Computers) -> Callable[[list[list[Any]]], list[Any]]:
+    """Load the console from its files. The result runs calls given as language, module, function and arguments."""
+
+    def serve(route: Route) -> None:
+        folder, _, name = urlsplit(route.request.url).path[1:].partition("/")
+        content = pages_of(folder).get(name) if folder in ("console", "verify") else None
+        if content is None:
+            route.abort()
+        else:
+            route.fulfill(body=content, content_type=MEDIA_TYPES[name.rpartition(".")[2]])
+
+    page = computers.open("about:blank")
+    page.route("**/*", serve)
+    page.goto("http://localhost/console/index.html")
+    expect(page.locator("h1")).to_be_visible()
+    return lambda calls: page.evaluate(_CALL, calls)

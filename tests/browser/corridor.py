@@ -41,6 +41,11 @@ class Corridor:
         self._waiting.append(future)
         return future
 
+    def serial(self) -> int:
+        """A number of seven digits that no other test of this network has."""
+        self._number += 1
+        return self._number % 10_000_000
+
     def trip(self, turn: int = 0, country: str = "kz") -> Trip:
         """A truck of one side, whose story the test tells."""
         self._number += 1

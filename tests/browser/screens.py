@@ -1,105 +1,80 @@
-"""Captures every console screen in each language and size: `python -m tests.browser.screens FOLDER`.
+"""Every screen of the console, for the accessibility test and for looking at.
 
-The same tour runs as a test: `pytest -m soak tests/browser/test_screens.py`.
+`python -m tests.browser.screens FOLDER [LANGUAGES] [PATTERN]` saves a picture of each, at both sizes.
 """
 
 from __future__ import annotations
 
-import argparse
+import re
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
-from tests.browser.corridor import KZ, Corridor, come_in, go, join, speak
-from tests.browser.driving import Browser, Page, browsing
+from comity.api.attachments.documents import Document
+from tests.browser import scenes
+from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, Computers, browsing, go, speak
+from tests.browser.corridor import CN, KZ, Corridor
+from tests.browser.scenes import address
 
-LANGUAGES = ("en", "ru", "kk", "zh")
-SIZES = ((1280, 720), (390, 844))
-# What a figure of the post, and one of the Mirror, opens.
-FIGURES = ("passages/border/destination//2026-01-01/2026-03-01/300", "counted/2026-12/1001/kz-kgd/cn-gacc/all")
-SCREENS = (
-    "decide",
-    "trucks",
-    "declarations/all",
-    "post",
-    "mirror",
-    "network",
-    "signed",
-    "help",
-    "keys",
-    "renewal",
-    "erasures",
-)
-OWN = ("trucks", "declarations", "signed")
+SIZES = {"desktop": DESKTOP, "phone": PHONE}
 
 
-@dataclass(frozen=True, slots=True)
-class Screen:
-    """One screen as currently shown to one user."""
-
-    who: str
-    page: Page
-    address: str
-    language: str
-    width: int
-    height: int
-
-    def __str__(self) -> str:
-        return f"{self.who} {self.address} {self.language} {self.width}"
-
-
-def people(browser: Browser, corridor: Corridor) -> dict[str, tuple[Page, Sequence[str]]]:
-    """Who works with the console, and the screens that each of them has."""
-    trip, dispute = corridor.sealed_and_broken(), corridor.disputed()
-    records = (f"movement/{trip.mrn}", f"declaration/{trip.ucr}")
-    decisions = (f"sign/escort.resume/{trip.mrn}", f"sign/escort.resolve/{dispute.mrn}", f"erasure/{trip.mrn}")
-    moving = ("decide", "trucks/moving", f"movement/{dispute.mrn}", f"declaration/{trip.ucr}")
-    declarant = corridor.do(corridor.running.traffic.record(KZ, "declarations", trip.ucr))["declarant"]
-    lodging = "sign/declaration.lodge/new"
+def officers_screens(corridor: Corridor) -> dict[str, str]:
+    """Give a Kazakh officer work of every kind, and return the addresses by name."""
+    held, disputed = corridor.sealed_and_broken(), corridor.disputed()
+    corridor.decided_by_the_other_side(disputed)
+    invoice = Document("invoice-2026-117.pdf", "application/pdf", scenes.INVOICE)
+    ucr = scenes.lodge_wheat(corridor, f"KZ26-WHEAT-{corridor.serial()}", invoice)
+    certificate = scenes.issue_certificate(corridor, f"2026/{corridor.serial()}")
+    there, missing = ["vehicle KZ/123ABC02", "photo"], ["seal HS0000184", "mass"]
+    scenes.halt_lane(corridor, "7", why="incomplete", there=there, missing=missing)
     return {
-        "registrar": (come_in(browser, corridor, role="customs.registrar"), SCREENS),
-        "officer": (come_in(browser, corridor), (*moving, *decisions, *FIGURES)),
-        "carrier": (join(browser, corridor, "carrier", trip.carrier), (*OWN, *records)),
-        "declarant": (join(browser, corridor, "declarant", declarant), (*OWN, *records, lodging)),
+        "queue": "#/decide",
+        "movement": address("movement", disputed.mrn),
+        "resolve": address("sign", "escort.resolve", disputed.mrn),
+        "resume": address("sign", "escort.resume", held.mrn),
+        "read": address("sign", "escort.read", held.mrn),
+        "rule": address("sign", "escort.rule", held.mrn),
+        "declaration": address("declaration", ucr),
+        "reject": address("sign", "declaration.refuse", ucr),
+        "certificates": "#/certificates",
+        "certificate": address("sign", "document.recognise", certificate),
+        "issue": "#/sign/document.issue/new",
+        "generic": address("record", "registry", f"{CN}/officer"),
+        "search": address("search", "bkt"),
+        "erasures": "#/erasures",
+        "erasure": address("erasure", held.mrn),
+        "signed": "#/signed",
+        "account": "#/account",
+        "renewal": "#/renewal",
+        "help": "#/help",
     }
 
 
-def walk(who: dict[str, tuple[Page, Sequence[str]]], languages: Sequence[str] = LANGUAGES) -> Iterator[Screen]:
-    """Every screen of everybody, one after the other, each when it is complete."""
-    for name, (page, addresses) in who.items():
-        for language in languages:
-            speak(page, language)
-            for width, height in SIZES:
-                page.size(width, height)
-                for address in addresses:
-                    go(page, f"#/{address}")
-                    yield Screen(name, page, address, language, width, height)
+def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[str, str]]]:
+    """Return each role with the rest of its demonstration link, and its screens' addresses by name."""
+    return [("customs.officer", {"name": "Айгерим Омарова"}, officers_screens(corridor))]
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m tests.browser.screens", description=__doc__)
-    parser.add_argument("folder", type=Path)
-    parser.add_argument("--language", action="append", choices=LANGUAGES, help="Only this one. Can be given again.")
-    arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="comity-screens-") as folder:
-        corridor = Corridor(Path(folder) / "network")
+def save_pictures(folder: Path, languages: str = ",".join(LANGUAGES), pattern: str = "") -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory() as temporary, browsing() as browser:
+        corridor, computers = Corridor(Path(temporary) / "network"), Computers(browser)
         try:
-            with browsing(Path(folder)) as browser:
-                corridor.crossed(corridor.trip())
-                for count, screen in enumerate(walk(people(browser, corridor), arguments.language or LANGUAGES), 1):
-                    place = arguments.folder / screen.language / str(screen.width)
-                    place.mkdir(parents=True, exist_ok=True)
-                    name = "-".join(screen.address.split("/")[:2])
-                    screen.page.picture(place / f"{screen.who}-{name}.png", whole=True)
-                    sys.stderr.write(f"\r{count} pictures")
+            for role, link, addresses in screens_by_role(corridor):
+                page = computers.enter(corridor, role, KZ, link)
+                for name in filter(re.compile(pattern).search, addresses):
+                    go(page, addresses[name])
+                    page.wait_for_timeout(700)  # photos and maps arrive after the screen
+                    for size, viewport in SIZES.items():
+                        page.set_viewport_size(viewport)
+                        for language in languages.split(","):
+                            speak(page, language)
+                            page.screenshot(path=folder / f"{name}-{language}-{size}.png", full_page=True)
         finally:
             corridor.close()
-    sys.stderr.write("\n")
-    sys.stdout.write(f"written: {arguments.folder}\n")
-    return 0
+            sys.stderr.writelines(f"{each}\n" for each in computers.problems)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    save_pictures(Path(sys.argv[1]), *sys.argv[2:])

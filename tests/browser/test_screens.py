@@ -1,71 +1,49 @@
-"""Every screen in four languages and at both sizes. `pytest -m soak tests/browser/test_screens.py`
+"""Every screen has all its words, fits a desktop and a phone, and passes axe in both themes."""
 
-`AXE` names the file axe.min.js of the npm package axe-core.
-"""
-
-from __future__ import annotations
-
-import os
 import re
-from pathlib import Path
 
 import pytest
 
-from tests.browser.corridor import Corridor, come_in
-from tests.browser.driving import Browser
-from tests.browser.screens import people, walk
+from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, accessibility_faults, go, overflows, speak
+from tests.browser.corridor import KZ
+from tests.browser.screens import SIZES, screens_by_role
 
-# The word of a key that no language has is the key itself.
-UNTRANSLATED = re.compile(r"(?<![\w./@-])[a-z]+(?:\.[a-z_]+)+(?![\w./@-])")
-
-# Whatever is wider than its place, but for tables, which are scrolled.
-_CUT_OFF = """[...document.querySelectorAll('header *, main *')]
-  .filter((e) => !e.closest('.scroll, svg, .file, thead') && e.getClientRects().length)
-  .filter((e) => !e.closest('details:not([open]) > :not(summary)'))
-  .filter((e) => e.getBoundingClientRect().right > innerWidth + 1
-    || (getComputedStyle(e).overflow === 'hidden' && e.scrollWidth > e.clientWidth + 1))
-  .map((e) => `${e.tagName} ${e.innerText?.slice(0, 40)}`)"""
-
-_VIOLATIONS = """axe.run(document, { resultTypes: ['violations'] })
-  .then(({ violations }) => violations.map((v) => [v.id, v.nodes.map((n) => n.html.slice(0, 120))]))"""
+# A translation's key, a placeholder, or a value that was never meant for people.
+UNFINISHED = re.compile(r"(?<![\w/.-])[a-z]+\.[a-z_]{4,}(?![\w/-])|\{\w+\}|\b(?:undefined|null|NaN)\b|\[object")
 
 
-def test_the_header_stays_low_with_short_and_long_names(browser: Browser, corridor: Corridor) -> None:
-    heights = """Array.from({ length: 21 }, (_, length) => {
-      document.querySelector('.who').textContent = `kz-kgd/${'0'.repeat(length)}`;
-      return document.querySelector('header').offsetHeight;
-    })"""
-    page = come_in(browser, corridor, role="customs.registrar")
-    for screen in walk({"registrar": (page, ["declarations/all"])}):
-        assert max(page.run(heights)) < screen.height / 6, screen
+def faults_of(page):
+    faults = UNFINISHED.findall(page.inner_text("body"))
+    return [*faults, "wider than the window"] if overflows(page) else faults
 
 
-@pytest.mark.soak
-def test_every_screen_in_four_languages_and_two_sizes_has_all_words_and_nothing_cut_off(
-    browser: Browser, corridor: Corridor
-) -> None:
-    who = people(browser, corridor)
-    faults = []
-    for screen in walk(who):
-        page = screen.page
-        found = [each for each in UNTRANSLATED.findall(page.text()) if not each.startswith("comity.")]
-        if page.run("document.documentElement.scrollWidth") > screen.width:
-            found.append("the page is too wide")
-        if page.run("document.querySelector('header').offsetHeight") >= screen.height / 6:
-            found.append("the header is too high")
-        faults += [f"{screen}: {each}" for each in (*found, *page.run(_CUT_OFF))]
-    assert not faults, "\n".join(faults)
-    assert [error for page, _ in who.values() for error in page.errors] == []
+def every_screen(computers, corridor):
+    for role, link, addresses in screens_by_role(corridor):
+        page = computers.enter(corridor, role, KZ, link)
+        for name, address in addresses.items():
+            go(page, address)
+            yield name, page
+        page.close()
+
+
+def test_every_screen_is_finished_and_accessible_in_both_themes(computers, corridor):
+    found = {}
+    for name, page in every_screen(computers, corridor):
+        for language, viewport in (("kk", PHONE), ("ru", DESKTOP)):
+            page.set_viewport_size(viewport)
+            speak(page, language)
+            found[name, language] = faults_of(page)
+        found[name, "axe"] = accessibility_faults(page)
+    assert {place: faults for place, faults in found.items() if faults} == {}
 
 
 @pytest.mark.soak
-def test_axe_finds_nothing_on_any_screen_in_any_language_at_either_size(browser: Browser, corridor: Corridor) -> None:
-    axe = os.environ.get("AXE")
-    if not axe:
-        pytest.skip("AXE names no axe.min.js: npm install axe-core")
-    source = Path(axe).read_text()
-    who = people(browser, corridor)
-    for page, _ in who.values():
-        page.run(f"{source};0")
-    found = {str(screen): said for screen in walk(who) if (said := screen.page.run(_VIOLATIONS))}
-    assert found == {}
+def test_axe_finds_nothing_in_any_language_at_either_size(computers, corridor):
+    found = {}
+    for name, page in every_screen(computers, corridor):
+        for size, viewport in SIZES.items():
+            page.set_viewport_size(viewport)
+            for language in LANGUAGES:
+                speak(page, language)
+                found[name, size, language] = faults_of(page) + accessibility_faults(page)
+    assert {place: faults for place, faults in found.items() if faults} == {}

@@ -1,15 +1,14 @@
-"""Texts from the ledger, the gateway and the gates are translated into the user's language. Runs under Node."""
+"""Texts from the ledger, the gateway and the gates are translated into the user's language."""
 
 from __future__ import annotations
 
 import re
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from comity.api.bridge.alerts import HALT_REASONS
+from comity.api.bridge.alerts import DEVICE_REASONS, HALT_REASONS
 from comity.api.bridge.passage import LaneReadings
 from comity.api.problems import PROBLEMS
 from comity.contracts.catalogue import CONTRACTS
@@ -17,7 +16,8 @@ from comity.contracts.escort.incidents import ABORTED, INCIDENTS
 from comity.contracts.escort.v1_2 import guards
 from comity.contracts.escort.v3 import guards as guards_3
 from comity.contracts.kernel.outcome import Outcome
-from tests.browser.calling import LANGUAGES, call
+from comity.contracts.kernel.reasons import REASON_CODES
+from tests.browser.console_support import LANGUAGES
 
 OTHERS = LANGUAGES[1:]
 # What only a program can do wrong, and what the console never asks for: the gateway's own words are enough there.
@@ -57,44 +57,43 @@ def _differences(monkeypatch: pytest.MonkeyPatch) -> set[str]:
     return found
 
 
-def test_a_dispute_is_translated_into_every_language(
-    node: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_dispute_is_translated_into_every_language(call: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     found = sorted(_differences(monkeypatch))
     assert len(found) >= 8
-    told = call(node, tmp_path, [[each, "parts", "differencesOf", {"differences": found}] for each in LANGUAGES])
-    assert {"Seal HS2: Not read", "Mass at the border: 400\u00a0kg more"} <= set(told[0])
+    told = [call([[each, "screens/movement/describe", "differenceText", text] for text in found]) for each in LANGUAGES]
+    assert {"Seal HS2: Not read", "Mass is 400\u00a0kg more"} <= set(told[0])
     for said in told[1:]:
-        assert len(said) >= 8
+        assert all(said)
         assert [text for text in said if english(text)] == []
 
 
-def test_the_ledgers_own_reasons_are_translated_into_every_language(node: str, tmp_path: Path) -> None:
+def test_the_ledgers_own_reasons_are_translated_into_every_language(call: Any) -> None:
     shown = [each.deadlines for (name, _), each in CONTRACTS.items() if name in ("escort", "declaration")]
     rules = [rule for each in shown if each for rule in each.rules.values()]
     reasons = {rule.reason for rule in rules}
     reasons |= {each.meaning for each in INCIDENTS.values() if each.consequence == ABORTED}
     assert len(reasons) >= 5
-    movements = [{"state": "returned", "incidents": [], "reason": reason} for reason in sorted(reasons)]
-    calls = [[language, "parts", "movementSentence", each] for language in OTHERS for each in movements]
-    assert [said for said in call(node, tmp_path, calls) if english(said)] == []
-    written = {"state": "aborted", "incidents": [], "reason": "Goods are wet"}
-    assert call(node, tmp_path, [["ru", "parts", "movementSentence", written]]) == ["Goods are wet"]
+    texts = [*sorted(reasons), *REASON_CODES]
+    calls = [[language, "core/reasons", "reasonText", each] for language in OTHERS for each in texts]
+    assert [said for said in call(calls) if english(said)] == []
+    written = ["Goods are wet", "Goods: wet", "health: see: file 7"]
+    read = call([["ru", "core/reasons", "reasonText", each] for each in written])
+    assert read == [*written[:2], "Риск для людей, животных или растений: see: file 7"]
 
 
-def test_every_user_facing_problem_is_translated_into_every_language(node: str, tmp_path: Path) -> None:
+def test_every_user_facing_problem_is_translated_into_every_language(call: Any) -> None:
     outcomes = {each.name.lower() for each in Outcome}
     met = sorted(set(PROBLEMS) - OF_PROGRAMS - outcomes)
     assert set(PROBLEMS) >= OF_PROGRAMS
-    calls = [[each, "parts", "troubleWords", {"code": code, "message": ""}] for each in OTHERS for code in met]
-    told = dict(zip([(each, code) for each in OTHERS for code in met], call(node, tmp_path, calls), strict=True))
+    calls = [[each, "core/terms", "errorText", {"code": code, "message": ""}] for each in OTHERS for code in met]
+    told = dict(zip([(each, code) for each in OTHERS for code in met], call(calls), strict=True))
     assert {place: said for place, said in told.items() if english(said)} == {}
     why = {"code": "may_not_pass", "message": "movement 26KZ is held"}
-    (said,) = call(node, tmp_path, [["ru", "parts", "troubleWords", why]])
+    (said,) = call([["ru", "core/terms", "errorText", why]])
     assert said.endswith("(movement 26KZ is held)")
 
 
-def test_gate_messages_are_translated_into_every_language(node: str, tmp_path: Path) -> None:
+def test_gate_messages_are_translated_into_every_language(call: Any) -> None:
     seen = LaneReadings(
         vehicle="KZ/123ABC02",
         containers=("CSQU3054383",),
@@ -103,10 +102,11 @@ def test_gate_messages_are_translated_into_every_language(node: str, tmp_path: P
         photo_sha256=b"1" * 32,
     )
     parts = [*seen.there(), "seal HS0000184", "container CSQU3054383", "seals", "vehicle", "pass"]
-    calls = [[each, "deciding", "part", text] for each in OTHERS for text in parts]
-    calls += [[each, "speech", "word", "gate.why", why] for each in OTHERS for why in HALT_REASONS]
-    about = ["held", "at_border", "mass_out_of_tolerance", "seal_readings_differ"]
+    calls = [[each, "screens/queue/gates", "readingText", text] for each in OTHERS for text in parts]
+    reasons = [*HALT_REASONS, *DEVICE_REASONS]
+    calls += [[each, "core/i18n", "word", "gate.why", why] for each in OTHERS for why in reasons]
+    about = ["held", "at_border", "mass_out_of_tolerance", "seal_readings_differ", "mass, seal_broken"]
     about.append("the proof of the movement does not hold")
-    calls += [[each, "deciding", "about", text] for each in OTHERS for text in about]
-    assert [said for said in call(node, tmp_path, calls) if english(said)] == []
-    assert call(node, tmp_path, [["ru", "deciding", "part", "mass 33.40 t"]]) == ["масса 33\u00a0400\u00a0кг"]
+    calls += [[each, "screens/queue/gates", "detailText", text] for each in OTHERS for text in about]
+    assert [said for said in call(calls) if english(said)] == []
+    assert call([["ru", "screens/queue/gates", "readingText", "mass 33.40 t"]]) == ["масса 33\u00a0400\u00a0кг"]

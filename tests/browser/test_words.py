@@ -4,26 +4,44 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Iterator
 from typing import Any, get_args
 
 from comity.api.gateway.network_models import StateCode
 from comity.api.gateway.routes.pages import pages_of
-from comity.contracts.catalogue import CONTRACTS, contract_of
+from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort import record as movement
+from comity.contracts.escort.course import FINDING_KINDS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.json_schema import payload_schema
 from comity.contracts.registry.v1_2 import contract as registry
 from comity.ledger.evidence.bundle import Claim
 
-WORDS: dict[str, list[str]] = json.loads(
-    pages_of("verify")["words.js"].decode().partition("export const WORDS =")[2].strip().removesuffix(";")
-)
-# The contracts whose records have a page, and how their buttons are called.
-SHOWN = {"escort": "movement", "declaration": "declaration", "registry": "registry"}
-# Outcomes of the contracts without one; `accepted` is no refusal.
-ELSEWHERE = (range(1), range(400, 600))
+FILES = {f"{page}/{name}": text for page in ("verify", "console") for name, text in pages_of(page).items()}
+SOURCES = {name: text.decode() for name, text in FILES.items() if name.endswith(".js") and "/vendor/" not in name}
+DICTIONARIES: list[dict[str, list[str]]] = [
+    json.loads(text.partition("export const WORDS =")[2].strip().removesuffix(";"))
+    for name, text in SOURCES.items()
+    if name.endswith("/words.js")
+]
+WORDS = {key: said for dictionary in DICTIONARIES for key, said in dictionary.items()}
+# The contracts whose forms are generated, and the prefix of their buttons' names.
+SHOWN = {"escort": "movement", **{name: name for name in ("declaration", "registry", "document", "trip")}}
+# `accepted` is no refusal, and the others are outcomes of governance and of the example contract.
+ELSEWHERE = (range(1), range(400, 520))
+
+
+def test_no_key_is_in_two_files() -> None:
+    counts = Counter(key for dictionary in DICTIONARIES for key in dictionary)
+    assert [key for key, count in counts.items() if count > 1] == []
+
+
+def test_every_key_that_the_code_names_exists() -> None:
+    named = {key for text in SOURCES.values() for key in re.findall(r'\bt\(\s*"([\w.]+)"', text)}
+    assert len(named) > 300
+    assert sorted(named - set(WORDS)) == []
 
 
 def test_every_translation_exists_and_has_the_same_placeholders() -> None:
@@ -35,16 +53,21 @@ def test_every_translation_exists_and_has_the_same_placeholders() -> None:
 
 def _of_fields(schema: dict[str, Any]) -> Iterator[str]:
     """What the console looks up for a payload: each field, and each answer that can be chosen."""
-    prefixes = {"state": "seal.state", "code": "incident", "roles": "role"}
+    prefixes = {"state": "seal.state", "code": "incident", "roles": "role", "reason_code": "reason"}
     for name, each in schema.get("properties", {}).items():
         inner = each.get("items", each)
         yield f"field.{name}"
-        yield from (f"{prefixes.get(name, 'value')}.{value}" for value in inner.get("enum", ()))
+        for value in inner.get("enum", ()):
+            keys = [f"{prefix}.{value}" for prefix in (f"value.{name}", prefixes.get(name, "value"), "value")]
+            yield next((key for key in keys if key in WORDS), keys[1])
         yield from _of_fields(inner)
 
 
 def test_every_value_of_a_record_or_entry_has_a_translation() -> None:
-    expected = {f"outcome.{each.name.lower()}" for each in Outcome if not any(each in codes for codes in ELSEWHERE)}
+    outcomes = [each.name.lower() for each in Outcome if not any(each in codes for codes in ELSEWHERE)]
+    # Some causes recur in several contracts, and share a translation.
+    shared = re.compile("^[a-z]+_(?=note_reference|reason_missing)")
+    expected = {f"outcome.{shared.sub('', name)}" for name in outcomes if f"outcome.{name}" not in WORDS}
     for (name, _), contract in CONTRACTS.items():
         for event in contract.schemas if name in SHOWN else ():
             expected |= {f"event.{name}.{event}", f"{SHOWN[name]}.do.{event}"}
@@ -52,6 +75,7 @@ def test_every_value_of_a_record_or_entry_has_a_translation() -> None:
     seals = (movement.INTACT, movement.BROKEN, movement.OPENED, movement.REMOVED, movement.REPLACED)
     expected |= {f"seal.state.{state}" for state in seals}
     expected |= {f"key.{state}" for state in (registry.ACTIVE, registry.SUSPENDED, registry.REVOKED, "expired")}
+    expected |= {f"finding.{kind}" for kind in FINDING_KINDS}
     expected |= {f"incident.{code}" for code in INCIDENTS}
     assert sorted(expected - set(WORDS)) == []
 
@@ -73,13 +97,10 @@ def test_every_node_state_and_evidence_claim_has_a_translation() -> None:
     assert [key for key in expected if key not in WORDS] == []
 
 
-def test_every_decision_and_state_is_translated_into_every_language() -> None:
-    """A contract that brings new events or states brings their words: one line each in api/verify/words.js."""
+def test_every_state_that_a_page_shows_has_a_translation() -> None:
     prefixes = {"movement": "movement.state", "status": "declaration.state", "recognition": "recognition.state"}
     prefixes["import"] = "import.state"
-    for name, of in (("escort", "movement"), ("declaration", "declaration")):
-        contract = contract_of(name)
-        assert contract is not None
-        expected = [f"{of}.do.{event}" for event in contract.schemas]
-        expected += [f"{prefixes[machine.name]}.{state}" for machine in contract.machines for state in machine.states]
-        assert [key for key in expected if key not in WORDS] == []
+    # The record of a movement has the states of version 3 in every later version.
+    machines = [*CONTRACTS["escort", 3].machines, *CONTRACTS["declaration", 3].machines]
+    expected = [f"{prefixes[each.name]}.{state}" for each in machines if each.name != "notes" for state in each.states]
+    assert [key for key in expected if key not in WORDS] == []

@@ -85,7 +85,7 @@ export function useData(key, { load, every_ms = 0 } = {}) {
         const data = await loadInto(key, latest.current.load ?? (() => get(key)));
         if (started !== run) return;
         setResult({ key, data });
-        if (staleSince.value) staleSince.set(0);
+        if (staleSince.value && !health.value.away) staleSince.set(0);
       } catch (error) {
         if (started !== run) return;
         const isTemporary = error instanceof GatewayError && error.isTemporary;
@@ -99,7 +99,7 @@ export function useData(key, { load, every_ms = 0 } = {}) {
       }
       if (pause_ms) timer = setTimeout(refreshIfVisible, pause_ms);
     };
-    const refreshIfVisible = () => document.hidden || refresh();
+    const refreshIfVisible = () => (every_ms > 0 && document.hidden) || refresh();
     latest.current.reload = refresh;
     refresh();
     const unsubscribe = progress.subscribe(() => {
@@ -107,7 +107,7 @@ export function useData(key, { load, every_ms = 0 } = {}) {
       clearTimeout(timer);
       timer = setTimeout(refresh, 100);
     });
-    document.addEventListener("visibilitychange", refreshIfVisible);
+    if (every_ms) document.addEventListener("visibilitychange", refreshIfVisible);
     return () => {
       run = -1;
       clearTimeout(timer);

@@ -99,9 +99,11 @@ export const wrappedKeyOf = ({ key, next }) => key.wrapped ?? next?.wrapped;
  * @throws {UnlockError}
  */
 export async function openLockOf(person, pin = "") {
-  const wrapped = wrappedKeyOf(person);
+  // Another tab may have changed the lock, or counted attempts.
+  const latest = (await read("keys", person.id)) ?? person;
+  const wrapped = wrappedKeyOf(latest);
   if (!wrapped) return null;
-  const { count = 0, at_ms = 0 } = (await read("keys", person.id))?.failures ?? {};
+  const { count = 0, at_ms = 0 } = latest.failures ?? {};
   const delay_ms = count < FREE_ATTEMPTS ? 0 : Math.min(FIRST_DELAY_MS * 2 ** (count - FREE_ATTEMPTS), MAX_DELAY_MS);
   const left_ms = Math.min(at_ms - Date.now(), 0) + delay_ms;
   if (left_ms > 0) throw new UnlockError("unlock.wait", { time: duration(left_ms) });

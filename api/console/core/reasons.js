@@ -1,31 +1,27 @@
-// Coded reasons. A reason is signed as `[code] English text: optional remark`, so that the console can show it in
-// each reader's language, while programs and older consoles still read plain words.
+// Coded reasons, which each side reads in its own language. A record holds one as `code` or `code: remark`. Contract
+// versions without a `reason_code` are given the same text.
 
-import { englishOf, hasWord, pair, t } from "./i18n.js";
+import { hasWord, pair, t } from "./i18n.js";
 
-/**
- * @param {string} code has a translation under `reason.`
- * @param {string} [remark]
- */
-export function codedReason(code, remark = "") {
-  const text = `[${code}] ${englishOf(`reason.${code}`)}`;
-  return remark.trim() ? `${text}: ${remark.trim()}` : text;
-}
+/** The codes of contracts/kernel/reasons.py. */
+export const REASON_CODES =
+  `checked inspection seal_damaged quantity_differs goods_differ natural_change document_missing
+  data_error equipment_fault vehicle_fault outage quota health trader_request legal_order other`.split(/\s+/);
+
+export const codedReason = (code, remark = "") => (remark.trim() ? `${code}: ${remark.trim()}` : code);
 
 /**
  * Split a reason into its translated part and the author's own words. Reasons that the ledger writes have fixed
- * wording, and are translated too. No part of the signed text is dropped.
+ * wording, and are translated too.
  * @param {string} text
  * @returns {{ translated: string, remark: string }}
  */
 export function readReason(text) {
   const ledgerKey = `ledger.${text.toLowerCase().replace(/\W+/g, "_")}`;
   if (/^[ -~]+$/.test(text) && hasWord(ledgerKey)) return { translated: t(ledgerKey), remark: "" };
-  const [, code, rest] = text.match(/^\[([a-z_]+)\] ?(.*)$/s) ?? [];
-  if (!code || !hasWord(`reason.${code}`)) return { translated: "", remark: text };
-  const english = englishOf(`reason.${code}`);
-  const remark = rest === english || rest.startsWith(`${english}: `) ? rest.slice(english.length + 2) : rest;
-  return { translated: t(`reason.${code}`), remark };
+  const [code] = text.split(": ");
+  if (!REASON_CODES.includes(code)) return { translated: "", remark: text };
+  return { translated: t(`reason.${code}`), remark: text.slice(code.length + 2) };
 }
 
 /** @param {string} text */

@@ -30,7 +30,7 @@ export async function transact(names, mode, work) {
   const transaction = (await open()).transaction(names, mode, { durability: "strict" });
   return new Promise((resolve, reject) => {
     const request = work(...names.map((name) => transaction.objectStore(name)));
-    transaction.oncomplete = () => resolve(request?.result);
+    transaction.oncomplete = () => resolve(request ? request.result : undefined);
     transaction.onabort = () => reject(transaction.error);
   });
 }

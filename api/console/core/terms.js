@@ -35,8 +35,14 @@ export const authorityName = (authority) => (countryOf(authority) ? countryName(
 export const fieldName = (name, parent = "") =>
   hasWord(`field.${parent}.${name}`) ? t(`field.${parent}.${name}`) : word("field", name);
 
+/** Why the ledger rejects a statement, or "" if there is no translation. Some causes recur in several contracts. */
+export function outcomeText(outcome) {
+  const key = [outcome, outcome.replace(/^[a-z]+_(?=note_|reason_)/, "")].find((name) => hasWord(`outcome.${name}`));
+  return key ? t(`outcome.${key}`) : "";
+}
+
 /** Describe a failed request. */
 export function errorText({ code, message }) {
   if (hasWord(`problem.${code}`)) return t(`problem.${code}`) + (EXPLAINED.includes(code) ? ` (${message})` : "");
-  return hasWord(`outcome.${code}`) ? t(`outcome.${code}`) : t("problem.other", { text: message });
+  return outcomeText(code) || t("problem.other", { text: message });
 }

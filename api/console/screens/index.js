@@ -1,12 +1,32 @@
 // Every folder of screens. Each exports `screens` (components by address), `navigation` and `WORDS`.
 
-import * as legacy from "../legacy/index.js";
 import * as account from "./account/index.js";
 import * as audit from "./audit/index.js";
+import * as certificates from "./certificates/index.js";
+import * as clearance from "./clearance/index.js";
+import * as erasures from "./erasures/index.js";
 import * as fleet from "./fleet/index.js";
 import * as lodging from "./lodging/index.js";
+import * as movement from "./movement/index.js";
+import * as queue from "./queue/index.js";
+import * as records from "./records/index.js";
 import * as registrar from "./registrar/index.js";
 import * as reports from "./reports/index.js";
+import * as search from "./search/index.js";
 
 /** @type {{ screens: Record<string, any>, navigation: any[], WORDS: Record<string, string[]> }[]} */
-export const FOLDERS = [legacy, account, audit, fleet, lodging, registrar, reports];
+export const FOLDERS = [
+  account,
+  audit,
+  certificates,
+  clearance,
+  erasures,
+  fleet,
+  lodging,
+  movement,
+  queue,
+  records,
+  registrar,
+  reports,
+  search,
+];

@@ -25,6 +25,7 @@ import { demoLink, Welcome } from "./welcome.js";
  * @property {"work" | "reports" | "administration" | "personal"} group
  * @property {number} order a user's first item is their home screen
  * @property {(caller: Caller) => boolean} [shown]
+ * @property {boolean} [isRestricted] those to whom it is not shown get their home screen instead
  * @property {string[]} [also] other screens on which the item is marked as current
  * @property {import("../core/observable.js").Observable<number>} [count]
  */
@@ -33,13 +34,25 @@ const GROUPS = ["work", "reports", "administration", "personal"];
 // Operators need no key to see the network's status.
 const PUBLIC_SCREEN = "network";
 const NOBODY = callerOf({ id: "", authority: "", roles: [] });
+const LIST_SCREENS = new Map(
+  Object.entries({
+    escort: "trucks",
+    movement: "trucks",
+    declaration: "declarations",
+    document: "certificates",
+    registry: "keys",
+  }),
+);
 const STALE_AFTER_MS = 10_000;
 
 const SCREENS = new Map(FOLDERS.flatMap(({ screens }) => Object.entries(screens)));
 /** @type {NavigationItem[]} */
-const NAVIGATION = FOLDERS.flatMap(({ navigation }, at) =>
-  navigation.filter(({ screen }) => at > 0 || SCREENS.get(screen) === FOLDERS[0].screens[screen]),
-).sort((one, other) => one.order - other.order);
+const NAVIGATION = FOLDERS.flatMap(({ navigation }) => navigation).sort((one, other) => one.order - other.order);
+
+function listScreenOf(screen, params) {
+  const contract = screen === "record" || screen === "sign" ? params[0]?.split(".")[0] : "";
+  return LIST_SCREENS.get(contract || screen) ?? screen;
+}
 
 function healthState({ status, away }) {
   if (away || !status) return { tone: "danger", text: t("health.away") };
@@ -140,7 +153,10 @@ function Workspace({ caller, person, expires_ms }) {
   const items = NAVIGATION.filter(({ screen, shown }) =>
     person ? (shown?.(caller) ?? true) : screen === PUBLIC_SCREEN,
   );
-  const current = SCREENS.has(name) && (name !== "decide" || caller.seesAll) ? name : items[0].screen;
+  const isClosed = NAVIGATION.some((item) => item.screen === name && item.isRestricted && !items.includes(item));
+  const current = SCREENS.has(name) && !isClosed ? name : items[0].screen;
+  // A record's page belongs to the list of its contract.
+  const section = listScreenOf(current, params);
   useLayoutEffect(() => {
     setMenuOpen(false);
     main.current?.focus({ preventScroll: true });
@@ -150,7 +166,7 @@ function Workspace({ caller, person, expires_ms }) {
     <div class=${classes("app", isMenuOpen && "menu-open")}>
       <aside class="sidebar" aria-label="Comity">
         <${Brand} note=${authorityName(health.value.status?.authority ?? "")} />
-        <${Navigation} items=${items} current=${current} />
+        <${Navigation} items=${items} current=${section} />
         ${person ? html`<${UserMenu} person=${person} caller=${caller} />` : html`<${Button} href="#/">${t("session.sign_in")}<//>`}
       </aside>
       <div class="workspace" onClick=${({ target }) => target.closest(".menu-button") || setMenuOpen(false)}>

@@ -27,7 +27,7 @@ import { useEffect, useLayoutEffect, useState } from "../vendor/hooks.js";
 import { Avatar, Brand, LanguageSelect } from "./parts.js";
 import { KeyDigits, newLock, ProtectionFields, reportingErrors } from "./protection.js";
 
-const ROLES = ["customs.officer", "customs.registrar", "carrier", "declarant", "auditor"];
+const ROLES = ["customs.officer", "customs.registrar", "carrier", "declarant", "agency", "auditor"];
 const PARTICIPANT_ID = "^[a-z0-9][a-z0-9./_\\-]{0,63}$";
 
 /** The link that `comity up` prints, if the page was opened by one: `#try=role`, with optional `as`, `name`, `to`. */

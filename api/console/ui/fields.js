@@ -199,6 +199,7 @@ export function CheckboxesField(props) {
 
 /** One box. The value is true or absent. */
 export function CheckboxField({ form, name, label, hint }) {
+  useCheck(form, name, () => false);
   return html`
     <label class="choice alone">
       <input type="checkbox" name=${name} checked=${Boolean(form.get(name))}

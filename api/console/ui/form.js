@@ -56,6 +56,12 @@ export class FormState {
     this.replace(withValue(this.values, name.split("."), value === "" ? undefined : value));
   }
 
+  /** Fill in a value that the user did not enter, which is no reason to keep a draft. */
+  fill(name, value) {
+    this.values = withValue(this.values, name.split("."), value);
+    this.render();
+  }
+
   /** Replace all values. */
   replace(values) {
     this.values = values;

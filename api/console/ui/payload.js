@@ -11,7 +11,13 @@ import { authorityName, countryName, fieldName, postName } from "../core/terms.j
 import { EntryLink, Facts, RecordLink } from "./basics.js";
 
 // Where the translations of a field's values are, if not under `value`.
-const VALUE_PREFIXES = { state: ["seal.state", "state"], status: ["state"], code: ["incident"], roles: ["role"] };
+const VALUE_PREFIXES = {
+  state: ["seal.state", "state"],
+  status: ["state"],
+  code: ["incident"],
+  roles: ["role"],
+  reason_code: ["reason"],
+};
 // Fields that people fill in: their text is never mistaken for a term.
 const FREE_TEXT = /^(note|description|text|name|number|id|reference|article|agreement|consignor|consignee)$/;
 const LINKED = { ucr: "declaration", declarations: "declaration", mrn: "escort" };
@@ -23,12 +29,13 @@ export const plainLabel = (name, parent) =>
 /** The name of one of a field's values. */
 export function valueName(name, value, parent = "") {
   if (countryOf(value)) return authorityName(value);
-  if (FREE_TEXT.test(name) || (parent && name === "code")) return value;
+  if (FREE_TEXT.test(name) || (parent && parent !== "findings" && name === "code")) return value;
   if (/^(origin|destination|country|trade_country)$/.test(name) && /^[A-Z]{2}$/.test(value)) return countryName(value);
   if (/^(\w+_post|post|route)$/.test(name)) return postName(value);
+  if (/^reasons?$/.test(name)) return reasonText(value);
   const prefixes = [`value.${name}`, ...(Object.hasOwn(VALUE_PREFIXES, name) ? VALUE_PREFIXES[name] : []), "value"];
   const prefix = prefixes.find((each) => hasWord(`${each}.${value}`));
-  return prefix ? t(`${prefix}.${value}`) : reasonText(value);
+  return prefix ? t(`${prefix}.${value}`) : value;
 }
 
 function numberText(name, value) {
@@ -63,8 +70,9 @@ export function Value({ name, value, parent }) {
 
 /** @param {{ value: Record<string, any>, parent?: string }} props */
 export function Payload({ value, parent = "" }) {
+  const label = (name) => (name === "reason" && value.reason_code ? t("reason.remark") : plainLabel(name, parent));
   const items = Object.entries(value)
     .filter(([, each]) => each !== null && each !== undefined && each !== "")
-    .map(([name, each]) => [plainLabel(name, parent), html`<${Value} name=${name} value=${each} parent=${parent} />`]);
+    .map(([name, each]) => [label(name), html`<${Value} name=${name} value=${each} parent=${parent} />`]);
   return html`<${Facts} items=${items} />`;
 }

@@ -2,11 +2,11 @@
 
 import { GatewayError } from "../core/gateway.js";
 import { html } from "../core/html.js";
-import { hasWord, t } from "../core/i18n.js";
+import { t } from "../core/i18n.js";
 import { useObservable } from "../core/observable.js";
 import { outbox, submit } from "../core/outbox.js";
 import { session } from "../core/session.js";
-import { actionName, errorText, fieldName } from "../core/terms.js";
+import { actionName, errorText, fieldName, outcomeText } from "../core/terms.js";
 import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
@@ -67,7 +67,7 @@ function refusedField(outcome, detail) {
 export function failureText({ state, outcome, detail }) {
   if (state === "given_up") return t("sign.given_up");
   if (state !== "refused") return "";
-  if (hasWord(`outcome.${outcome}`)) return t(`outcome.${outcome}`) + refusedField(outcome, detail);
+  if (outcomeText(outcome)) return outcomeText(outcome) + refusedField(outcome, detail);
   return errorText({ code: outcome, message: detail });
 }
 

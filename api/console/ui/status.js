@@ -5,10 +5,12 @@ import { hasWord, word } from "../core/i18n.js";
 import { Badge } from "./basics.js";
 
 const STATES_BY_TONE = {
-  danger: "held disputed overdue discrepancy recovery aborted rejected refused revoked broken missing given_up",
-  warning: "unloaded under_control suspended sent_back returned offered at_border opened expired released_on_guarantee",
-  success: "released cleared recognised discharged arrived active intact final valid issued approved enacted",
-  info: "started handed_over lodged registered accepted declared recorded signed",
+  danger:
+    "held disputed overdue discrepancy recovery aborted rejected refused revoked broken missing given_up withdrawn recognition_refused recognition_withdrawn declined",
+  warning:
+    "unloaded under_control suspended sent_back returned offered at_border opened expired released_on_guarantee exhausted recognition_suspended",
+  success: "released cleared recognised discharged arrived active intact final valid in_force issued approved enacted",
+  info: "started handed_over lodged registered accepted declared recorded signed awaiting_recognition requested",
 };
 const TONES = new Map(
   Object.entries(STATES_BY_TONE).flatMap(([tone, states]) => states.split(" ").map((state) => [state, tone])),

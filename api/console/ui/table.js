@@ -11,6 +11,7 @@ import { Button, Empty, Icon, Time } from "./basics.js";
  * @typedef {object} Column
  * @property {string} title
  * @property {(row: any) => string | number | null | undefined} [value] sorts and exports the column
+ * @property {(row: any) => string | number | null | undefined} [sortBy] if the value does not give the order
  * @property {(row: any) => any} [cell] what is shown, if not the value
  * @property {"number" | "time" | "actions"} [type] the value of a time is in milliseconds
  * @property {any} [total] shown below the column
@@ -28,7 +29,7 @@ function cellOf(column, row) {
 }
 
 function sorted(rows, columns, order) {
-  const value = order && columns[order.column]?.value;
+  const value = order && (columns[order.column]?.sortBy ?? columns[order.column]?.value);
   if (!value) return rows;
   const collator = new Intl.Collator(language.value, { numeric: true });
   const compare = (one, other) =>

@@ -14,7 +14,7 @@ import pytest
 from comity.api.gateway import serve
 from tests.api import conftest
 from tests.api.fakes import signed_statement
-from tests.browser.driving import browsing
+from tests.browser.console_support import browsing
 
 PAGE = Path(__file__).parents[3] / "docs" / "gateways.md"
 
@@ -39,7 +39,7 @@ def portal_port(tmp_path, monkeypatch):
 
 
 @pytest.mark.processes
-async def test_a_listed_origin_reads_the_events_and_another_cannot(portal_port, running, tmp_path):
+async def test_a_listed_origin_reads_the_events_and_another_cannot(portal_port, running):
     statement = signed_statement()
     running.ledger.append(statement.raw)
     running.ledger.finalise()
@@ -49,10 +49,11 @@ async def test_a_listed_origin_reads_the_events_and_another_cannot(portal_port, 
     script = f"new Promise((done) => ({reader})((event) => done(event.id)).catch((error) => done(error.name)))"
 
     def read_from_both():
-        with browsing(tmp_path) as browser:
-            pages = [browser.page(f"http://{host}:{portal_port}/") for host in ("127.0.0.1", "localhost")]
-            for page in pages:
-                page.until("document.title === 'portal'")
-            return [page.run(script) for page in pages]
+        with browsing() as browser:
+            page, results = browser.new_page(), []
+            for host in ("127.0.0.1", "localhost"):
+                page.goto(f"http://{host}:{portal_port}/")
+                results.append(page.evaluate(script))
+            return results
 
     assert await asyncio.to_thread(read_from_both) == [statement.id_hex, "TypeError"]

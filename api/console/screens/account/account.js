@@ -16,7 +16,7 @@ import { useState } from "../../vendor/hooks.js";
 function ChangeLock({ person }) {
   const form = useForm({ method: "pin" });
   const [isChanged, setChanged] = useState(false);
-  const hasPin = wrappedKeyOf(person).method === "pin";
+  const hasPin = wrappedKeyOf(person)?.method === "pin";
   const change = async (values) => {
     // Asked again, so that somebody who finds the desk unlocked cannot make the key theirs.
     const old = await openLockOf(person, values.current);

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from urllib.parse import urljoin
 
 import pytest
 
@@ -17,23 +18,23 @@ from tests.api.conftest import Running
 from tests.api.people import enrol, participant
 from tests.ledger.loose_keys import spelled_loosely
 
+REFERENCE = re.compile(r'(?:src=|href=|from ?|import[ (]|url\(|URL\()"([\w./-]+\.(?:js|css|svg|woff2))"')
 PERSON = "kz-kgd/officer-17"
 
 
 async def test_the_page_and_all_that_it_refers_to_is_served(running: Running) -> None:
-    seen, waiting = set(), ["index.html"]
+    seen, waiting = set(), ["/console/index.html"]
     while waiting:
-        name = waiting.pop()
-        if name in seen:
+        path = waiting.pop()
+        if path in seen:
             continue
-        seen.add(name)
-        answer = await running.http.get(f"/console/{name}")
-        assert answer.status_code == 200, name
-        waiting += re.findall(r'(?:src|href)="([^":]+)"', answer.text) if name.endswith("html") else []
-        waiting += re.findall(r'from "\./([^"]+)"', answer.text)
-        for other in re.findall(r'from "\.\./verify/([^"]+)"', answer.text):
-            assert other in pages_of("verify"), (name, other)
-    assert seen == set(pages_of("console")), "a file that nothing refers to, or one that is missing"
+        seen.add(path)
+        answer = await running.http.get(path)
+        assert answer.status_code == 200, path
+        if not path.endswith(("woff2", "leaflet.css")):  # the map uses none of Leaflet's images
+            waiting += [urljoin(path, each) for each in REFERENCE.findall(answer.text)]
+    served = {f"/console/{name}" for name in pages_of("console")}
+    assert served - seen == {"/console/vendor/LICENSES.txt"}, "a file that nothing refers to"
 
 
 async def test_the_page_may_call_only_its_own_gateway_and_cannot_inject_markup(running: Running) -> None:
@@ -42,10 +43,9 @@ async def test_the_page_may_call_only_its_own_gateway_and_cannot_inject_markup(r
     assert "connect-src 'self'" in policy
     assert "require-trusted-types-for 'script'" in policy
     assert "unsafe" not in policy
-    for name, content in pages_of("console").items():
-        assert not re.search(
-            r"https?://(?!www\.w3\.org/2000/svg)|innerHTML|eval\(|document\.cookie", content.decode()
-        ), name
+    forbidden = re.compile(r"https?://(?!www\.w3\.org/2000/svg)|innerHTML|eval\(|document\.cookie")
+    own = {name: content for name, content in pages_of("console").items() if not name.startswith("vendor/")}
+    assert [name for name, content in own.items() if forbidden.search(content.decode())] == []
 
 
 async def test_the_root_path_redirects_a_browser_to_the_console(running: Running) -> None:

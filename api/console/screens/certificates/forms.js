@@ -1,0 +1,70 @@
+// Forms for issuing and recognising official documents. The kind decides which fields apply.
+
+import { authorities, countryOf } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
+import { SchemaField } from "../records/schema-fields.js";
+import { documentId, kindTitle, useKinds } from "./kinds.js";
+
+function CoveredGoods({ form, schema }) {
+  const row = (name) => html`
+    <${TextField} form=${form} name="${name}.hs" label=${t("field.hs")} pattern=${schema.items.properties.hs.pattern} />
+    <${TextField} form=${form} name="${name}.description" label=${t("field.description")} optional />
+  `;
+  return html`<${ListField} form=${form} name="goods" label=${t("certificate.goods")} hint=${t("certificate.goods.hint")}
+    addLabel=${t("form.add_row")} optional>${row}<//>`;
+}
+
+function Issue({ form, schema: { properties } }) {
+  const kinds = useKinds();
+  const kind = kinds.find(({ name }) => name === form.get("#kind"));
+  const field = (name, props = {}) =>
+    html`<${SchemaField} form=${form} name=${name} schema=${properties[name]} optional ...${props} />`;
+  const isInspection = kind?.applies_to === "movement" && kind.unit !== "trips";
+  const details = () => html`
+    <div class="field-row">${field("valid_from")}${field("valid_until")}</div>
+    ${kind.unit === "mass" && html`<${MassField} form=${form} name="mass_g" label=${t("certificate.mass")} hint=${t("certificate.mass.hint")} min=${1} />`}
+    ${kind.unit === "trips" && field("trips", { optional: false })}
+    ${isInspection ? [field("mrn", { optional: false }), field("inspection", { optional: false })] : field("name", { multiline: false })}
+    ${!isInspection && field("holders", { hint: t("certificate.holders.hint") })}
+    ${!isInspection && html`<${CoveredGoods} form=${form} schema=${properties.goods} />`}
+  `;
+  return html`
+    <${SelectField} form=${form} name="#kind" label=${t("certificate.kind")}
+      options=${kinds.map(({ name }) => ({ value: name, label: kindTitle(name) }))} />
+    <${TextField} form=${form} name="number" label=${t("certificate.number")} maxLength=${properties.number.maxLength} />
+    ${kind && details()}
+  `;
+}
+
+const others = (caller) => authorities().filter(({ name }) => name !== caller.authority);
+const notice = (key) => () => html`<${Notice}>${t(key)}<//>`;
+
+/** @type {Record<string, import("../records/profiles.js").FormDesign>} */
+export const FORMS = {
+  issue: {
+    fields: { number: Issue },
+    omit: [
+      "valid_from",
+      "valid_until",
+      "mass_g",
+      "trips",
+      "mrn",
+      "inspection",
+      "name",
+      "holders",
+      "goods",
+      "attachments",
+    ],
+    fixed: ({ caller }) => (others(caller).length === 1 ? { partner: others(caller)[0].name } : {}),
+    subject: ({ number }, { form, caller }) => documentId(form.get("#kind"), countryOf(caller.authority), number),
+  },
+  renew: { fields: { valid_until: {} }, omit: ["attachments"] },
+  recognise: { intro: notice("certificate.recognise.about"), fields: { note: {} } },
+  waive: {
+    intro: notice("certificate.waive.about"),
+    fields: { note: {} },
+    fixed: ({ record }) => ({ mrn: record.mrn, method: record.inspection?.method }),
+  },
+  acknowledge: { intro: notice("certificate.acknowledge.about"), fields: { note: {} } },
+};

@@ -1,0 +1,112 @@
+// Forms for the frequent decisions on a declaration.
+
+import { cached, useData } from "../../core/data.js";
+import { date, ownCountry } from "../../core/format.js";
+import { get, query } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { Button, html, Notice, SelectField, TextField, useCheck } from "../../ui/index.js";
+import { useLayoutEffect, useState } from "../../vendor/hooks.js";
+import { SchemaField } from "../records/schema-fields.js";
+
+const EXAMPLE_NUMBERS = { KZ: "57608/201226/0000123", CN: "940520261000000123" };
+const BASIS_KEY = "legal-basis";
+
+/** The latest legal basis that both sides have registered or, without a register, the one that this side cited last. */
+async function fetchBasis(partner) {
+  const { legal_basis: registered } = await get("v1/governance", { anonymous: true });
+  const latest = registered.toSorted((one, other) => other.effective.localeCompare(one.effective))[0];
+  if (latest) return { agreement: latest.agreement, article: latest.article, effective: latest.effective };
+  const { declarations } = await get(
+    query("v1/declarations", { partner, recognition: "recognised", order: "newest", limit: 1 }),
+  );
+  return declarations[0]?.recognition.legal_basis ?? null;
+}
+
+export const loadBasis = (partner) => cached(`${BASIS_KEY}/once`, () => fetchBasis(partner), 60_000);
+
+function KnownBasis({ form, onChange }) {
+  const { agreement, article, effective } = form.get("legal_basis");
+  useCheck(form, "legal_basis", () => false);
+  return html`
+    <div class="field">
+      <span class="label">${t("field.legal_basis")}</span>
+      <div class="actions spread">
+        <span>${t("basis.cited", { agreement, article, date: date(effective) })}</span>
+        <${Button} small onClick=${onChange}>${t("review.change")}<//>
+      </div>
+    </div>
+  `;
+}
+
+/** The basis rarely changes, so a known one is shown as a sentence instead of three fields. */
+function LegalBasis({ form, schema, record }) {
+  const { data: known } = useData(BASIS_KEY, { load: () => loadBasis(record.partner) });
+  const [isEditing, setEditing] = useState(false);
+  useLayoutEffect(() => {
+    if (known && !form.get("legal_basis")) form.fill("legal_basis", known);
+  }, [known]);
+  const isKnown = known && JSON.stringify(known) === JSON.stringify(form.get("legal_basis"));
+  if (isKnown && !isEditing) return html`<${KnownBasis} form=${form} onChange=${() => setEditing(true)} />`;
+  return html`<${SchemaField} form=${form} name="legal_basis" schema=${schema.properties.legal_basis} />`;
+}
+
+function NationalNumber({ form, schema }) {
+  const example = EXAMPLE_NUMBERS[ownCountry()];
+  return html`<${TextField} form=${form} name="number" label=${t("declaration.own_number")} optional=${!schema.required.includes("number")}
+    hint=${example && t("form.example", { text: example })} />`;
+}
+
+const openImports = (record) => record.imports.filter(({ state }) => state !== "cancelled");
+
+const ImportNumber = ({ form, record }) =>
+  html`<${SelectField} form=${form} name="number" label=${t("declaration.import")}
+    options=${openImports(record).map(({ number }) => ({ value: number, label: number }))} />`;
+
+const aboutImport = (fields = {}) => ({
+  // Most exports have one import declaration.
+  initial: ({ record }) => (openImports(record).length === 1 ? { number: openImports(record)[0].number } : {}),
+  fields: { number: ImportNumber, ...fields },
+  omit: ["receipt"],
+});
+
+const notice =
+  (key, tone = "info") =>
+  ({ record }) =>
+    html`<${Notice} tone=${tone}>${t(key, { version: record.version })}<//>`;
+/** A correction restates the whole content, so it starts from the statement that has the present one. */
+function presentContent({ view: { history, record } }) {
+  const stated = history.find(({ id }) => id === (record.content_statement ?? record.lodged.statement));
+  return { content: stated?.payload.content };
+}
+
+const CorrectedContent = ({ form, schema }) =>
+  form.get("result") === "corrected" && html`<${SchemaField} form=${form} name="content" schema=${schema.properties.content} />`;
+
+const recognition = { fields: { reason: {}, legal_basis: LegalBasis } };
+
+/** @type {Record<string, import("../records/profiles.js").FormDesign>} */
+export const FORMS = {
+  register: { fields: { note: {} } },
+  accept: { fields: { number: NationalNumber, note: {} } },
+  control: { fields: { control: {}, note: {} } },
+  control_result: { initial: presentContent, fields: { result: {}, content: CorrectedContent, note: {} } },
+  correct: { initial: presentContent, fields: { reason: {}, content: {} } },
+  release: { intro: notice("declaration.release.about"), fields: { note: {} } },
+  clear: { fields: { note: {} } },
+  recognise: {
+    intro: notice("declaration.recognise.about"),
+    fields: { number: NationalNumber, ...recognition.fields },
+  },
+  refuse_recognition: recognition,
+  suspend_recognition: recognition,
+  resume_recognition: recognition,
+  withdraw_recognition: recognition,
+  accept_amendment: { fields: { note: {} } },
+  request_invalidation: { omit: ["declarant"] },
+  declare_import: { fields: { number: NationalNumber, note: {} }, omit: ["receipt"] },
+  amend_import: aboutImport(),
+  control_import: aboutImport({ control: {}, note: {} }),
+  release_import: aboutImport({ guarantee: {}, note: {} }),
+  clear_import: aboutImport({ note: {} }),
+  cancel_import: aboutImport(),
+};

@@ -1,0 +1,83 @@
+// Says in the user's language what has happened to a movement.
+
+import { distance, mass, time } from "../../core/format.js";
+import { hasWord, pair, t, word } from "../../core/i18n.js";
+import { readReason } from "../../core/reasons.js";
+import { authorityName, postName } from "../../core/terms.js";
+
+const EARTH_RADIUS_M = 6_371_000;
+const DRIVING = ["started", "handed_over", "sent_back"];
+const MASS_KINDS = ["mass", "excess", "tare", "unweighed"];
+
+export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+export const openFindings = (record) => record.finding_details.filter(({ open }) => open);
+
+/** A finding's expected or seen value. */
+export function findingValue({ kind }, value) {
+  if (typeof value === "number" && MASS_KINDS.includes(kind)) return mass(value);
+  return hasWord(`seal.state.${value}`) ? t(`seal.state.${value}`) : String(value ?? "");
+}
+
+export function findingText({ kind, subject, expected, seen }) {
+  if (kind === "mass" && typeof expected === "number" && typeof seen === "number") {
+    return t(seen < expected ? "finding.mass.less" : "finding.mass.more", { mass: mass(Math.abs(seen - expected)) });
+  }
+  const name = capitalised(word("finding", kind));
+  return subject && !MASS_KINDS.includes(kind) ? pair(name, subject) : name;
+}
+
+/** Translate a difference as versions 1 to 3 word it, such as "seal X broken". Returns "" for a person's own words. */
+export function differenceText(text) {
+  const weighed = text.match(/^mass differs from .* by (-?)(\d+) g$/);
+  if (weighed) return t(weighed[1] ? "finding.mass.less" : "finding.mass.more", { mass: mass(Number(weighed[2])) });
+  const [, seal, found] = text.match(/^seal (\S+) (.+)$/) ?? [];
+  if (!seal) return readReason(text).translated;
+  const state = hasWord(`seal.state.${found}`) ? t(`seal.state.${found}`) : readReason(found).translated;
+  return state && pair(`${t("seal")} ${seal}`, state);
+}
+
+function causes(record) {
+  const found = openFindings(record).map(findingText);
+  if (record.state === "disputed" && !record.finding_details.length)
+    found.push(...record.differences.map(differenceText));
+  const incident = record.incidents.findLast(({ consequence }) => consequence === "held");
+  if (record.state === "held" && incident && (record.flags.includes("held") || !found.length)) {
+    const name = word("incident", incident.code);
+    // An incident with a seal says the same as the finding that it causes.
+    return [
+      incident.seal ? pair(name, incident.seal) : name,
+      ...found.filter((text) => !incident.seal || !text.includes(incident.seal)),
+    ];
+  }
+  return found;
+}
+
+/** What needs attention, in one line. A participant's own words never appear in it: the other side cannot read them. */
+export function movementHeadline({ record, tasks }) {
+  const alerts = tasks.filter(({ event }) => event === "acknowledge").map(() => t("movement.document_alert"));
+  const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
+  const rulings = proposed.map(({ authority }) => t("ruling.proposed", { name: authorityName(authority) }));
+  const parts = [...new Set([...causes(record), ...alerts, ...rulings].filter(Boolean))];
+  if (parts.length) return parts.join("; ");
+  return readReason(record.reason_code ?? record.reason ?? "").translated;
+}
+
+function metresBetween(one, other) {
+  const [from, to] = [one, other].map((point) => point.map((udeg) => (udeg / 1e6) * (Math.PI / 180)));
+  const haversine = (angle) => Math.sin(angle / 2) ** 2;
+  const sum = haversine(to[0] - from[0]) + Math.cos(from[0]) * Math.cos(to[0]) * haversine(to[1] - from[1]);
+  return 2 * EARTH_RADIUS_M * Math.asin(Math.sqrt(sum));
+}
+
+/** A moving truck's last known distance from a post whose place the plan states, preferably that of its side. */
+export function whereabouts({ position, state, exit_post, entry_post }) {
+  const post = (state === "handed_over" ? [entry_post, exit_post] : [exit_post, entry_post]).find((each) =>
+    each.includes("@"),
+  );
+  if (!position || !post || !DRIVING.includes(state)) return "";
+  const metres = metresBetween(
+    [position.latitude_udeg, position.longitude_udeg],
+    post.split("@")[1].split(",").map(Number),
+  );
+  return t("movement.away", { far: distance(metres), post: postName(post), time: time(position.at_ms) });
+}

@@ -1,0 +1,245 @@
+// Forms for the frequent decisions on a movement. They fill in known facts, but never an officer's own findings.
+
+import { dateTime, MINUTE_MS } from "../../core/format.js";
+import { t, word } from "../../core/i18n.js";
+import { authorityName } from "../../core/terms.js";
+import {
+  CheckboxesField,
+  CheckboxField,
+  html,
+  ListField,
+  MassField,
+  MinutesField,
+  MomentField,
+  Notice,
+  Payload,
+  plainLabel,
+  RadioField,
+  SelectField,
+  TextField,
+  valueName,
+} from "../../ui/index.js";
+import { SchemaField } from "../records/schema-fields.js";
+import { findingText, findingValue, openFindings } from "./describe.js";
+
+const COMPROMISED = ["broken", "opened", "missing"];
+const SEAL_INCIDENTS = ["seal_broken", "customs_opened", "01", "02", "04"];
+
+const choices = (field, values) => values.map((value) => ({ value, label: valueName(field, value) }));
+const intactSeals = (record) => record.seals.filter(({ state }) => state === "intact");
+
+/** The seals that no longer secure the goods when a stopped truck resumes. Each needs a new one, or a reason. */
+function sealsToReplace({ seals, incidents, since, finding_details: findings }) {
+  const happened = incidents.filter(({ time_ms }) => time_ms >= since.time_ms).map(({ code }) => code);
+  const isLeft = ({ container }) =>
+    happened.includes("goods_transferred") || (happened.includes("vehicle_changed") && !container);
+  const isDoubted = ({ id }) =>
+    findings.some(({ open, kind, subject }) => open && subject === id && kind.startsWith("seal_"));
+  return seals.filter(
+    (seal) => COMPROMISED.includes(seal.state) || (seal.state === "intact" && (isLeft(seal) || isDoubted(seal))),
+  );
+}
+
+function NewSeals({ form, schema, record, isNeeded = false }) {
+  const { id, class: grade } = schema.properties.seals.items.properties;
+  const containers = record.containers.map((value) => ({ value, label: value }));
+  const row = (name, at) => html`
+    <${TextField} form=${form} name="${name}.id" label=${t("seal.number")} what="${t("seal.number")} ${at + 1}" pattern=${id.pattern} />
+    <${SelectField} form=${form} name="${name}.class" label=${t("field.class")} what="${t("field.class")} ${at + 1}" options=${choices("class", grade.enum)} />
+    ${containers.length > 0 && html`<${SelectField} form=${form} name="${name}.container" label=${t("field.container")} options=${containers} optional />`}
+  `;
+  const seals = html`<${ListField} form=${form} name="seals" label=${t("field.new_seals")} addLabel=${t("seal.add")} optional=${!isNeeded}>${row}<//>`;
+  if (!isNeeded || !schema.properties.unsealed) return seals;
+  return html`
+    ${form.get("#unsealed") ? html`<${TextField} form=${form} name="unsealed" label=${t("field.unsealed")} multiline maxLength=${500} />` : seals}
+    <${CheckboxField} form=${form} name="#unsealed" label=${t("seal.none_applied")} />
+  `;
+}
+
+function SealReadings({ form, schema, record }) {
+  const states = schema.properties.seals?.items.properties.state.enum ?? [];
+  const options = choices("state", states);
+  const known = intactSeals(record).map(({ id }) => id);
+  const pattern = schema.properties.seals?.items.properties.id.pattern;
+  const row = (name, at) => {
+    const id = form.get(`${name}.id`);
+    const isKnown = known.includes(id) && at < known.length;
+    return html`
+      ${!isKnown && html`<${TextField} form=${form} name="${name}.id" label=${t("seal.number")} pattern=${pattern} />`}
+      <${RadioField} inline form=${form} name="${name}.state" label=${isKnown ? id : t("field.state")} what="${t("seal")} ${id ?? at + 1}" options=${options} />
+    `;
+  };
+  return html`<${ListField} form=${form} name="seals" label=${t("field.seals")} addLabel=${t("seal.add")} optional=${!known.length}>${row}<//>`;
+}
+
+/** The ledger wants a mass, or the reason why there is none. */
+function Weighing({ form, schema, record, kind }) {
+  const maySkip = !schema.properties.not_weighed || (record.empty && !/\.(offer|accept)$/.test(kind));
+  if (maySkip) return html`<${MassField} form=${form} name="mass_g" label=${plainLabel("mass_g")} min=${1} optional />`;
+  return html`
+    ${
+      form.get("#unweighed")
+        ? html`<${TextField} form=${form} name="not_weighed" label=${t("field.not_weighed")} multiline maxLength=${500} />`
+        : html`<${MassField} form=${form} name="mass_g" label=${plainLabel("mass_g")} min=${1} />`
+    }
+    <${CheckboxField} form=${form} name="#unweighed" label=${t("movement.not_weighed")} />
+  `;
+}
+
+const reading = (first = {}, last = {}) => ({
+  initial: ({ record }) => ({ seals: intactSeals(record).map(({ id }) => ({ id })) }),
+  fields: { ...first, seals: SealReadings, mass_g: Weighing, ...last, photo_sha256: {}, note: {} },
+  omit: ["not_weighed"],
+});
+
+const answerable = ({ record, caller }) =>
+  openFindings(record).filter(({ authority }) => authority === caller.authority);
+
+function FindingsToAnswer(context) {
+  const compared = (each) =>
+    t("course.compared", {
+      expected: findingValue(each, each.expected) || "—",
+      seen: findingValue(each, each.seen) || "—",
+    });
+  const options = answerable(context).map((each) => ({
+    value: each.number,
+    label: findingText(each),
+    hint: compared(each),
+  }));
+  return html`<${CheckboxesField} form=${context.form} name="findings" label=${t("course.findings")} options=${options} />`;
+}
+
+function Verdict({ form }) {
+  const options = ["confirmed", "misread"].map((value) => ({
+    value,
+    label: t(`value.${value}`),
+    hint: t(`verdict.${value}.about`),
+  }));
+  return html`<${RadioField} form=${form} name="verdict" label=${t("field.verdict")} options=${options} />`;
+}
+
+function DisputeDecision({ form, record, caller }) {
+  const other = record.departure === caller.authority ? record.destination : record.departure;
+  const option = (value, side) => ({
+    value,
+    label: `${word("value", value)} (${authorityName(side)})`,
+    hint: record.decisions[other] === value && t("ruling.other_chose", { name: authorityName(other) }),
+  });
+  const options = [option("handed_over", record.destination), option("returned", record.departure)];
+  return html`<${RadioField} form=${form} name="decision" label=${t("field.decision")} options=${options} />`;
+}
+
+/** Explains what happens to a dispute that nobody decides. */
+export function disputeText({ legs, custody }) {
+  if (!legs.deadline_ms) return t("movement.if_nobody");
+  return t("movement.if_nobody_until", { time: dateTime(legs.deadline_ms), name: authorityName(custody.authority) });
+}
+
+const theirRuling = ({ record, caller }) =>
+  record.proposed_rulings.find(({ event, authority }) => event === "rule" && authority !== caller.authority);
+const isCountersigning = (context) => Boolean(theirRuling(context)) && context.form.get("#terms") !== "own";
+
+/** A ruling takes effect when both sides sign the very same terms, so the other side's are taken over, not retyped. */
+function RulingTerms(context) {
+  const { form, schema } = context;
+  const theirs = theirRuling(context);
+  const stances = ["theirs", "own"].map((value) => ({ value, label: t(`ruling.${value}`) }));
+  const own = html`
+    <${RadioField} form=${form} name="result" label=${t("ruling.result")} options=${choices("result", schema.properties.result.enum)} />
+    <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
+      check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
+    <${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} optional />
+  `;
+  if (!theirs) return html`<${Notice}>${t("ruling.about")}<//>${own}`;
+  return html`
+    <${Notice} title=${t("ruling.proposed", { name: authorityName(theirs.authority) })}><${Payload} value=${theirs.terms} /><//>
+    <${RadioField} form=${form} name="#terms" label=${t("field.decision")} options=${stances} />
+    ${form.get("#terms") === "own" && own}
+  `;
+}
+
+function IncidentSeal({ form, record }) {
+  const options = intactSeals(record).map(({ id }) => ({ value: id, label: id }));
+  return (
+    SEAL_INCIDENTS.includes(form.get("code")) &&
+    html`<${SelectField} form=${form} name="seal" label=${t("seal")} options=${options} optional />`
+  );
+}
+
+function ControlOutcome({ form, schema }) {
+  const result = html`<${SchemaField} form=${form} name="result" schema=${schema.properties.result} />`;
+  return html`
+    ${form.get("#skipped") ? html`<${TextField} form=${form} name="not_done" label=${t("field.not_done")} multiline maxLength=${500} />` : result}
+    <${CheckboxField} form=${form} name="#skipped" label=${t("movement.not_checked")} />
+    <${SchemaField} form=${form} name="sha256" label=${t("movement.photo")} schema=${Object.assign(schema.properties.sha256, { isPhoto: true })} optional />
+  `;
+}
+
+const NewLimit = ({ form }) =>
+  form.get("decision") === "continue" &&
+  html`<${MinutesField} form=${form} name="limit_s" label=${plainLabel("limit_s")} min=${60} />`;
+
+const needsSeals = ({ record }) => sealsToReplace(record).length > 0;
+
+/** @type {Record<string, import("../records/profiles.js").FormDesign>} */
+export const FORMS = {
+  load: {
+    initial: ({ record }) => ({ containers: record.containers }),
+    fields: { containers: {}, mass_g: Weighing },
+    omit: ["not_weighed"],
+  },
+  seal: {
+    initial: ({ record }) => ({
+      seals: record.containers.length ? record.containers.map((container) => ({ container })) : [{}],
+    }),
+    fields: { seals: (context) => html`<${NewSeals} ...${context} isNeeded />`, photo_sha256: {} },
+    omit: ["unsealed"],
+  },
+  offer: reading(),
+  accept: reading(),
+  accept_with_differences: reading({}, { found: {} }),
+  unload: reading({ as_declared: {} }),
+  forward: reading({ onward: {} }),
+  take_back: reading(),
+  read: reading({}, { found: {} }),
+  resume: {
+    intro: (context) =>
+      needsSeals(context) && html`<${Notice} tone="warning">${word("outcome", "new_seals_required")}<//>`,
+    initial: (context) =>
+      needsSeals(context)
+        ? { seals: sealsToReplace(context.record).map(({ container }) => ({ container: container ?? undefined })) }
+        : {},
+    fields: {
+      seals: (context) => html`<${NewSeals} ...${context} isNeeded=${needsSeals(context)} />`,
+      photo_sha256: {},
+      reason: {},
+      note: {},
+    },
+    omit: ["unsealed"],
+  },
+  resolve: {
+    intro: ({ record }) => html`<p class="muted">${disputeText(record)}</p>`,
+    fields: { decision: DisputeDecision, reason: {} },
+  },
+  resolve_overdue: { fields: { decision: {}, limit_s: NewLimit, reason: {} } },
+  answer: {
+    initial: (context) => (answerable(context).length === 1 ? { findings: [answerable(context)[0].number] } : {}),
+    fields: { findings: FindingsToAnswer, verdict: Verdict, reason: {} },
+    review: ({ findings, ...rest }, { record }) => ({
+      answered_findings: findings.map((number) =>
+        findingText(record.finding_details.find((each) => each.number === number)),
+      ),
+      ...rest,
+    }),
+  },
+  rule: {
+    fields: { result: RulingTerms, reason: {} },
+    omit: ["happened_ms", "goods_g"],
+    fixed: (context) => (isCountersigning(context) ? theirRuling(context).terms : {}),
+    isComplete: isCountersigning,
+  },
+  incident: { fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
+  control: { fields: { control: {}, result: ControlOutcome, note: {} }, omit: ["not_done", "sha256"] },
+  amend: { fields: { vehicle: {}, trailer: {}, reason: {} } },
+  undo: { fixed: ({ record }) => ({ statement: record.can_be_undone }) },
+};

@@ -1,0 +1,220 @@
+// The page of a movement: where the truck is, what both sides have seen, and what it carries.
+
+import { getCached, useData } from "../../core/data.js";
+import { download, openPdf } from "../../core/files.js";
+import { dateTime, duration, mass, money } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
+import { LANGUAGES, language, t, word } from "../../core/i18n.js";
+import { href } from "../../core/router.js";
+import { authorityName, postName } from "../../core/terms.js";
+import {
+  ActionButton,
+  Badge,
+  Button,
+  Card,
+  EntryLink,
+  Facts,
+  html,
+  Notice,
+  RecordLink,
+  Status,
+  Steps,
+  stateName,
+  toneOf,
+} from "../../ui/index.js";
+import { CorridorMap, corridorOf } from "../../ui/map.js";
+import { useState } from "../../vendor/hooks.js";
+import { Coverage, preloadCoverage } from "../certificates/coverage.js";
+import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
+import { mayPass } from "../fleet/pass.js";
+import { profiles } from "../records/profiles.js";
+import { RecordPage } from "../records/record.js";
+import { capitalised, movementHeadline, whereabouts } from "./describe.js";
+import { Amendments, Findings, Rulings, Sides } from "./evidence.js";
+import { disputeText, FORMS } from "./forms.js";
+
+export { WORDS } from "./words.js";
+
+// A declaration can be corrected while its truck is under way.
+const DECLARATIONS_MAX_AGE_MS = 30_000;
+const STAGES = ["planned", "started", "at_border", "handed_over", "arrived", "discharged"];
+const STAGE_OF = {
+  loaded: "planned",
+  sealed: "planned",
+  offered: "at_border",
+  unloaded: "arrived",
+  discrepancy: "arrived",
+};
+
+/** The declarations that the user may read. A carrier may see a movement but not them. */
+async function fetchDeclarations({ declarations }) {
+  const fetchOne = ({ ucr }) =>
+    getCached(declarationPath(ucr), DECLARATIONS_MAX_AGE_MS).then(
+      ({ record }) => record,
+      (error) => (error.isTemporary === false ? null : Promise.reject(error)),
+    );
+  return (await Promise.all(declarations.map(fetchOne))).filter(Boolean);
+}
+
+function Journey({ record }) {
+  const stage = STAGES.indexOf(STAGE_OF[record.milestone] ?? record.milestone);
+  const isTroubled = toneOf(record.state) === "danger";
+  const hasSkipped = record.state === "discharged" && record.custody.authority !== record.destination;
+  const { deadline_ms } = record.legs;
+  const traits = [
+    record.empty && t("field.empty"),
+    record.manned && t("field.manned"),
+    record.priority && word("value", record.priority),
+  ];
+  const facts = [
+    [t("movement.vehicle"), [record.vehicle, ...traits].filter(Boolean).join(" · ")],
+    [t("field.trailer"), record.trailer],
+    [t("movement.route"), `${postName(record.exit_post)} → ${postName(record.entry_post)}`],
+    [t("movement.containers"), record.containers.join(", ")],
+    [
+      t("movement.custody"),
+      html`<${EntryLink} id=${record.custody.since_statement}>${authorityName(record.custody.authority)}<//>`,
+    ],
+    [t("movement.liable"), record.custody.liable],
+    [t("field.goods_g"), mass(record.goods_g)],
+    [t("field.guarantee"), record.guarantee && `${record.guarantee.reference} · ${money(record.guarantee)}`],
+    [
+      t("movement.deadline"),
+      deadline_ms &&
+        html`${dateTime(deadline_ms)}<div class="small muted">${t("ends.in", { time: duration(deadline_ms - Date.now()) })}</div>`,
+    ],
+  ];
+  const steps = STAGES.map((each) => stateName("movement", each));
+  return html`
+    <${Card} id="journey" flush>
+      ${stage >= 0 && !hasSkipped && html`<div class="card-section journey"><${Steps} steps=${steps} reached=${stage + 1} tone=${isTroubled ? "danger" : "success"} /></div>`}
+      <div class="card-section"><${Facts} columns items=${facts} /></div>
+    <//>
+  `;
+}
+
+function Cargo({ declaration, caller }) {
+  const { content, isOpened } = useContent(declaration, caller);
+  const title = html`${t("declaration.goods")} · <${RecordLink} contract="declaration" subject=${declaration.ucr} />`;
+  const badges = html`<${Status} of="declaration" state=${declaration.status} /><${Status} of="recognition" state=${declaration.recognition.state} />`;
+  const hasDocuments = content.documents.length > 0 || content.attachments || declaration.attachments.length > 0;
+  return html`
+    <${Card} class="cargo" flush title=${title} actions=${badges}>
+      <${GoodsTable} content=${isOpened ? { ...content, envelope_sha256: null } : content} name=${declaration.ucr} />
+    <//>
+    ${hasDocuments && html`<${Documents} record=${declaration} content=${content} caller=${caller} title="${t("field.documents")} · ${declaration.ucr}" />`}
+  `;
+}
+
+function Body({ view: { record, history }, caller }) {
+  const key = `declarations-of/${record.declarations.map(({ ucr }) => ucr)}`;
+  const declarations =
+    useData(key, { load: () => fetchDeclarations(record), every_ms: DECLARATIONS_MAX_AGE_MS }).data ?? [];
+  const breach = ({ kind, subject }) => html`<div>${capitalised(word("finding", kind))} ${subject}</div>`;
+  return html`
+    <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
+    ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("course.breaches")}>${record.breaches.map(breach)}<//>`}
+    <${Journey} record=${record} />
+    <${Findings} record=${record} />
+    <${Rulings} record=${record} />
+    <${Sides} record=${record} history=${history} />
+    ${declarations.map((declaration) => html`<${Cargo} key=${declaration.ucr} declaration=${declaration} caller=${caller} />`)}
+    ${!record.empty && html`<${Coverage} collection="movements" subject=${record.mrn} />`}
+    <${Amendments} record=${record} />
+  `;
+}
+
+/** Both sides read a printed certificate, so it has the user's language and, by default, the other country's. */
+function Papers({ record }) {
+  const [chosen, setChosen] = useState(/** @type {string | null} */ (null));
+  const { mrn } = record;
+  const usual = language.value === "zh" ? "ru" : "zh";
+  const second = chosen === null || chosen === language.value ? usual : chosen;
+  const path = `v1/movements/${mrn}/certificate`;
+  const print = async () =>
+    (await openPdf(query(path, { language: language.value, second }), `${mrn}.pdf`)) ? null : t("file.saved");
+  const save = () => download(path, `${mrn}.crossing`).then(() => t("file.saved"));
+  const others = Object.entries(LANGUAGES).filter(([code]) => code !== language.value);
+  return html`
+    <${Card} id="papers" class="no-print" title=${t("paper.certificate")}>
+      <div class="actions">
+        <${ActionButton} id="print-certificate" icon="printer" action=${print}>${t("print")}<//>
+        <select aria-label=${t("paper.second_language")} value=${second} onChange=${({ target }) => setChosen(target.value)}>
+          <option value="">${t("paper.one_language")}</option>
+          ${others.map(([code, name]) => html`<option value=${code} lang=${code}>+ ${name}</option>`)}
+        </select>
+        <${ActionButton} id="save-certificate" variant="quiet" icon="download" action=${save}>${t("paper.proof_file")}<//>
+      </div>
+    <//>
+  `;
+}
+
+function Side({ view: { record, history } }) {
+  const track = history.map(({ payload }) => payload.fix).filter(Boolean);
+  const truck = {
+    mrn: record.mrn,
+    vehicle: record.vehicle,
+    position: record.position,
+    trouble: toneOf(record.state) === "danger",
+  };
+  return html`
+    <${Card} id="position" class="no-print" flush title=${t("movement.track")}>
+      <${CorridorMap} corridors=${[corridorOf(record)]} trucks=${record.position ? [truck] : []} track=${track} height=${220} />
+      <p class="card-note">${record.position ? whereabouts(record) || `${t("movement.position")} · ${dateTime(record.position.at_ms)}` : t("movement.nowhere")}</p>
+    <//>
+    <${Papers} record=${record} />
+  `;
+}
+
+const Actions = ({ view: { record } }) => html`
+  ${mayPass(record) && html`<${Button} icon="qr-code" href=${href("pass", record.mrn)}>${t("paper.pass")}<//>`}
+  <${Button} icon="printer" onClick=${() => print()}>${t("paper.this_page")}<//>
+`;
+
+/** What the user should do next, the usual decision first. */
+function suggested({ record, tasks }) {
+  const events = tasks.filter(({ mine }) => mine).flatMap(({ event }) => event.split(/[^a-z_]+/));
+  const first = record.proposed_rulings.some(({ event }) => event === "rule")
+    ? "rule"
+    : events.find((each) => each === "resolve" || each === "resume");
+  return [...new Set([...events.filter((each) => each === first), ...events])];
+}
+
+/** A withdrawn certificate is acknowledged on its own page. */
+function Alerts({ view: { record, tasks } }) {
+  const alerts = tasks
+    .filter(({ event, mine }) => mine && event === "acknowledge")
+    .map(({ reason }) => reason.split(": "));
+  const alert = ([id, state]) => html`
+    <div class="actions">
+      <${RecordLink} contract="document" subject=${id}>${id.split("/").pop()}<//>
+      <${Badge} tone="danger">${stateName("document", state.replaceAll(" ", "_"))}<//>
+      <${Button} small href=${href("sign", "document.acknowledge", id)}>${t("document.do.acknowledge")}<//>
+    </div>
+  `;
+  return html`${alerts.map(alert)}${record.state === "disputed" && html`<p class="small muted">${disputeText(record)}</p>`}`;
+}
+
+profiles.set("escort", {
+  title: (subject) => `${t("movement")} ${subject}`,
+  list: () => ({ href: href("trucks"), label: t("nav.movements") }),
+  Body,
+  Side,
+  Actions,
+  Advice: Alerts,
+  headline: movementHeadline,
+  suggested,
+  // A decision cannot be undone once something has followed it, and only trucks report positions.
+  offers: ({ record }, { kind }) =>
+    kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position",
+  preload: ({ record }) => Promise.all([fetchDeclarations(record), preloadCoverage("movements", record.mrn)]),
+  forms: FORMS,
+  elsewhere: { plan: "plan" },
+});
+
+export const screens = {
+  movement: ({ params: [subject = ""], caller }) =>
+    html`<${RecordPage} contract="escort" subject=${subject} caller=${caller} />`,
+};
+
+export const navigation = [];

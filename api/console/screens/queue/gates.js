@@ -1,0 +1,53 @@
+// Lanes that need a person, and devices that have failed.
+
+import { age, mass } from "../../core/format.js";
+import { hasWord, pair, t, word } from "../../core/i18n.js";
+import { reasonText } from "../../core/reasons.js";
+import { Card, html, Icon, RecordLink } from "../../ui/index.js";
+
+/** Translate what a gate has read, such as "seals HS0184 broken, HS0185" or "mass 33.40 t". Numbers stay. */
+export function readingText(text) {
+  const [name, ...rest] = text.split(" ");
+  if (name === "mass" && rest[1] === "t")
+    return `${word("gate.part", name)} ${mass(Math.round(Number(rest[0]) * 1e6))}`;
+  const state = (found) => (hasWord(`seal.state.${found}`) ? t(`seal.state.${found}`).toLowerCase() : found);
+  return [word("gate.part", name), ...rest.map((each) => each.replace(/^[a-z]+/, state))].join(" ");
+}
+
+/** Translate a state, an outcome or a list of findings. Anything else is the gate's own message. */
+export function detailText(detail) {
+  const prefixOf = (name) => ["movement.state", "outcome", "finding"].find((each) => hasWord(`${each}.${name}`));
+  const names = detail.split(/,\s*/);
+  return names.every(prefixOf) ? names.map((name) => t(`${prefixOf(name)}.${name}`)).join("; ") : reasonText(detail);
+}
+
+export function gateTitle({ why, device }) {
+  if (!device) return word("gate.why", why);
+  return pair(hasWord(`gate.device.${device}`) ? t(`gate.device.${device}`) : device, word("gate.why", why));
+}
+
+function Gate({ gate }) {
+  const { terminal, lane, since_ms, detail, movement, there, missing, device } = gate;
+  const readings = (label, texts) =>
+    texts.length > 0 && html`<span>${pair(t(label), texts.map(readingText).join("; "))}</span>`;
+  const place = [terminal.split("/").pop(), lane !== "fleet" && t("gate.lane", { lane }), age(since_ms)];
+  return html`
+    <li class="queue-item tone-${device ? "warning" : "danger"}">
+      <span class="queue-icon"><${Icon} name=${device ? "radio-tower" : "scan-line"} /></span>
+      <div>
+        <strong>${gateTitle(gate)}</strong>
+        ${detail && html`<span>${detailText(detail)}</span>`}
+        ${readings("gate.missing", missing)}
+        ${readings("gate.there", there)}
+        <span class="small muted">${place.filter(Boolean).join(" · ")}</span>
+        ${movement && html`<${RecordLink} contract="escort" subject=${movement} />`}
+      </div>
+    </li>
+  `;
+}
+
+export const Gates = ({ gates }) => html`
+  <${Card} id="gates" flush title=${t("queue.gates")} count=${gates.length}>
+    <ul class="queue-list">${gates.map((gate) => html`<${Gate} gate=${gate} />`)}</ul>
+  <//>
+`;

@@ -1,0 +1,217 @@
+// The work queue: what waits for the user, the most pressing first. Normal traffic is only counted.
+
+import { notificationPermission, playChime } from "../../core/alerts.js";
+import { useData } from "../../core/data.js";
+import { age, duration, lastDays } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { useObservable } from "../../core/observable.js";
+import { isUnsettled, outbox } from "../../core/outbox.js";
+import { sound } from "../../core/preferences.js";
+import { href } from "../../core/router.js";
+import { actionName, authorityName } from "../../core/terms.js";
+import {
+  Badge,
+  Button,
+  Card,
+  Empty,
+  ErrorNotice,
+  html,
+  Icon,
+  Loaded,
+  Page,
+  RecordLink,
+  Stat,
+  stateName,
+  Table,
+  Tabs,
+} from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
+import { kindTitle } from "../certificates/kinds.js";
+import { movementHeadline, whereabouts } from "../movement/describe.js";
+import { actionHref, actionsOf, contractName, profileOf } from "../records/profiles.js";
+import { StateBadges } from "../records/record.js";
+import { Gates } from "./gates.js";
+import { hasQueue, isUrgent, work, workCount } from "./work.js";
+
+export { WORDS } from "./words.js";
+
+const SOON_S = 15 * 60;
+const MOVING = ["started", "at_border", "offered", "handed_over"];
+const ICONS = { escort: "truck", declaration: "file-text", document: "badge-check", governance: "vote" };
+
+function AlertControls() {
+  const isOn = useObservable(sound) === "on";
+  const [permission, setPermission] = useState(notificationPermission());
+  const toggle = () => {
+    sound.set(isOn ? "off" : "on");
+    if (!isOn) playChime(false);
+  };
+  const ask = async () => setPermission(await Notification.requestPermission());
+  return html`
+    ${permission === "default" && html`<${Button} id="allow-notifications" onClick=${ask}>${t("queue.allow_notifications")}<//>`}
+    <${Button} id="sound" icon=${isOn ? "bell" : "bell-off"} onClick=${toggle}>${t(isOn ? "queue.sound_on" : "queue.sound_off")}<//>
+  `;
+}
+
+function Figures({ items }) {
+  const now = useData("v1/statistics/now", { every_ms: 10_000 }).data;
+  const dwell = useData(query("v1/statistics/dwell", lastDays(1)), { every_ms: 60_000 }).data;
+  const border = dwell?.figures
+    .filter(({ interval, side }) => interval === "border" && side === "destination")
+    .map(({ all }) => all);
+  const stopped = items.filter((item) => item.contract === "escort" && isUrgent(item)).length;
+  return html`
+    <div class="stats">
+      <${Stat} icon="triangle-alert" label=${t("queue.stopped")} value=${stopped} tone=${stopped > 0 && "danger"} />
+      <${Stat} icon="truck" label=${t("decide.moving")} href=${href("trucks", "moving")}
+        value=${now ? MOVING.reduce((sum, state) => sum + now.movements[state], 0) : "—"} />
+      <${Stat} icon="flag" label=${t("decide.crossed")} href=${href("post")} value=${border?.reduce((sum, { count }) => sum + count, 0) ?? "—"} />
+      <${Stat} icon="clock" label=${t("decide.median")} href=${href("post")}
+        value=${border?.length ? duration(Math.max(...border.map(({ p50_ms }) => p50_ms))) : "—"} />
+    </div>
+  `;
+}
+
+function Subject({ item }) {
+  const { contract, subject, summary, record } = item;
+  const note = contract === "document" ? kindTitle(summary.category) : summary.vehicle || record.declarant;
+  return html`
+    <div class="queue-subject tone-${isUrgent(item) ? "danger" : "neutral"}">
+      <span class="queue-icon"><${Icon} name=${ICONS[contract] ?? "clipboard-check"} /></span>
+      <span><${RecordLink} contract=${contract} subject=${subject}>${summary.title || subject}<//><span class="small muted">${note}</span></span>
+    </div>
+  `;
+}
+
+function RowActions({ item }) {
+  const isSigned = useObservable(outbox).some((entry) => entry.subject === item.subject && isUnsettled(entry));
+  if (isSigned) return html`<${Badge} tone="info">${t("queue.signed")}<//>`;
+  const [first] = actionsOf(item).due;
+  return (
+    first &&
+    html`<${Button} small data-action=${first.kind} href=${actionHref(first.kind, item.subject)}>${actionName(first.kind)}<//>`
+  );
+}
+
+function Items({ items, counts, contract }) {
+  const headline = (item) => profileOf(item.contract).headline?.(item) ?? "";
+  const columns = [
+    { title: t("review.subject"), value: ({ subject }) => subject, cell: (item) => html`<${Subject} item=${item} />` },
+    {
+      title: t("queue.what"),
+      value: (item) => [stateName(item.contract, item.summary.state), headline(item)].filter(Boolean).join(". "),
+      cell: (item) => html`<div class="queue-what"><${StateBadges} view=${item} /><span>${headline(item)}</span></div>`,
+    },
+    {
+      title: t("queue.waiting"),
+      type: "time",
+      value: ({ since_ms }) => since_ms,
+      cell: ({ since_ms }) => html`<span class="nowrap">${age(since_ms)}</span>`,
+    },
+    { title: t("review.action"), type: "actions", cell: (item) => html`<${RowActions} item=${item} />` },
+  ];
+  const rows = items.filter((item) => !contract || item.contract === contract);
+  const total = contract ? counts[contract] : Object.values(counts).reduce((sum, count) => sum + count, 0);
+  return html`
+    <${Card} id="work" flush>
+      <${Table} label=${t("queue.title")} csv="work-queue" columns=${columns} rows=${rows} rowKey=${({ key }) => key}
+        rowTone=${(item) => isUrgent(item) && "danger"} more=${total > rows.length && rows.length > 0 && t("decide.more")}
+        empty=${html`<${Empty} icon="circle-check" title=${t("queue.empty")}>${t("queue.empty.about")}<//>`} />
+    <//>
+  `;
+}
+
+const Line = ({ tone, icon, title, children }) => html`
+  <li class="queue-item tone-${tone}"><span class="queue-icon"><${Icon} name=${icon} /></span><div>${title}${children}</div></li>
+`;
+
+const Lines = ({ id, title, lines }) =>
+  lines.length > 0 &&
+  html`<${Card} id=${id} flush title=${title} count=${lines.length}><ul class="queue-list">${lines}</ul><//>`;
+
+const truckLink = ({ mrn, vehicle }) => html`<${RecordLink} contract="escort" subject=${mrn}>${vehicle || mrn}<//>`;
+
+/** Trucks that need nothing from the user yet: those close to a time limit, and disputes that the other side decides. */
+function useWatched(items, caller) {
+  const list = (filter) =>
+    useData(caller.isOfficer ? query("v1/movements", { ...filter, limit: 20 }) : null, { every_ms: 3_000 });
+  const others = ({ data }) => data?.movements.filter(({ mrn }) => !items.some(({ subject }) => subject === mrn)) ?? [];
+  const soon = others(list({ due_within_s: SOON_S })).map(
+    (record) => html`
+      <${Line} tone="warning" icon="clock" title=${truckLink(record)}>
+        <span>${stateName("movement", record.state)} · ${t("ends.in", { time: duration(record.legs.deadline_ms - Date.now()) })}</span>
+        <span class="small muted">${whereabouts(record)}</span>
+      <//>
+    `,
+  );
+  const theirs = others(list({ state: "disputed" })).map(
+    (record) => html`
+      <${Line} tone="neutral" icon="scale" title=${truckLink(record)}>
+        <span>${movementHeadline({ record, tasks: [] })}</span><span class="small muted">${age(record.since.time_ms)}</span>
+      <//>
+    `,
+  );
+  return { soon, theirs };
+}
+
+function Queue({ data: { items, counts, gates, gatesError, erasures }, contract, caller }) {
+  const { soon, theirs } = useWatched(items, caller);
+  const tab = (name, count) => ({
+    label: name ? contractName(name) : t("filter.all"),
+    href: name ? href("decide", name) : href("decide"),
+    current: name === contract,
+    count,
+    tone: items.some((item) => isUrgent(item) && (!name || item.contract === name)) ? "danger" : undefined,
+  });
+  const used = Object.entries(counts).filter(([name, count]) => count > 0 || name === contract);
+  const tabs = [
+    tab(
+      "",
+      used.reduce((sum, [, count]) => sum + count, 0),
+    ),
+    ...used.map(([name, count]) => tab(name, count)),
+  ];
+  const erasure = ({ subject, by, time_ms }) => html`
+    <${Line} tone="neutral" icon="trash-2" title=${html`<a class="record-link" href=${href("erasure", subject)}>${subject}</a>`}>
+      <span class="small muted">${authorityName(by.split("/")[0])} · ${age(time_ms)}</span>
+    <//>
+  `;
+  const hasSide = gatesError || [gates, soon, theirs, erasures].some(({ length }) => length > 0);
+  return html`
+    ${caller.isOfficer && html`<${Figures} items=${items} />`}
+    <${Tabs} label=${t("queue.title")} tabs=${tabs} />
+    <div class=${hasSide ? "queue with-side" : "queue"}>
+      ${(gatesError || gates.length > 0) && html`<div class="queue-alerts">${gatesError ? html`<${ErrorNotice} error=${gatesError} />` : html`<${Gates} gates=${gates} />`}</div>`}
+      <${Items} items=${items} counts=${counts} contract=${contract} />
+      <div class="queue-watch stack">
+        <${Lines} id="deadlines" title=${t("decide.deadlines")} lines=${soon} />
+        <${Lines} id="theirs" title=${t("queue.theirs")} lines=${theirs} />
+        <${Lines} id="erasures" title=${t("erasure.waits")} lines=${erasures.map(erasure)} />
+      </div>
+    </div>
+  `;
+}
+
+function QueueScreen({ params: [contract = ""], caller }) {
+  return html`
+    <${Page} title=${t("queue.title")} actions=${html`<${AlertControls} />`}>
+      <${Loaded} result=${useObservable(work)}>${(data) => html`<${Queue} data=${data} contract=${contract} caller=${caller} />`}<//>
+    <//>
+  `;
+}
+
+export const screens = { decide: QueueScreen };
+
+export const navigation = [
+  {
+    screen: "decide",
+    label: "queue.title",
+    icon: "inbox",
+    group: "work",
+    order: 100,
+    shown: hasQueue,
+    count: workCount,
+    isRestricted: true,
+  },
+];

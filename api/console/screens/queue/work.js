@@ -1,0 +1,199 @@
+// Watches what waits for the user, on every screen and while the desk is locked. It raises the alerts, and fetches each
+// item's page in advance, so that its forms open without a connection.
+
+import { raiseAlert } from "../../core/alerts.js";
+import { getCached, recall, remember, staleSince } from "../../core/data.js";
+import { GatewayError, get, ifRefused, query } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { Observable } from "../../core/observable.js";
+import { progress } from "../../core/outbox.js";
+import { href, recordHref } from "../../core/router.js";
+import { session } from "../../core/session.js";
+import { alertCount, stateName } from "../../ui/index.js";
+import { mayErase } from "../erasures/index.js";
+import { cachedView, profileOf, viewPath } from "../records/profiles.js";
+import { gateTitle } from "./gates.js";
+
+const POLL_MS = 1_500;
+const MAX_ITEMS_PER_CONTRACT = 100;
+const MAX_PRELOADED = 60;
+// A truck in these states blocks a lane or stands by the road.
+const STOPPED = ["held", "disputed", "overdue"];
+
+/**
+ * @typedef {object} Work
+ * @property {any[]} items
+ * @property {Record<string, number>} counts by contract; there may be more than `items` has
+ * @property {any[]} gates
+ * @property {any[]} erasures
+ * @property {GatewayError | null} gatesError
+ */
+
+/** @type {Observable<{ data?: Work, error?: GatewayError }>} */
+export const work = new Observable({});
+export const workCount = new Observable(0);
+
+export const hasQueue = (caller) => caller.isOfficer || caller.isRegistrar || caller.roles.includes("agency");
+export const isUrgent = ({ urgent, contract, summary }) =>
+  urgent || (contract === "escort" && STOPPED.includes(summary.state));
+
+const revisionOf = ({ key, summary, tasks }) =>
+  [
+    key,
+    summary.state,
+    summary.since_ms,
+    ...tasks.filter(({ mine }) => mine).map(({ event, reason }) => event + reason),
+  ].join();
+
+/** @returns {Promise<Work>} */
+async function fetchWork(caller) {
+  /** @type {GatewayError | null} */
+  let gatesError = null;
+  // Trucks are still listed if only the gates' state is unavailable.
+  const noGates = (error) => {
+    if (!(error instanceof GatewayError)) throw error;
+    gatesError = error.isTemporary ? error : null;
+    return { gates: [] };
+  };
+  const [{ work: counts }, { gates }, { erasures }] = await Promise.all([
+    get("v1/counts"),
+    caller.isOfficer ? get("v1/gates").catch(noGates) : { gates: [] },
+    mayErase(caller) ? getCached("v1/erasures?open=true", 5_000).catch(() => ({ erasures: [] })) : { erasures: [] },
+  ]);
+  const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);
+  const pages = await Promise.all(
+    contracts.map((contract) => get(query("v1/work", { contract, limit: MAX_ITEMS_PER_CONTRACT }))),
+  );
+  const rank = (item) => (isUrgent(item) ? 0 : item.priority ? 1 : item.contract === "escort" ? 2 : 3);
+  const items = pages
+    .flatMap((page) => page.work)
+    .sort((one, other) => rank(one) - rank(other) || one.since_ms - other.since_ms);
+  return { items, counts, gates, erasures, gatesError };
+}
+
+/** Everything that calls for the user, each under a key that changes when it calls anew. */
+function alertsOf({ items, gates, erasures }) {
+  return [
+    ...gates.map((gate) => ({
+      key: [gate.terminal, gate.lane, gate.device, gate.why, gate.since_ms].join(),
+      title: gateTitle(gate),
+      href: href("decide"),
+      isUrgent: true,
+    })),
+    ...items.map((item) => ({
+      key: revisionOf(item),
+      title: `${stateName(item.contract, item.summary.state)} · ${item.summary.vehicle || item.summary.title || item.subject}`,
+      body: profileOf(item.contract).headline?.(item),
+      href: recordHref(item.contract, item.subject),
+      isUrgent: isUrgent(item),
+      // The next step after the user's own decision is no news to them.
+      isOwnDoing: item.record.since?.by === session.value.caller?.id,
+    })),
+    ...erasures.map(({ subject, time_ms }) => ({
+      key: subject + time_ms,
+      title: t("erasure.waits"),
+      href: href("erasure", subject),
+    })),
+  ];
+}
+
+class Watcher {
+  /** @type {Set<string> | null} null until the first answer, about which nobody is alerted */
+  #known = null;
+  #preloaded = new Set();
+  #isPreloading = false;
+  #timer = 0;
+  #run = 0;
+  #loaded_ms = 0;
+
+  constructor(caller) {
+    this.caller = caller;
+  }
+
+  stop() {
+    this.#run += 1;
+    clearTimeout(this.#timer);
+  }
+
+  async poll() {
+    this.stop();
+    const run = this.#run;
+    try {
+      const data = await fetchWork(this.caller);
+      if (run === this.#run) this.#publish(data);
+    } catch (error) {
+      if (!(error instanceof GatewayError)) reportError(error);
+      else if (run === this.#run) work.update({ error });
+      if (this.#loaded_ms && !staleSince.value) staleSince.set(this.#loaded_ms);
+    }
+    if (run === this.#run) this.#timer = setTimeout(() => this.poll(), POLL_MS);
+  }
+
+  #publish(data) {
+    if (staleSince.value === this.#loaded_ms) staleSince.set(0);
+    this.#loaded_ms = Date.now();
+    const alerts = alertsOf(data);
+    const fresh = alerts.filter(({ key, isOwnDoing }) => this.#known && !this.#known.has(key) && !isOwnDoing);
+    this.#known = new Set(alerts.map(({ key }) => key));
+    const total = Object.values(data.counts).reduce(
+      (sum, count) => sum + count,
+      data.gates.length + data.erasures.length,
+    );
+    const isLocked = session.value.phase === "locked";
+    const first = fresh.find((alert) => alert.isUrgent) ?? fresh[0];
+    // A locked desk tells passers-by nothing but the count.
+    if (first) raiseAlert(isLocked ? { ...first, title: t("session.waiting", { n: total }), body: "" } : first);
+    workCount.set(total);
+    alertCount.set(total);
+    work.set({ data });
+    if (!isLocked) this.#preload(data.items);
+  }
+
+  async #preload(items) {
+    // Until its page has been fetched, a row is enough to answer a click.
+    for (const item of items) {
+      const path = viewPath(item.contract, item.subject);
+      if (!recall(path)) remember(path, { ...item, history: [], isPartial: true });
+    }
+    if (this.#isPreloading) return;
+    this.#isPreloading = true;
+    const due = items.slice(0, MAX_PRELOADED);
+    try {
+      for (const item of due.filter((each) => !this.#preloaded.has(revisionOf(each)))) {
+        if (session.value.caller?.id !== this.caller.id) return;
+        const view = await cachedView(item.contract, item.subject).catch(ifRefused(null));
+        if (view) await profileOf(item.contract).preload?.(view).catch(ifRefused(null));
+        if (!view?.isPartial) this.#preloaded.add(revisionOf(item));
+      }
+      this.#preloaded = new Set(due.map(revisionOf).filter((each) => this.#preloaded.has(each)));
+    } catch (error) {
+      if (!(error instanceof GatewayError)) throw error;
+    } finally {
+      this.#isPreloading = false;
+    }
+  }
+}
+
+/** @type {Watcher | null} */
+let watcher = null;
+
+session.subscribe(({ phase, caller }) => {
+  const isWatched = caller && hasQueue(caller) && (phase === "active" || caller.isOfficer);
+  if (watcher && (!isWatched || watcher.caller.id !== caller.id)) {
+    watcher.stop();
+    watcher = null;
+    work.set({});
+    workCount.set(0);
+    alertCount.set(0);
+  }
+  if (isWatched && !watcher) {
+    watcher = new Watcher(caller);
+    watcher.poll();
+  }
+});
+
+let refreshTimer = 0;
+progress.subscribe(() => {
+  clearTimeout(refreshTimer);
+  refreshTimer = setTimeout(() => watcher?.poll(), 100);
+});

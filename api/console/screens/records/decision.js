@@ -1,0 +1,147 @@
+// The form of one action on a record: the contract's own design where it has one, and generated fields for the rest.
+
+import { GatewayError, get, health } from "../../core/gateway.js";
+import { t, word } from "../../core/i18n.js";
+import { href, recordHref } from "../../core/router.js";
+import { Button, FormError, html, Notice, SignForm, StatementSummary, useForm } from "../../ui/index.js";
+import { useRef, useState } from "../../vendor/hooks.js";
+import { eventOf, profileOf, viewPath } from "./profiles.js";
+import { ReasonField, reasonValues } from "./reason-field.js";
+import { buildPayload, SchemaField, SchemaFields } from "./schema-fields.js";
+
+// The key of a draft under which it keeps the record as its author saw it.
+const SEEN = "#seen";
+// Members that do not affect a decision: automatic reports, and other trucks' write-offs.
+const VOLATILE = /^(position|position_count|batch_count|late_reports|sightings|consignment|write_offs|used|remaining)$/;
+const FRESHNESS_TIMEOUT_MS = 3_000;
+const REASON_FIELDS = ["reason", "reasons", "reason_code"];
+const IS_DESTRUCTIVE = /^(abort|reject|refuse|invalidate|withdraw|revoke|suspend|turn_back|give_up|cancel)/;
+
+const fingerprint = (record) => JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value));
+const offerOf = (view, kind) => view.possible.find((offer) => offer.kind === kind);
+const unavailableText = (offer) => (offer ? word("outcome", offer.refused.outcome) : t("sign.gone"));
+
+/** What a statement refers to comes from the record or the address, never from typing. */
+function references({ properties }, { record, part }) {
+  return {
+    ...(properties.version && record?.version && { version: record.version }),
+    ...(properties.kid && part && { kid: part }),
+  };
+}
+
+function Fields({ design, fixed, ...context }) {
+  const { form, schema } = context;
+  const { properties, required = [] } = schema;
+  const hasReason = REASON_FIELDS.some((name) => name in properties);
+  const ownReason = (props) =>
+    html`<${ReasonField} optional=${!REASON_FIELDS.some((name) => required.includes(name))} ...${context} ...${props} />`;
+  const designed = Object.entries(design.fields ?? {}).map(([name, layout]) => {
+    if (typeof layout === "function") return html`<${layout} key=${name} ...${context} />`;
+    if (name === "reason") return hasReason && ownReason(layout);
+    return (
+      name in properties &&
+      html`<${SchemaField} key=${name} form=${form} name=${name} schema=${properties[name]} optional=${!required.includes(name)} ...${layout} />`
+    );
+  });
+  const except = [...Object.keys({ ...design.fields, ...fixed }), ...(design.omit ?? []), ...REASON_FIELDS];
+  return html`
+    ${design.intro?.(context)}
+    ${designed}
+    ${hasReason && !design.fields?.reason && ownReason({})}
+    ${!design.isComplete?.(context) && html`<${SchemaFields} form=${form} schema=${schema} except=${except} fold=${Boolean(design.fields)} />`}
+  `;
+}
+
+/** Only fields that are on screen are signed: a value may remain from a choice that was changed since. */
+function visibleValues(form) {
+  const shown = new Set([...form.checks.keys()].map((name) => name.split(".")[0]));
+  return Object.fromEntries(Object.entries(form.values).filter(([name]) => shown.has(name)));
+}
+
+/** Refuse to sign if the record is no longer what the user saw. Without a connection, the ledger decides later. */
+async function ensureUnchanged(form, view, kind, onChanged) {
+  const path = `${viewPath(view.contract, view.subject)}?history_from=${view.size}`;
+  const latest = health.value.away
+    ? view
+    : await get(path, { timeout_ms: FRESHNESS_TIMEOUT_MS }).catch((error) => {
+        if (error instanceof GatewayError) return view;
+        throw error;
+      });
+  const offer = offerOf(latest, kind);
+  if (latest !== view) onChanged();
+  if (!offer || offer.refused) throw new FormError(unavailableText(offer));
+  if (fingerprint(latest.record) === form.values[SEEN]) return;
+  form.set(SEEN, fingerprint(latest.record));
+  throw new FormError(t("sign.changed"));
+}
+
+function Done({ statement: { kind, subject }, caller }) {
+  return html`
+    <div class="actions">
+      ${caller.isOfficer && html`<${Button} variant="primary" icon="inbox" href=${href("decide")}>${t("queue.title")}<//>`}
+      <${Button} href=${recordHref(kind.split(".")[0], subject)}>${t("record.show")}<//>
+    </div>
+  `;
+}
+
+/**
+ * @param {object} props
+ * @param {string} props.kind
+ * @param {any} props.schema
+ * @param {any} props.caller
+ * @param {any} [props.view] absent if the statement creates its record
+ * @param {string} [props.part] the part of the record that the action is about, such as a key or a finding
+ * @param {string} props.cancel
+ * @param {() => void} [props.reload]
+ */
+export function DecisionForm({ kind, schema, view, part = "", caller, cancel, reload = () => {} }) {
+  const design = profileOf(kind.split(".")[0]).forms?.[eventOf(kind)] ?? {};
+  const context = { kind, schema, view, record: view?.record, part, caller };
+  const initial = { ...design.initial?.(context), [SEEN]: view && fingerprint(view.record) };
+  const form = useForm(initial, [kind, view?.subject ?? "new", part].filter(Boolean).join("/"));
+  const [isSigned, setSigned] = useState(false);
+  const fixed = { ...references(schema, context), ...design.fixed?.({ ...context, form }) };
+
+  const build = async (values) => {
+    const files = [];
+    const shown = visibleValues(form);
+    const payload = await buildPayload(schema, { ...shown, ...reasonValues(schema, shown), ...fixed }, files);
+    const subject =
+      view?.subject ?? (await design.subject?.(payload, { ...context, form })) ?? values["#number"].trim();
+    return { kind, subject, payload, files };
+  };
+  const review = (statement) =>
+    html`<${StatementSummary} statement=${{ ...statement, payload: design.review?.(statement.payload, context) }} />`;
+  const offer = view && offerOf(view, kind);
+  const isGone = view && !isSigned && (!offer || offer.refused) && !form.error;
+  const subjectSchema = { type: "string", maxLength: 128 };
+  return html`
+    <div class="stack">
+      ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
+      <${SignForm} form=${form} build=${build} review=${design.review && review} cancel=${cancel} onSigned=${setSigned}
+        danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
+        beforeSign=${view && (() => ensureUnchanged(form, view, kind, reload))}
+        done=${(statement) => html`<${Done} statement=${statement} caller=${caller} />`}>
+        ${!view && !design.subject && html`<${SchemaField} form=${form} name="#number" label=${t("field.id")} schema=${subjectSchema} />`}
+        <${Fields} design=${design} fixed=${fixed} form=${form} ...${context} />
+      <//>
+    </div>
+  `;
+}
+
+/** The form of an action on an existing record. It stays open when the action has been taken, to show its progress. */
+export function Decision({ kind, view, ...props }) {
+  const offer = offerOf(view, kind);
+  const schema = useRef(null);
+  if (offer && !offer.refused && offer.json_schema) schema.current ??= offer.json_schema;
+  const cancel = recordHref(view.contract, view.subject);
+  if (schema.current)
+    return html`<${DecisionForm} kind=${kind} view=${view} schema=${schema.current} cancel=${cancel} ...${props} />`;
+  if (view.isPartial) return html`<div class="loading"></div>`;
+  return html`
+    <div class="stack">
+      <${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>
+      <div><${Button} href=${cancel}>${t("back")}<//></div>
+    </div>
+  `;
+}

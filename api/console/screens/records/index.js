@@ -1,0 +1,16 @@
+// The screens that serve every contract: a list, a record, and the form of an action.
+
+import { html } from "../../ui/index.js";
+import { RecordList } from "./list.js";
+import { RecordPage, Sign } from "./record.js";
+
+export { WORDS } from "./words.js";
+
+export const screens = {
+  records: ({ params: [contract], query }) => html`<${RecordList} contract=${contract} filter=${query} />`,
+  record: ({ params: [contract, subject = ""], caller }) =>
+    html`<${RecordPage} contract=${contract} subject=${subject} caller=${caller} />`,
+  sign: Sign,
+};
+
+export const navigation = [];

@@ -1,0 +1,81 @@
+// Parts that the pages of all contracts use: reasons, history, and whose turn it is.
+
+import { authorities, countryOf } from "../../core/gateway.js";
+import { hasWord, t } from "../../core/i18n.js";
+import { readReason } from "../../core/reasons.js";
+import { authorityName, eventName } from "../../core/terms.js";
+import { Button, Card, EntryLink, html, Time } from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
+
+const RECENT_STATEMENTS = 8;
+
+/** A signed reason: its code in the reader's language, and the author's own words as a quotation. */
+export function Reason({ text, code }) {
+  const read = readReason(text ?? "");
+  const translated = code && code !== "other" && hasWord(`reason.${code}`) ? t(`reason.${code}`) : read.translated;
+  return html`
+    ${translated && html`<span class="reason">${translated}</span>`}
+    ${read.remark && html`<span class="remark">${read.remark}</span>`}
+  `;
+}
+
+/** The authority of a participant. Ids start with the authority's name or its country. */
+export const sideOf = (participant) =>
+  authorities().find(({ name, country }) => [name, country.toLowerCase()].includes(participant.split("/")[0]))?.name;
+
+/** Put two authorities into the network's order, so that each keeps its column in both directions. */
+export const inOrder = (...sides) =>
+  authorities()
+    .map(({ name }) => name)
+    .filter((name) => sides.includes(name))
+    .sort()
+    .reverse();
+
+/** Say who must act next. Waiting for a truck is nobody's turn. */
+export function turnText(tasks) {
+  if (tasks.some(({ mine }) => mine)) return t("turn.yours");
+  const sides = new Set(tasks.filter(({ by }) => countryOf(by)).map(({ by }) => authorityName(by)));
+  return sides.size ? t("turn.other", { name: [...sides].join(", ") }) : t("turn.nobody");
+}
+
+function Statement({ statement: { id, kind, iss, block_time_ms, payload } }) {
+  const texts = [payload.reason, ...(payload.reasons ?? []), payload.note].filter((each) => typeof each === "string");
+  const [first, ...others] = texts;
+  return html`
+    <li>
+      <${EntryLink} id=${id}><strong>${eventName(kind)}</strong><//>
+      <span class="small muted"><${Time} ms=${block_time_ms} /> · ${iss}</span>
+      <${Reason} text=${first} code=${payload.reason_code} />
+      ${others.map((text) => html`<${Reason} text=${text} />`)}
+    </li>
+  `;
+}
+
+/** A record's statements, newest first, without automatic position reports. */
+export function History({ history }) {
+  const [isComplete, setComplete] = useState(false);
+  const all = history.filter(({ kind }) => kind !== "escort.position").reverse();
+  const shown = isComplete ? all : all.slice(0, RECENT_STATEMENTS);
+  const more = html`<${Button} small variant="quiet" onClick=${() => setComplete(true)}>${t("record.show_all")}<//>`;
+  return html`
+    <${Card} id="history" title=${t("record.history")} count=${all.length} actions=${shown.length < all.length && more}>
+      <ol class="timeline">${shown.map((statement) => html`<${Statement} key=${statement.id} statement=${statement} />`)}</ol>
+    <//>
+  `;
+}
+
+/** A table with one column for each authority. `rows` are `[label, (authority) => cell]`; empty rows are left out. */
+export function Comparison({ sides, rows }) {
+  const filled = rows
+    .filter(Boolean)
+    .map(([label, cell]) => ({ label, cells: sides.map(cell) }))
+    .filter(({ cells }) => cells.some((cell) => cell && cell.length !== 0));
+  const row = ({ label, cells }) =>
+    html`<tr><th scope="row">${label}</th>${cells.map((cell) => html`<td>${cell && cell.length !== 0 ? cell : "—"}</td>`)}</tr>`;
+  return html`
+    <table class="table compare">
+      <thead><tr><td></td>${sides.map((side) => html`<th scope="col">${authorityName(side)}</th>`)}</tr></thead>
+      <tbody>${filled.map(row)}</tbody>
+    </table>
+  `;
+}

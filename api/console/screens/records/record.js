@@ -1,0 +1,152 @@
+// The page of a record of any contract: the facts on the left, and beside them the decision that is signed on them.
+
+import { cached, useData } from "../../core/data.js";
+import { age } from "../../core/format.js";
+import { get, health } from "../../core/gateway.js";
+import { pair, t, word } from "../../core/i18n.js";
+import { href, navigate } from "../../core/router.js";
+import { actionName } from "../../core/terms.js";
+import {
+  Badge,
+  Button,
+  Card,
+  classes,
+  ErrorNotice,
+  html,
+  Loaded,
+  Menu,
+  Notice,
+  Page,
+  Payload,
+  Status,
+} from "../../ui/index.js";
+import { useLayoutEffect } from "../../vendor/hooks.js";
+import { Decision, DecisionForm } from "./decision.js";
+import { History, turnText } from "./parts.js";
+import { actionHref, actionsOf, contractName, eventOf, fetchView, profileOf, viewPath } from "./profiles.js";
+
+const REFRESH_MS = 2_000;
+// Members of a view that the page shows in another form.
+const SHOWN_ELSEWHERE = ["pending", "flagged", "state"];
+
+export const listOf = (contract) =>
+  profileOf(contract).list?.() ?? { href: href("records", contract), label: contractName(contract) };
+
+function GenericBody({ view: { record } }) {
+  const members = Object.entries(record).filter(
+    ([name, value]) => !SHOWN_ELSEWHERE.includes(name) && value?.length !== 0,
+  );
+  return html`<${Card} title=${t("record.details")}><${Payload} value=${Object.fromEntries(members)} /><//>`;
+}
+
+/** The badges of a record's state, from a view or a list's item. */
+export function StateBadges({ view }) {
+  const { Badges } = profileOf(view.contract);
+  return html`
+    ${Badges ? html`<${Badges} view=${view} />` : html`<${Status} of=${view.contract} state=${view.summary.state} />`}
+    ${view.priority && html`<${Badge} tone="success">${word("priority", view.priority.replaceAll(" ", "_"))}<//>`}
+  `;
+}
+
+function NextStep({ view }) {
+  const { due, blocked, others } = actionsOf(view);
+  const link = ({ kind }, at) => html`
+    <${Button} variant=${at === 0 ? "primary" : undefined} data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}<//>
+  `;
+  const item = ({ kind }) =>
+    html`<a data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}</a>`;
+  const refusal = ({ kind, refused }) =>
+    html`<${Notice} tone="neutral">${pair(actionName(kind), word("outcome", refused.outcome))}<//>`;
+  const { headline: describe, Advice } = profileOf(view.contract);
+  const headline = describe?.(view);
+  const isYours = view.tasks.some(({ mine }) => mine);
+  return html`
+    <${Card} id="next-step" class=${classes("no-print", isYours && "yours")} title=${turnText(view.tasks)}
+      actions=${html`<span class="small muted">${age(view.summary.since_ms)}</span>`}>
+      <div class="stack">
+        ${headline && html`<p class="headline">${headline}</p>`}
+        ${Advice && html`<${Advice} view=${view} />`}
+        ${blocked.map(refusal)}
+        ${due.length > 0 && html`<div class="decisions">${due.map(link)}</div>`}
+        ${others.length > 0 && html`<${Menu} label=${t("actions.other")}>${others.map(item)}<//>`}
+        ${!headline && !due.length && !blocked.length && !others.length && html`<p class="muted">${t("record.no_action")}</p>`}
+      </div>
+    <//>
+  `;
+}
+
+function Layout({ view, action, part, caller, reload }) {
+  const { Body = GenericBody, Side } = profileOf(view.contract);
+  const decision = action
+    ? html`<${Card} id="decision" class="yours no-print" title=${actionName(action)}>
+        <${Decision} kind=${action} view=${view} part=${part} caller=${caller} reload=${reload} />
+      <//>`
+    : html`<${NextStep} view=${view} />`;
+  return html`
+    <div class="record">
+      <div class="record-decision">${decision}</div>
+      <div class="record-body stack"><${Body} view=${view} caller=${caller} /></div>
+      <div class="record-side stack">
+        ${Side && html`<${Side} view=${view} caller=${caller} />`}
+        ${view.history.length > 0 && html`<${History} history=${view.history} />`}
+      </div>
+    </div>
+  `;
+}
+
+/** @param {{ contract: string, subject: string, caller: any, action?: string, part?: string }} props */
+export function RecordPage({ contract, subject, caller, action, part }) {
+  const result = useData(viewPath(contract, subject), {
+    load: () => fetchView(contract, subject),
+    every_ms: REFRESH_MS,
+  });
+  const view = result.data;
+  const { title, Actions } = profileOf(contract);
+  return html`
+    <${Page} title=${title?.(subject, view) ?? (view?.summary.title || subject)} back=${listOf(contract)}
+      badges=${view && html`<${StateBadges} view=${view} />`}
+      actions=${view && Actions && html`<${Actions} view=${view} caller=${caller} />`}>
+      ${view?.isPartial && health.value.away && html`<${ErrorNotice} error=${result.error} />`}
+      <${Loaded} result=${result}>
+        ${() => html`<${Layout} view=${view} action=${action} part=${part} caller=${caller} reload=${result.reload} />`}
+      <//>
+    <//>
+  `;
+}
+
+/** Fetch the schema of a statement that creates a record, or null if the user may not sign one. */
+async function fetchBeginning(kind) {
+  const { possible } = await get(`v1/possible/${kind.split(".")[0]}`);
+  const offer = possible.find((each) => each.kind === kind && !each.refused);
+  return offer ? cached(offer.schema, () => get(offer.schema.slice(1), { anonymous: true })) : null;
+}
+
+function NewRecord({ kind, caller }) {
+  const result = useData(`beginning/${kind}`, { load: () => fetchBeginning(kind) });
+  const list = listOf(kind.split(".")[0]);
+  const form = (schema) =>
+    schema
+      ? html`<${DecisionForm} kind=${kind} schema=${schema} caller=${caller} cancel=${list.href} />`
+      : html`<${Notice} tone="warning">${t("error.role")}<//>`;
+  return html`
+    <${Page} title=${actionName(kind)} back=${list}>
+      <${Card} id="decision" class="narrow"><${Loaded} result=${result}>${form}<//><//>
+    <//>
+  `;
+}
+
+/** `#/sign/KIND/SUBJECT[/PART]`. The subject `new` creates a record; `empty` plans a vehicle without goods. */
+export function Sign({ params: [kind = "", subject = "", part], caller }) {
+  const [contract] = kind.split(".");
+  const isNew = subject === "new" || subject === "empty";
+  const screen = profileOf(contract).elsewhere?.[eventOf(kind)];
+  useLayoutEffect(() => {
+    if (screen)
+      navigate(isNew ? href(screen) + (subject === "empty" ? "?empty=1" : "") : href(screen, subject), {
+        replace: true,
+      });
+  }, []);
+  if (screen) return null;
+  if (isNew) return html`<${NewRecord} kind=${kind} caller=${caller} />`;
+  return html`<${RecordPage} contract=${contract} subject=${subject} action=${kind} part=${part} caller=${caller} />`;
+}

@@ -1,0 +1,68 @@
+// Search by any identifier, or a part of one, however it is spelled. The gateway does the matching.
+
+import { useData } from "../../core/data.js";
+import { get, query } from "../../core/gateway.js";
+import { t, word } from "../../core/i18n.js";
+import { Button, Card, Empty, html, Loaded, Page, RecordLink, Status, stateName, Table } from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
+import { kindTitle, useKinds } from "../certificates/kinds.js";
+
+export { WORDS } from "./words.js";
+
+const STEP = 50;
+
+/** A page can be short or empty although more follow, if the user may see few of the records. */
+async function lookUp(text, wanted) {
+  const found = new Map();
+  let cursor;
+  do {
+    const page = await get(query("v1/lookup", { q: text, cursor })).catch((error) => {
+      // Text that cannot be an identifier matches nothing; other refusals are shown.
+      if (error.status === 400 || error.status === 404) return { found: [] };
+      throw error;
+    });
+    for (const each of page.found) if (!found.has(each.key)) found.set(each.key, each);
+    cursor = page.next;
+  } while (cursor && found.size < wanted);
+  return { rows: [...found.values()], hasMore: Boolean(cursor) };
+}
+
+const typeOf = ({ contract, category }) =>
+  contract === "document" ? kindTitle(category) : word("search.type", contract);
+
+const columns = () => [
+  {
+    title: t("field.id"),
+    value: ({ subject }) => subject,
+    cell: ({ contract, subject, title }) =>
+      html`<${RecordLink} contract=${contract} subject=${subject}>${contract === "governance" || contract === "document" ? title || subject : subject}<//>
+        ${contract === "registry" && html`<div class="small muted">${title}</div>`}`,
+  },
+  { title: t("field.kind"), value: typeOf },
+  {
+    title: t("field.state"),
+    value: ({ contract, state }) => state && stateName(contract, state),
+    cell: ({ contract, state }) => (state ? html`<${Status} of=${contract} state=${state} />` : "—"),
+  },
+  { title: t("movement.vehicle"), value: ({ vehicle }) => vehicle },
+  { title: t("search.matched"), value: ({ found_by }) => found_by.identifier },
+  { title: t("record.changed"), type: "time", value: ({ since_ms }) => since_ms },
+];
+
+function Search({ params: [text = ""] }) {
+  const [wanted, setWanted] = useState(STEP);
+  useKinds();
+  const result = useData(`search/${wanted}/${text}`, { load: () => lookUp(text, wanted) });
+  const table = ({ rows, hasMore }) => html`
+    <${Card} flush>
+      <${Table} label=${t("search")} csv="search" columns=${columns()} rows=${rows} rowKey=${({ key }) => key}
+        more=${hasMore && html`<${Button} small onClick=${() => setWanted(wanted + STEP)}>${t("record.load_more")}<//>`}
+        empty=${html`<${Empty} icon="search" title=${t("search.none", { text })}>${t("search.advice")}<//>`} />
+    <//>
+  `;
+  return html`<${Page} title=${t("search.results", { text })}><${Loaded} result=${result}>${table}<//><//>`;
+}
+
+export const screens = { search: Search };
+
+export const navigation = [];

@@ -1,0 +1,73 @@
+"""Puts a running corridor into the situations that officers meet."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+from urllib.parse import quote
+
+from comity.api.attachments.documents import Document, seal_document
+from comity.api.attachments.kinds import DOCUMENT
+from comity.api.client.http import Client, TokenSigner
+from comity.contracts.official_documents.ids import document_id
+from tests.browser.corridor import CN, KZ, Corridor
+from tests.contracts.declaration.v3.samples import lodging, wheat
+
+DECLARANT, GATE = "kz/abai-agro", "kz/bakhty/gate-1"
+INVOICE = b"%PDF-1.4\n% an invoice\n"
+
+
+def address(*parts: str) -> str:
+    return "#/" + "/".join(quote(part, safe="") for part in parts)
+
+
+def say(corridor: Corridor, who: str, kind: str, subject: str, payload: dict[str, Any]) -> str:
+    """Sign a statement as a participant of the demonstration, and wait until it is final."""
+    return corridor.do(corridor.running.traffic.say(who, CN if who.startswith("cn") else KZ, kind, subject, payload))
+
+
+@contextmanager
+def client_of(corridor: Corridor, who: str, authority: str = KZ) -> Iterator[Client]:
+    running = corridor.running
+    signer = TokenSigner(running.keys[who], participant=who, origin=running.scenario.origin, authority=authority)
+    with Client(running.running.url(authority), signer=signer) as client:
+        yield client
+
+
+def record_of(corridor: Corridor, collection: str, subject: str) -> dict[str, Any]:
+    return corridor.do(corridor.running.traffic.record(KZ, collection, subject))
+
+
+def lodge_wheat(corridor: Corridor, ucr: str, *files: Document, accepted: bool = True) -> str:
+    """Lodge a declaration of wheat with attached files. Once accepted, it waits for release and for recognition."""
+    content = {name: value for name, value in wheat().items() if name != "original"}
+    say(corridor, DECLARANT, "declaration.lodge", ucr, lodging(content))
+    with client_of(corridor, DECLARANT) as client:
+        published = client.envelope_keys()["authorities"]
+        keys = {each["authority"]: bytes.fromhex(each["keys"][-1]["public"]) for each in published}
+        sealed = [seal_document(ucr, file, keys) for file in files]
+        for each in sealed:
+            client.put_attachment(DOCUMENT.media_type, each.raw)
+    if sealed:
+        say(corridor, DECLARANT, "declaration.attach", ucr, {"attachments": [each.sha256 for each in sealed]})
+    if accepted:
+        say(corridor, f"{KZ}/officer", "declaration.register", ucr, {})
+        say(corridor, f"{KZ}/officer", "declaration.accept", ucr, {"number": f"57608/011125/{corridor.serial():07}"})
+    return ucr
+
+
+def issue_certificate(corridor: Corridor, number: str) -> str:
+    """China issues a phytosanitary certificate, which then waits for Kazakhstan's recognition."""
+    subject = document_id("phytosanitary", "CN", number)
+    goods = [{"hs": "0808", "description": "Apples, fresh", "scientific_name": "Malus domestica"}]
+    payload = {"number": number, "partner": KZ, "mass_g": 120_000_000, "goods": goods}
+    say(corridor, f"{CN}/officer", "document.issue", subject, payload)
+    return subject
+
+
+def halt_lane(corridor: Corridor, lane: str, **halt: Any) -> None:
+    """Report that a lane needs a person; without `halt`, that it no longer does."""
+    with client_of(corridor, GATE) as client:
+        client.ask_for_person(lane, {"since_ms": int(time.time() * 1000) - 95_000, **halt} if halt else None)

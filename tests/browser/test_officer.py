@@ -1,0 +1,349 @@
+"""An officer's work, in Chromium against two authorities with their validators and gateways."""
+
+import base64
+import re
+import time
+
+import pytest
+from playwright.sync_api import expect
+
+from comity.api.attachments.documents import Document
+from comity.api.attachments.erasure import sign_request
+from comity.contracts.official_documents.ids import document_id
+from tests.browser import scenes
+from tests.browser.console_support import give_reason, go, sign, speak
+from tests.browser.corridor import CN, KZ
+from tests.browser.scenes import address, client_of, record_of, say
+from tests.contracts.declaration.v3.samples import import_figures, usd, wheat
+
+# Counts the sounds and notifications that the page asks the browser for.
+LISTEN = """() => {
+  window.heard = { tones: 0, notifications: [] };
+  const { start } = OscillatorNode.prototype;
+  OscillatorNode.prototype.start = function (when) { heard.tones += 1; start.call(this, when); };
+  window.Notification = class { static permission = "granted";
+    constructor(title, { body }) { heard.notifications.push(`${title} ${body}`); } };
+}"""
+
+
+def open_action(page, subject, kind):
+    go(page, "#/decide")
+    page.locator("#work tr", has_text=subject).locator(f"[data-action='{kind}']").click()
+
+
+def test_an_officer_is_alerted_and_decides_beside_the_evidence(computers, corridor):
+    kz = computers.enter(corridor, language="ru")
+    cn = computers.enter(corridor, authority=CN, language="zh")
+    go(kz, "#/help")
+    kz.evaluate(LISTEN)
+
+    # A seal breaks: the side with custody is alerted on whatever screen, and resumes with a new seal.
+    held = corridor.sealed_and_broken()
+    broken = next(each["id"] for each in corridor.record(held)["seals"] if each["state"] == "broken")
+    kz.wait_for_function("(seal) => heard.tones && heard.notifications.some((each) => each.includes(seal))", arg=broken)
+    expect(kz).to_have_title(re.compile(r"^\(\d+\) Помощь"))
+    expect(cn.locator("#work")).not_to_contain_text(held.mrn)
+    open_action(kz, held.mrn, "escort.resume")
+    expect(kz.locator(".cargo")).to_contain_text(held.ucr)
+    kz.click("[data-review]")
+    expect(kz.locator(".error-summary li")).to_have_text([re.compile("Номер пломбы"), re.compile("Класс")])
+    kz.fill("[name='seals.0.id']", f"нс {corridor.serial():07}")  # Cyrillic letters
+    kz.select_option("[name='seals.0.class']", "H")
+    sign(kz)
+    assert corridor.record(held)["state"] == "started"
+    assert corridor.record(held)["seals"][-1]["id"].startswith("HC")
+
+    # The scales differ. China's reason is read in Russian, and its remark never replaces the difference.
+    disputed = corridor.disputed()
+    open_action(cn, disputed.mrn, "escort.resolve")
+    expect(cn.locator("#sides .differs")).to_have_count(2)
+    cn.check("[data-name=decision][value=handed_over]")
+    give_reason(cn, "equipment_fault", "地磅故障 \u202e<img src=x onerror=alert(1)>")
+    sign(cn)
+    go(kz, "#/decide")
+    row = kz.locator("#work tr", has_text=disputed.mrn)
+    expect(row).to_contain_text("Вес меньше на")
+    expect(row).not_to_contain_text("地磅")
+    row.locator("[data-action='escort.resolve']").click()
+    expect(kz.locator("#sides .reason")).to_have_text("Неисправность весов или оборудования")
+    expect(kz.locator("#sides .remark")).to_have_text("地磅故障 \\u{202e}<img src=x onerror=alert(1)>")
+    for column in (1, 2):
+        photo = kz.locator(f"#sides td:nth-of-type({column}) .photo img").first
+        expect(photo).not_to_have_js_property("naturalWidth", 0)
+    kz.check("[data-name=decision][value=handed_over]")
+    give_reason(kz, "checked")
+    sign(kz)
+    assert corridor.record(disputed)["state"] == "handed_over"
+
+    # A declaration is recognised with its goods, value and invoice on the same page.
+    name, script = "<img src=x onerror=alert(1)> счёт.html", b"<script>document.title = 'ran'</script>"
+    ucr = scenes.lodge_wheat(corridor, f"KZ26-WHEAT-{corridor.serial()}", Document(name, "text/html", script))
+    open_action(cn, ucr, "declaration.recognise")
+    expect(cn.locator("#goods")).to_contain_text(wheat()["goods"][0]["description"])
+    expect(cn.locator("#total-value")).to_contain_text("USD")
+    with cn.expect_download() as saved:
+        cn.locator(".documents li", has_text=name).locator("[data-open]").click()
+    assert saved.value.path().read_bytes() == script
+    expect(cn.locator("#decision")).to_contain_text("起生效")  # the legal basis is proposed
+    cn.fill("[name=number]", f"94052026100{corridor.serial():07}")
+    give_reason(cn, "checked")
+    sign(cn)
+    open_action(kz, ucr, "declaration.release")
+    expect(kz.locator("#sides .reason")).to_have_text("Проверено, замечаний нет")
+    sign(kz)
+    assert record_of(corridor, "declarations", ucr)["status"] == "released"
+
+
+def test_lanes_and_devices_that_need_a_person_are_in_the_queue(computers, corridor):
+    page = computers.enter(corridor)
+    there, missing = ["vehicle KZ/123ABC02", "photo"], ["seal HS0000184", "mass"]
+    scenes.halt_lane(corridor, "2", why="incomplete", there=there, missing=missing)
+    scenes.halt_lane(corridor, "3", why="device_silent", device="weighbridge")
+    gates = page.locator("#gates")
+    expect(gates).to_contain_text("Missing: seal HS0000184; mass")
+    expect(gates).to_contain_text("Read: vehicle KZ/123ABC02; photo")
+    expect(gates).to_contain_text("Weighbridge: has stopped reporting")
+    speak(page, "ru")
+    expect(gates).to_contain_text("Не хватает: пломба HS0000184; масса")
+    for lane in "23":
+        scenes.halt_lane(corridor, lane)
+    expect(page.get_by_text("Весы: нет данных")).to_have_count(0)
+
+
+def test_a_reading_becomes_a_finding_which_is_answered_and_both_sides_rule(computers, corridor):
+    trip = corridor.trip()
+    corridor.on_the_road(trip)
+    kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
+    go(kz, address("sign", "escort.read", trip.mrn))
+    for intact in kz.locator("input[value=intact]").all():
+        intact.check()
+    kz.fill("[name=mass_g]", str(trip.mass_g // 1000 - 900))
+    sign(kz)
+
+    open_action(kz, trip.mrn, "escort.answer")
+    expect(kz.locator("#findings")).to_contain_text("Mass is 900 kg less")
+    kz.check("[data-name=verdict][value=misread]")
+    give_reason(kz, "equipment_fault")
+    kz.click("[data-review]")
+    expect(kz.locator(".review")).to_contain_text("Mass is 900 kg less")
+    kz.click("[data-sign]")
+    expect(kz.locator("#findings")).to_contain_text("Faulty scale")
+    assert corridor.record(trip)["state"] == "started"
+
+    go(kz, address("sign", "escort.rule", trip.mrn))
+    kz.check("[data-name=result][value=returned]")
+    kz.fill("[name=happened_ms]", time.strftime("%Y-%m-%dT%H:%M", time.gmtime(time.time() + 5 * 3600)))
+    give_reason(kz, "outage")
+    sign(kz)
+    open_action(cn, trip.mrn, "escort.rule")
+    cn.check("[data-name='#terms'][value=theirs]")
+    give_reason(cn, "checked")
+    sign(cn)
+    assert [each["result"] for each in corridor.record(trip)["rulings"]] == ["returned"]
+    expect(kz.locator("#rulings")).to_contain_text("Checked, no objection")
+
+
+def test_a_certificate_is_issued_by_one_side_and_recognised_by_the_other(computers, corridor):
+    kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
+    number = f"№ кz 07/{corridor.serial()}"
+    go(kz, "#/certificates")
+    kz.get_by_role("link", name="Issue a document").click()
+    kz.select_option("[name='#kind']", "phytosanitary")
+    kz.fill("[name=number]", number)
+    kz.fill("[name=mass_g]", "120,000")
+    kz.click("[data-add=goods]")
+    kz.fill("[name='goods.0.hs']", "1001")
+    sign(kz)
+    open_action(cn, number, "document.recognise")
+    expect(cn.locator(".record-body")).to_contain_text("120,000 kg")
+    sign(cn)
+    go(kz, address("record", "document", document_id("phytosanitary", "KZ", number)))
+    expect(kz.locator(".page-title")).to_contain_text("In force")
+
+
+def test_an_officer_acting_for_a_gate_signs_only_the_readings_and_mass_entered(computers, corridor):
+    page, trip = computers.enter(corridor, authority=CN), corridor.offered()
+    seals = [each["id"] for each in corridor.record(trip)["seals"]]
+    go(page, address("sign", "escort.accept", trip.mrn))
+    page.click("[data-review]")
+    expect(page.locator(".error-summary li")).to_have_text(
+        [f"Not filled in: {each}" for each in (*(f"Seal {seal}" for seal in seals), "Mass")]
+    )
+    for intact in page.locator("input[value=intact]").all():
+        intact.check()
+    kg = trip.mass_g // 1000
+    page.fill("[name=mass_g]", f"{kg:,}")
+    expect(page.locator(".echo").first).to_have_text(f"= {kg} kg")
+    speak(page, "ru")  # what was typed in English is no Russian fraction
+    expect(page.locator("[name=mass_g]")).to_have_value(f"{kg:,}".replace(",", "\u00a0"))
+    sign(page)
+    acceptance = corridor.record(trip)["acceptance"]
+    assert acceptance["mass_g"] == trip.mass_g
+    assert {each["state"] for each in acceptance["seals"]} == {"intact"}
+
+
+def test_nothing_is_signed_on_a_record_that_changed_under_the_form(computers, corridor):
+    page, disputed, held = computers.enter(corridor), corridor.disputed(), corridor.sealed_and_broken()
+    go(page, address("sign", "escort.resolve", disputed.mrn))
+    page.check("[data-name=decision][value=handed_over]")
+    give_reason(page, "checked", "As I saw it yesterday")
+    page.click("[data-review]")
+    corridor.decided_by_the_other_side(disputed)
+    page.click("[data-sign]")
+    expect(page.locator(".error-summary")).to_contain_text("has changed since you began")
+    expect(page.locator("#decision")).to_contain_text("Chosen by: China")
+    assert corridor.record(disputed)["state"] == "disputed"
+    sign(page)
+
+    go(page, address("sign", "escort.abort", held.mrn))
+    give_reason(page, "other", "Too late")
+    page.click("[data-review]")
+    say(corridor, f"{KZ}/officer", "escort.abort", held.mrn, {"reason": "Goods are wet"})
+    page.click("[data-sign]")
+    expect(page.locator(".error-summary")).to_contain_text("cannot be decided any more")
+    assert corridor.record(held)["reason"] == "Goods are wet"
+
+
+def test_a_refusal_names_its_field_and_the_form_comes_back_filled_in(computers, corridor):
+    page, trip = computers.enter(corridor, language="ru"), corridor.trip()
+    corridor.on_the_road(trip)
+    seal = corridor.record(trip)["seals"][0]
+    say(corridor, f"{KZ}/officer", "escort.incident", trip.mrn, {"code": "customs_opened", "seal": seal["id"]})
+    go(page, address("sign", "escort.resume", trip.mrn))
+    expect(page.locator("#sides")).to_contain_text("Вскрыта")
+    expect(page.locator("[name='seals.0.container']")).to_have_value(seal["container"])
+    page.fill("[name='seals.0.id']", f"HS{corridor.serial():07}")
+    page.select_option("[name='seals.0.class']", "H")
+    page.click("#decision summary")
+    page.click("[data-add=containers]")
+    page.fill("[name='containers.0']", "CSQU3054384")  # the check digit is wrong
+    sign(page, "refused")
+    expect(page.locator(".progress")).to_contain_text("сверьте его посимвольно. (Контейнеры 1)")
+    page.click("[data-retry]")
+    expect(page.locator("[name='containers.0']")).to_have_value("CSQU3054384")
+
+
+LARGE_PNG = """async () => {
+  const canvas = new OffscreenCanvas(3000, 1500);
+  canvas.getContext("2d").fillRect(0, 0, 20, 20);
+  const png = await canvas.convertToBlob({ type: "image/png" });
+  return btoa(String.fromCharCode(...new Uint8Array(await png.arrayBuffer())));
+}"""
+
+
+def test_a_photo_is_signed_as_the_other_side_will_see_it_or_not_at_all(computers, corridor, tmp_path):
+    page, trip, photo = computers.enter(corridor), corridor.trip(), tmp_path / "seal.png"
+    corridor.on_the_road(trip)
+    go(page, address("sign", "escort.incident", trip.mrn))
+    page.select_option("[name=code]", "customs_hold")
+    photo.write_bytes(b"no picture")
+    page.set_input_files("[name=photo_sha256]", photo)
+    page.click("[data-review]")
+    expect(page.locator(".error-summary")).to_contain_text("this is no picture")
+    photo.unlink()
+    page.click("[data-review]")
+    expect(page.locator(".error-summary")).to_contain_text("cannot be read any more")
+    photo.write_bytes(base64.b64decode(page.evaluate(LARGE_PNG)))
+    page.set_input_files("[name=photo_sha256]", photo)
+    sign(page)
+    expect(page.locator(".photo", has_text="Incident").locator("img")).to_have_js_property("naturalWidth", 2560)
+
+    full = {"status": 507, "json": {"type": "urn:comity:problem:attachments-full"}}
+    page.route(re.compile(r"/v1/attachments/\w+$"), lambda route: route.fulfill(**full))
+    go(page, address("sign", "escort.control", trip.mrn))
+    page.check("[data-name=control][value=physical]")
+    page.check("[data-name=result][value=findings]")
+    page.set_input_files("[name=sha256]", photo)
+    sign(page)
+    expect(page.locator(".progress")).to_contain_text(re.compile("keep it yourself.*has no room for files"))
+
+
+def test_dangerous_goods_are_named_with_their_truck_and_the_page_prints(computers, corridor, monkeypatch):
+    trip, traffic = corridor.trip(), corridor.running.traffic
+    plain_say = traffic.say
+
+    async def with_petrol(who, ground, kind, subject, payload):
+        if kind == "declaration.lodge":
+            payload["content"]["goods"][0]["dangerous"] = {"un": "1203", "class": "3", "packing_group": "II"}
+        return await plain_say(who, ground, kind, subject, payload)
+
+    with monkeypatch.context() as lodging:
+        lodging.setattr(traffic, "say", with_petrol)
+        corridor.on_the_road(trip)
+    page = computers.enter(corridor, color_scheme="dark")
+    go(page, address("movement", trip.mrn))
+    expect(page.locator(".record-body .notice")).to_have_text("Dangerous goods: UN 1203, class 3, packing group II")
+    expect(page.locator(".cargo td .badge")).to_contain_text("UN 1203")
+
+    page.select_option("#papers select", "kk")
+    with page.expect_request(re.compile("language=en&second=kk")), page.expect_download() as saved:
+        page.evaluate("Object.defineProperty(navigator, 'pdfViewerEnabled', { value: false })")
+        page.click("#print-certificate")
+    assert saved.value.path().read_bytes().startswith(b"%PDF")
+
+    assert len(re.findall(rb"/Type\s*/Page\b", page.pdf(prefer_css_page_size=True))) == 1
+    page.emulate_media(media="print")
+    expect(page.locator("#journey")).to_have_css("background-color", "rgb(255, 255, 255)")
+    expect(page.locator("#next-step")).to_be_hidden()
+
+
+def test_both_sides_see_imports_and_amendments_and_generated_forms_take_ordinary_amounts(computers, corridor):
+    ucr, number = scenes.lodge_wheat(corridor, f"KZ26-IMPORT-{corridor.serial()}"), f"94052025100{corridor.serial():07}"
+    content = {name: value for name, value in wheat().items() if name != "original"}
+    changed = {**content, "offices": [{"role": "exit", "country": "KZ", "code": "01"}]}
+    say(corridor, scenes.DECLARANT, "declaration.request_amendment", ucr, {"content": changed, "reason": "New post"})
+    figures = import_figures("25", value=usd(720_050))
+    say(corridor, f"{CN}/officer", "declaration.declare_import", ucr, {"number": number, "figures": figures})
+    page = computers.enter(corridor, authority=CN)
+    go(page, address("sign", "declaration.amend_import", ucr))
+    expect(page.locator("#differences")).to_contain_text(re.compile(r"100199.*More declared.*24,500.*25,000", re.S))
+    expect(page.locator("#amendment")).to_contain_text("57301")
+    expect(page.locator("main")).not_to_contain_text("[object")
+
+    expect(page.locator("[name=number]")).to_have_value(number)
+    page.click("[data-add='figures.goods']")
+    page.fill("[name='figures.goods.0.hs']", "1001990001")
+    page.fill("[name='figures.goods.0.mass_g']", "24500")
+    page.click(".list-row summary")
+    page.fill("[name='figures.goods.0.value.currency']", "usd")
+    page.fill("[name='figures.goods.0.value.amount']", "5200")
+    page.click("[data-review]")
+    expect(page.locator(".review")).to_contain_text("5,200.00 USD")
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+    assert record_of(corridor, "declarations", ucr)["imports"][0]["figures"]["goods"][0]["value"] == usd(520_000)
+    go(page, address("search", number))
+    expect(page.locator("tbody")).to_contain_text(ucr)
+
+
+def test_a_record_without_a_screen_of_its_own_is_shown_and_acted_on(computers, corridor):
+    page, truck = computers.enter(corridor), corridor.trip().truck.id
+    go(page, address("record", "registry", truck))
+    expect(page.locator(".record-body")).to_contain_text("Unmanned truck")
+    page.click("#next-step summary")
+    page.click("[data-action='registry.note']")
+    page.select_option("[name=kind]", "remark")
+    page.fill("[name=note]", "See file_17 of aid")
+    sign(page)
+    expect(page.locator("#history")).to_contain_text("See file_17 of aid")
+
+
+@pytest.mark.parametrize("reason", ["", "Kept for order 12"])
+def test_an_officer_carries_out_or_refuses_an_erasure(computers, corridor, reason):
+    page, trip, asking = computers.enter(corridor), corridor.sealed_and_broken(), f"{CN}/officer"
+    with client_of(corridor, asking) as client:
+        key = corridor.running.keys[asking]
+        client.put_erasure(sign_request(key, iss=asking, subject=trip.mrn, authority=KZ, now_s=int(time.time())).raw)
+        files = client.attachments_about(trip.mrn)
+        page.locator("#erasures").get_by_role("link", name=trip.mrn).click()
+        if reason:
+            page.click("main summary")
+            page.fill("[name=reason]", reason)
+        page.click("[data-review]" if reason else "#erase")
+        expect(page.locator(".review")).to_be_visible()
+        assert client.attachments_about(trip.mrn) == files, "nothing goes before the review"
+        page.click("[data-sign]")
+        told = f"not erased: {reason}" if reason else f"files deleted here: {len(files)}"
+        expect(page.locator("#history")).to_contain_text(told)
+        assert {each["state"] for each in client.attachments_about(trip.mrn)} == {"kept" if reason else "deleted"}
+        assert not client.erasures(trip.mrn)[0]["open"]

@@ -1,0 +1,96 @@
+"""The console reads numbers and identifiers as people type them, and writes them so that they can be read back."""
+
+import csv
+import io
+import random
+
+from comity.contracts.kernel.identifier_forms import IDENTIFIER_PATTERNS
+from comity.contracts.kernel.identifiers import parse_container, parse_participant_id, parse_seal, parse_vehicle
+from comity.contracts.official_documents.ids import document_id
+from tests.browser.console_support import LANGUAGES
+
+VALUES = (0, 1, 12, 60, 100, 999, 3_600, 33_400, 33_412, 1_000_000, 33_400_000, 33_412_000, 33_412_007, 9_999_999_999)
+IN_GRAMS = {"scale": 1000}
+
+
+def test_a_number_that_a_page_shows_can_be_typed_back_in_each_language(call):
+    cases = [(language, scale, value) for language in LANGUAGES for scale in (1, 60, 1000) for value in VALUES]
+    shown = call([[language, "core/format", "number", value / scale] for language, scale, value in cases])
+    typed = [
+        [language, "core/parse", "parseNumber", text, {"scale": scale, "round": scale == 60}]
+        for (language, scale, _), text in zip(cases, shown, strict=True)
+    ]
+    assert call(typed) == [{"value": value} for _, _, value in cases]
+
+
+def test_a_mass_is_read_as_people_write_it_and_never_guessed(call):
+    kg, either = 1000, {"either": [33_400, 33.4]}
+    expected = {
+        ("en zh", "33,400"): {"value": 33_400 * kg},
+        ("en zh", "1,234,567"): {"value": 1_234_567 * kg},
+        ("en zh", "33,400.5"): {"value": 33_400_500},
+        ("en zh", "33.400"): either,
+        ("ru kk", "33,400"): either,
+        ("ru kk", "33.400"): either,
+        ("ru kk", "33.412"): {"either": [33_412, 33.412]},
+        ("ru kk", "33 400,5"): {"value": 33_400_500},
+        ("ru kk", "33 400"): {"value": 33_400 * kg},
+        ("en ru kk zh", "33400"): {"value": 33_400 * kg},
+        ("en ru kk zh", "33 400"): {"value": 33_400 * kg},
+        ("en ru kk zh", "33.4"): {"value": 33_400},
+        ("en ru kk zh", "33,4"): {"value": 33_400},
+        ("en ru kk zh", "0.500"): {"value": 500},
+        ("en ru kk zh", "３３４００"): {"value": 33_400 * kg},
+        ("zh", "３３，４００。５"): {"value": 33_400_500},
+        ("en ru kk zh", "1,23,456"): {},
+        ("en ru kk zh", "33 4000"): {},
+        ("en ru kk zh", "33.4125"): {},  # half a gram
+        ("en ru kk zh", "33 t"): {},
+        ("en ru kk zh", ""): {},
+    }
+    cases = [(language, text, said) for (spoken, text), said in expected.items() for language in spoken.split()]
+    read = call([[language, "core/parse", "parseNumber", text, IN_GRAMS] for language, text, _ in cases])
+    assert [(*case, got) for case, got in zip(cases, read, strict=True) if got != case[2]] == []
+
+
+def test_money_is_shown_in_its_currencys_ordinary_unit(call):
+    amounts = [("en", 520_000, "USD"), ("ru", 520_005, "KZT"), ("en", 5, "CNY"), ("en", 5200, "JPY")]
+    shown = call([[language, "core/format", "money", {"amount": n, "currency": of}] for language, n, of in amounts])
+    assert [each.replace("\u00a0", " ") for each in shown] == ["5,200.00 USD", "5 200,05 KZT", "0.05 CNY", "5,200 JPY"]
+
+
+def test_a_time_is_entered_in_the_official_time_of_the_country(call):
+    at_ms = 1_795_305_600_000  # 2026-11-22 00:00 UTC; without a gateway, the country is Kazakhstan
+    calls = [["ru", "core/format", "localIso", at_ms], ["ru", "core/format", "fromLocalIso", "2026-11-22T05:00"]]
+    assert call(calls) == ["2026-11-22T05:00", at_ms]
+
+
+def test_an_identifier_is_signed_in_canonical_form_however_it_was_typed(call):
+    parsers = (parse_seal, parse_container, parse_vehicle, parse_participant_id)
+    seal, container, plate, person = (IDENTIFIER_PATTERNS[each]["pattern"] for each in parsers)
+    typed = {
+        (" hs 0508 9077 ", seal): "HS05089077",
+        ("ＨＳ０５０８９０７７", seal): "HS05089077",  # a Chinese keyboard
+        ("НС05089077", seal): "HC05089077",  # a Russian one
+        ("Ж-05", seal): "Ж-05",  # no Latin letter looks like it
+        ("csqu 305438-3", container): "CSQU3054383",
+        ("fleet/bkt-0001", plate): "fleet/BKT-0001",
+        ("cn/新g12345", plate): "CN/新G12345",
+        ("KZ/Zhetysu-Trans", person): "kz/zhetysu-trans",
+        (" Mass  differs ", r"^[^\u0000-\u0009]*$"): "Mass  differs",
+    }
+    assert call([["en", "core/parse", "normaliseIdentifier", *each] for each in typed]) == list(typed.values())
+
+
+def test_the_page_derives_the_same_document_id_as_the_contract(call):
+    chance, alphabet = random.Random(1), "azAZ09 /-_.#№\u00a0\u2014вксжЖёқ检第ＡＢ１／😀"
+    numbers = ["".join(chance.choices(alphabet, k=chance.randint(1, 40))) for _ in range(300)]
+    derived = call([["en", "screens/certificates/kinds", "documentId", "origin", "KZ", each] for each in numbers])
+    assert derived == [document_id("origin", "KZ", each) for each in numbers]
+
+
+def test_exported_text_is_no_formula_and_numbers_stay_numbers(call):
+    cells = ["=1+1", " +7", "-x", "@SUM(A1)", "\t=1", "＝1", 'say "hi",\nthen go', -5, None, "小麦"]
+    [text] = call([["en", "core/files", "toCsv", [cells]]])
+    [row] = csv.reader(io.StringIO(text.removeprefix("\ufeff"), newline=""))
+    assert row == [*(f"'{each}" for each in cells[:6]), cells[6], "-5", "", "小麦"]
