@@ -10,6 +10,7 @@ and the log, in memory. The network and the disk are left out.
 
 from __future__ import annotations
 
+import ast
 import sys
 import time
 from collections import defaultdict
@@ -62,12 +63,17 @@ def cross(ledger, number, took_us):
     return len(chain.state.get(f"escort/{c.make_mrn(number)}"))
 
 
+def _is_rule(node):
+    return isinstance(node, ast.stmt) and not isinstance(node, ast.Import | ast.ImportFrom)
+
+
 def size_of(version):
     contract = CONTRACTS["escort", version]
     rows = contract.machines[0].transitions
     files = [each for each in (Path(escort.__file__).parent / f"v{version}").glob("*.py") if each.name != "payloads.py"]
     return {
         "lines of rules": sum(len(each.read_text(encoding="utf-8").splitlines()) for each in files),
+        "Python statements": sum(_is_rule(node) for each in files for node in ast.walk(ast.parse(each.read_bytes()))),
         "states": len(contract.machines[0].states),
         "events": len(contract.schemas),
         "transitions": len(rows),

@@ -15,7 +15,7 @@ from comity.contracts.escort.record import Seal
 from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
 from comity.contracts.escort.v4._draft import Draft
-from comity.contracts.escort.v4._quantities import divide
+from comity.contracts.escort.v4._quantities import divide, tare_of
 from comity.contracts.escort.v4._readings import answer, read
 
 _OF_THE_PLAN = ("containers", "exit_post", "entry_post", "route")
@@ -146,8 +146,11 @@ def restate_declarations(draft: Draft, ucrs: Sequence[str], how: str = "taken of
     now = tuple((ucr, versions.get(ucr) or draft.declaration(ucr).version) for ucr in ucrs)
     draft.plan = replace(draft.plan, declarations=now)
     measure = course.measure(c.GRAMS)
-    if coming or "shares" in draft.payload:  # the same load, under other declarations
-        divide(draft, None if measure is None else measure.latest, anew=True)
+    if coming or "shares" in draft.payload:
+        mass_g, goods_g = draft.payload.get("mass_g"), None if measure is None else measure.latest
+        if mass_g is not None:
+            goods_g = mass_g - (draft.payload.get("tare_g") or tare_of(draft, mass_g))
+        divide(draft, goods_g, anew=True)
     elif leaving:
         # Counts in other units are not known by declaration, so they begin again.
         off_g = sum(lot.mass_g for lot in leaving)
