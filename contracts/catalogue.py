@@ -30,7 +30,7 @@ from comity.contracts.phytosanitary.v2 import PHYTOSANITARY_2
 from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2
 from comity.contracts.registry.v3.contract import REGISTRY_3
 from comity.contracts.registry.v4.contract import REGISTRY_4
-from comity.contracts.trip.v1 import TRIP
+from comity.contracts.trip_contract.v1 import TRIP
 
 # Present in every network, in version 1 unless the genesis record names another. Existing ledgers depend on this.
 MANDATORY_CONTRACTS = ("registry", "declaration", "escort")

@@ -25,8 +25,6 @@ from comity.ledger.cbor import encode
 
 # This key exists once the register has had an entry.
 REGISTER = "legal_basis"
-# This one exists once an article has been struck.
-_ANY_STRUCK = "legal_basis/struck"
 # Per article: open-ended dates, and all stored dates.
 MAX_DATES = 16
 MAX_DATES_KEPT = 64
@@ -37,22 +35,6 @@ ValidityPeriod = tuple[str, str]
 
 def legal_basis_key(agreement: str, article: str) -> str:
     return f"{REGISTER}/{sha256(encode((agreement, article))).hexdigest()}"
-
-
-def _struck_key(agreement: str, article: str) -> str:
-    return f"{legal_basis_key(canonical_text(agreement), canonical_text(article))}/struck"
-
-
-def is_struck(working: WorkingSet, agreement: str, article: str) -> bool:
-    """Return whether an authority has declared the article void for itself (`registry.strike_basis`)."""
-    return working.row(_ANY_STRUCK) is not None and working.row(_struck_key(agreement, article)) is not None
-
-
-def set_struck(working: WorkingSet, agreement: str, article: str, authority: str, struck: bool) -> None:
-    key = _struck_key(agreement, article)
-    others = [str(each) for each in working.row(key) or () if each != authority]
-    working.put(key, tuple(sorted([*others, authority] if struck else others)) or None)
-    working.put(_ANY_STRUCK, (1,))
 
 
 def legal_basis_date(working: WorkingSet, agreement: str, article: str) -> str:

@@ -31,6 +31,7 @@ RESERVED_NAMES = frozenset(
         "number",
         "parameter",
         "seal",
+        "struck",
         "successor",
         "truck",
         "vehicle",

@@ -11,11 +11,11 @@ from functools import wraps
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import RECOGNISED, Declaration
-from comity.contracts.governance.legal_basis import is_struck
 from comity.contracts.kernel.machine import Context, Effect, Transition, Transitions, refuses
 from comity.contracts.kernel.notes import add_note
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import Parameters
+from comity.contracts.registry.struck_bases import is_struck
 
 MAX_UNRECOGNISED_PERIODS = 16  # beyond this, the two oldest are joined
 # The heaviest vehicle that is common: its weighing error may fall on one declaration.

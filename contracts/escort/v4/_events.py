@@ -15,6 +15,7 @@ from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.escort.v3 import effects as v3
 from comity.contracts.escort.v3.guards import reports_for_truck
 from comity.contracts.escort.v4._amendments import end_seals, manifest_of, restate, restate_declarations, restate_seals
+from comity.contracts.escort.v4._commit import commit
 from comity.contracts.escort.v4._draft import Draft
 from comity.contracts.escort.v4._invariants import crossing_violations, missing_documents
 from comity.contracts.escort.v4._quantities import divide
@@ -347,7 +348,7 @@ def lapse(ctx: DeadlineContext) -> Movement:
         draft.course.late_since_ms = ctx.due_s * 1000
         draft.set_flag(c.LATE)
         draft.step("late", ctx.due_s * 1000)
-    return draft.commit()
+    return commit(draft)
 
 
 # The mechanisms as events of their own.

@@ -15,10 +15,10 @@ from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import document_shortfall
 from comity.contracts.escort.v4._draft import Draft, Violation
 from comity.contracts.escort.v4._reservations import available_g, other_holder, unsecured_claims
-from comity.contracts.governance.legal_basis import is_struck
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.registry.record import REVOKED, load_participant
+from comity.contracts.registry.struck_bases import is_struck
 
 # An unweighed load counts as all that is left of its declarations. That is not credible above this mass.
 MAX_UNWEIGHED_G = 60_000_000

@@ -5,17 +5,13 @@ Both follow from the record alone, so every transition, undo and ruling is cover
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration, declaration_key
 from comity.contracts.escort import course as c
 from comity.contracts.escort import record as m
 from comity.contracts.escort.changeover import course_of
 from comity.contracts.escort.record import Movement, load_movement
-
-if TYPE_CHECKING:
-    from comity.contracts.escort.v4._draft import Draft
+from comity.contracts.escort.v4._draft import Draft
 
 
 def claims(record: Movement | Draft, course: c.Course) -> list[str]:

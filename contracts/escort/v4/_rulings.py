@@ -16,6 +16,7 @@ from comity.contracts.escort import record as m
 from comity.contracts.escort.changeover import course_of
 from comity.contracts.escort.record import Movement, load_movement, movement_key
 from comity.contracts.escort.v4._amendments import restate_seals
+from comity.contracts.escort.v4._commit import commit
 from comity.contracts.escort.v4._draft import Draft, Violation
 from comity.contracts.escort.v4._invariants import crossing_violations, is_unweighed, violations
 from comity.contracts.escort.v4._quantities import agrees
@@ -94,14 +95,14 @@ def rule(ctx: Context) -> Movement:
     draft, entries = Draft(ctx), _entries(ctx)
     signatures = _sign(draft, [record for record, _ in entries])
     if signatures is None:
-        return draft.commit()
+        return commit(draft)
     _apply(draft, ctx.payload["result"], ctx.payload, signatures)
-    after = draft.commit()
+    after = commit(draft)
     ctx.working.put(movement_key(after.plan.mrn), after)  # the next movement may need what this one has released
     for record, entry in entries[1:]:
         listed = Draft(ctx, record)
         _apply(listed, ctx.payload["result"], entry, signatures, ctx.statement.sub)
-        ctx.working.put(movement_key(record.plan.mrn), listed.commit())
+        ctx.working.put(movement_key(record.plan.mrn), commit(listed))
     return after
 
 

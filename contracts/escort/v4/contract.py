@@ -34,6 +34,7 @@ from comity.contracts.escort.v3.exception_guards import only_an_officer_ends_mov
 from comity.contracts.escort.v4 import _amendments, _rulings
 from comity.contracts.escort.v4 import _events as do
 from comity.contracts.escort.v4 import _guards as guard
+from comity.contracts.escort.v4._commit import commit
 from comity.contracts.escort.v4._draft import Draft
 from comity.contracts.escort.v4._invariants import OUTCOMES, violations
 from comity.contracts.escort.v4.payloads import REASONED, SCHEMAS
@@ -78,7 +79,7 @@ def _effect(change: _Change) -> Effect:
     def effect(ctx: Context) -> Movement:
         if "request" in ctx.payload:
             mark_planned(ctx)
-        return _drafted(ctx, change).commit()
+        return commit(_drafted(ctx, change))
 
     return effect
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.governance.legal_basis import set_struck
 from comity.contracts.kernel.machine import (
     ABSENT,
     CARRIER,
@@ -24,6 +23,7 @@ from comity.contracts.kernel.machine import (
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Field, Schema, boolean, choice, list_of, text
 from comity.contracts.registry.record import ACTIVE, Participant, load_authority
+from comity.contracts.registry.struck_bases import set_struck
 from comity.contracts.registry.v1_2.contract import ENROLLED, namespace_is_own, own_authority
 
 SCHEMAS = {
