@@ -36,8 +36,6 @@ from comity.contracts.trip_contract.v1 import TRIP
 MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
 # Example contracts. A new network has them only on request.
 EXAMPLES = ("phytosanitary",)
-# Versions that a new network has only if its genesis record names them.
-_ON_REQUEST = (("escort", 4),)
 
 
 def _catalogue(*contracts: Contract) -> dict[tuple[str, int], Contract]:
@@ -91,7 +89,6 @@ def newest_versions() -> dict[str, int]:
 def default_versions() -> dict[str, int]:
     """Return the default versions for a new network: the newest version of every contract except the examples."""
     known = [(name, version) for name, version in CONTRACTS if name not in EXAMPLES]
-    known = [each for each in known if each not in _ON_REQUEST]
     return {name: max(version for other, version in known if other == name) for name, _ in known}
 
 
