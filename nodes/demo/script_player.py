@@ -195,7 +195,8 @@ class ScriptPlayer:
                 raise CheckFailed(f"{step.actor} has no track of {step.subject} to sign")
             delivery = batch
         else:
-            payload = step.payload_at(time.time_ns() // 1_000_000)
+            now_ms, played = time.time_ns() // 1_000_000, self.played.get(story.subject)
+            payload = step.payload_at(now_ms, played[0][1].statement.iat_s * 1000 if played else now_ms)
             if step.names_proposal:
                 payload["proposal"] = self.played[story.subject][0][1].statement.id
             if step.names_decision:

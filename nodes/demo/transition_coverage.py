@@ -105,12 +105,12 @@ class TransitionCoverage:
             for key in _due_keys(working, hours, time_ms):
                 name, _, subject = key.partition("/")
                 if name == contract.name:
-                    before[subject] = contract.record.load(working, subject).state
+                    before[subject] = contract.machines[0].state_of(contract.record.load(working, subject), {})
         execution = BlockExecution(self, time_ms, height)
         execution.begin()
         self._write(execution.changes)
         for subject, state in before.items():
-            to = contract.record.load(WorkingSet(self), subject).state
+            to = contract.machines[0].state_of(contract.record.load(WorkingSet(self), subject), {})
             self.taken.add(Transition(contract.name, state, DEADLINE_EVENT, to))
 
     def take(self, statement: Statement, time_ms: int, height: int) -> str:

@@ -27,7 +27,7 @@ class Playing:
         self.keys: dict[str, PrivateKey] = make_keys(scenario)
         genesis = make_genesis(scenario, self.keys)
         self.rows = TransitionCoverage.from_genesis(genesis)
-        self.now_ms = genesis.time_ms
+        self.now_ms = self.began_ms = genesis.time_ms
         self.height = 0
         self.genesis = genesis
         self.log: list[Statement | BlockRecord] = []
@@ -68,7 +68,7 @@ class Playing:
         self.log += [*statements, record]
 
     def play(self, story: Story) -> None:
-        self.track = []
+        self.track, self.began_ms = [], self.now_ms
         for step in story.steps:
             if step.wait:
                 self.wait(step.subject, step.wait)
@@ -88,7 +88,7 @@ class Playing:
             told = ("escort.position", "escort.control", "escort.seen")
             decided = [each for _, _, each in self.accepted if each.sub == step.subject and each.kind not in told]
             named["statement"] = decided[-1].id
-        return step.payload_at(self.now_ms) | named
+        return step.payload_at(self.now_ms, self.began_ms) | named
 
     def wait(self, mrn: str, state: str) -> None:
         while self.state(mrn) != state:

@@ -22,7 +22,7 @@ from tests.simulation.oracle import Oracle
 from tests.simulation.world import MS, S, World
 
 KZ, CN, SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system"
-GATE, FAR_GATE, TRUCK, DECLARANT = "kz/terminal/bakhty", "cn/terminal/baketu", "kz/truck/t-001", "kz/declarant/agro"
+GATE, FAR_GATE, DECLARANT = "kz/terminal/bakhty", "cn/terminal/baketu", "kz/declarant/agro"
 WHY = {"reason": "so it is"}
 PHOTO = {"photo_sha256": c.PHOTO}
 NOTHING_ON_IT: dict[str, Any] = {"seals": []}
@@ -43,6 +43,9 @@ class Teller:
         self.mrn, self.ucr, self.box = c.make_mrn(number), c.make_ucr(number), c.make_container(number)
         self.number = f"55301/011126/{number:07}"
         self.far_number = c.make_cn_number(number)
+        # A truck can be on one movement at a time, so each workflow has its own.
+        self.truck = f"kz/truck/s-{number}"
+        self.vehicle = {"truck": self.truck, "vehicle": f"fleet/S-{number}"}
 
     def say(self, who: str, kind: str, payload: dict[str, Any] | None = None, subject: str = "") -> Statement:
         self._count += 1
@@ -68,24 +71,27 @@ Story = Callable[[Teller], Iterator[Statement]]
 
 def enrolments(corridor: Corridor) -> list[Statement]:
     teller = Teller(corridor, "everybody", 1)
+    trucks = {
+        Teller(corridor, "", 1_000 + number).truck: ("kz-kgd/registrar", ("truck",)) for number in range(len(STORIES))
+    }
     return [
         teller.say(
             registrar, "registry.enrol", {"key": participant_key(name).public.cose_key, "roles": list(roles)}, name
         )
-        for name, (registrar, roles) in c.CAST.items()
+        for name, (registrar, roles) in (c.CAST | trucks).items()
     ]
 
 
 def _empty(t: Teller, **more: Any) -> Statement:
     empty = {"declarations": [], "containers": [], "empty": True, "partner": "cn-gacc"}
-    payload = {**c.plan(**empty), **more}
+    payload = {**c.plan(**empty, **t.vehicle), **more}
     del payload["limit_to_destination_s"], payload["receiver"]
     return t.say(SYSTEM, "escort.plan", {**payload, **more})
 
 
 def _to_the_line(t: Teller) -> Iterator[Statement]:
     yield t.say(SYSTEM, "escort.start")
-    yield t.say(TRUCK, "escort.reach_border")
+    yield t.say(t.truck, "escort.reach_border")
     yield t.say(GATE, "escort.reach_border")
 
 
@@ -101,7 +107,9 @@ def _declared(t: Teller, mass_g: int = 33_500_000) -> Iterator[Statement]:
 def _on_the_road(t: Teller) -> Iterator[Statement]:
     """A declaration, and half of its goods on a truck under a tarpaulin."""
     yield from _declared(t)
-    yield t.say(SYSTEM, "escort.plan", c.plan(declarations=[t.ucr], containers=[t.box], priority="perishable"))
+    yield t.say(
+        SYSTEM, "escort.plan", c.plan(declarations=[t.ucr], containers=[t.box], priority="perishable", **t.vehicle)
+    )
     yield t.say(GATE, "escort.load", {"containers": [t.box], "mass_g": 16_000_000, "container_types": ["22G1"]})
     yield t.say(GATE, "escort.seal", {**OPEN, **PHOTO})
     yield from _to_the_line(t)
@@ -129,7 +137,7 @@ def meets_a_closed_road(t: Teller) -> Iterator[Statement]:
     posts = {"exit_post": "KZ/BAKHTY@46660000,82750000", "entry_post": "CNBKT"}
     yield t.say(KZ, "escort.reroute", {**posts, "limit_s": 7_200, "reason": "snow"})
     yield t.say(FAR_GATE, "escort.seen")
-    yield t.say(TRUCK, "escort.position", {"fix": c.FIX})
+    yield t.say(t.truck, "escort.position", {"fix": c.FIX})
 
 
 def is_sent_back(t: Teller) -> Iterator[Statement]:
@@ -159,6 +167,24 @@ def goes_on_to_a_third_country(t: Teller) -> Iterator[Statement]:
     yield t.say(FAR_GATE, "escort.arrive")
     yield t.say(CN, "escort.forward", {**NOTHING_ON_IT, "onward": {"country": "VN", "number": "26VN1"}})
     yield t.say(SYSTEM, "declaration.clear", {"rest": "the second truck does not come"})
+
+
+def is_lighter_at_the_far_gate(t: Teller) -> Iterator[Statement]:
+    yield from _on_the_road(t)
+    yield t.say(KZ, "escort.amend", {"trailer": f"KZ/{t.mrn[10:16]}", **WHY})
+    yield t.say(GATE, "escort.offer", {**NOTHING_ON_IT, **PHOTO, "mass_g": 16_000_000})
+    yield t.say(FAR_GATE, "escort.accept", {**NOTHING_ON_IT, "mass_g": 12_000_000})
+    yield t.say(CN, "escort.answer", {"findings": [1], "verdict": "misread", **WHY})
+    yield t.say(FAR_GATE, "escort.read", {"mass_g": 16_000_000})
+    yield t.say(FAR_GATE, "escort.accept", {**NOTHING_ON_IT, "mass_g": 16_000_000})
+    yield t.say(CN, "escort.note", {"kind": "laboratory", "pending": True})
+
+
+def crosses_on_paper(t: Teller) -> Iterator[Statement]:
+    yield _empty(t)
+    yield t.say(SYSTEM, "escort.start")
+    for officer in (KZ, CN):
+        yield t.say(officer, "escort.rule", {"result": "handed_over", "happened_ms": START_MS, **WHY})
 
 
 def is_corrected_after_release(t: Teller) -> Iterator[Statement]:
@@ -197,6 +223,8 @@ STORIES: tuple[Story, ...] = (
     is_corrected_after_release,
     is_rejected_by_a_wrong_click,
     has_a_gate_that_moves,
+    is_lighter_at_the_far_gate,
+    crosses_on_paper,
 )
 
 

@@ -10,6 +10,7 @@ from tests.simulation.simulation import Simulation, simulate
 # What the newest versions of the contracts have beside the usual course of a crossing.
 NEW = """
 escort.control escort.forward escort.reroute escort.seen escort.send_back escort.take_back escort.undo
+escort.amend escort.answer escort.read escort.note escort.rule
 declaration.correct_number declaration.reopen declaration.request_amendment declaration.accept_amendment
 registry.assign_post registry.describe registry.succeed
 """

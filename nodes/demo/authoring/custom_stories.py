@@ -87,6 +87,7 @@ DEFAULT_SIGNERS: Final = {
     "escort.reroute": "home officer",
     "escort.control": "scanner",
     "escort.seen": "gate",
+    "escort.read": "weighbridge",
     "escort.start": "home system",
     "escort.refuse_start": "home officer",
     "escort": "officer",
@@ -268,6 +269,7 @@ class _DeclarationStoryBuilder(_CustomStoryBuilder):
             "lodge": self._lodging,
             "attach": {"attachments": [photo(f"document {len(self.steps)} of {subject}")]},
             "accept": number,
+            "note": {"kind": "remark"},
             "accept_amendment": {} if self._numbered else number,
             "refuse_amendment": reason if self._numbered else {**reason, **number},
             "control": {"control": "documentary"},
@@ -402,6 +404,11 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
             "take_back": {"seals": self._readings()},
             "control": {"control": "scan"} if "not_done" in given else {"control": "scan", "result": "satisfactory"},
             "seen": {},
+            "read": read,
+            "answer": {"findings": [1], "verdict": "confirmed", **reason},
+            "rule": {"result": "handed_over", "happened_ms": 0, **reason},
+            "consent": {},
+            "note": {"kind": "remark"},
         }
         return payloads.get(event, reason)
 
@@ -449,14 +456,18 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
             self._seals.update({item["id"]: "intact" for item in given["seals"]})
         if event == "seal" and "unsealed" in given:
             self._seals.clear()
-        if event == "resume":
+        if event == "amend":
+            self._truck = given.get("truck", self._truck)
+            if "seals" in given:
+                self._seals = {item["id"]: "intact" for item in given["seals"]}
+        if event in ("resume", "amend"):
             self._mass_g = given.get("mass_g", self._mass_g)
         if event in ("offer", "accept"):
             self._mass_g = given.get("mass_g", self._mass_g)
         if event == "unload":
             self._seals = {item["id"]: "intact" for item in given.get("new_seals", ())}
-        if event == "resolve":
-            self._decisions[authority.name] = given["decision"]
+        if event in ("resolve", "rule"):
+            self._decisions[authority.name] = given.get("decision") or given["result"]
         agreed = list(self._decisions.values()) == ["handed_over", "handed_over"]
         self._over = (self._over or event == "accept" or agreed) and event != "take_back"
 

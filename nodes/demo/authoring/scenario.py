@@ -264,6 +264,11 @@ class Scenario:
     every_row: bool = False  # the run must use every row of every table
     contracts: tuple[str, ...] = ()  # such as `escort:2`, to use that version instead of the newest
 
+    @property
+    def records_findings(self) -> bool:
+        """Whether a difference becomes a finding (`escort` 4), rather than a rejection."""
+        return {"escort:1", "escort:2", "escort:3"}.isdisjoint(self.contracts)
+
     def authority(self, name: str) -> Authority:
         return next(authority for authority in self.authorities if authority.name == name)
 

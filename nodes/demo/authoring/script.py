@@ -317,9 +317,12 @@ class _StandardCrossingBuilder:
             self._say(weighbridge, partner, "accept", f"handed over to {partner.name}", answer)
             return True
         where = "disputed: mass differs"
-        # The terminal cannot simply accept: the contract compares the masses itself.
-        self._say(weighbridge, partner, "accept", "offered", answer, outcome="mass_out_of_tolerance")
-        self._say(weighbridge, partner, "accept_with_differences", where, answer, remark="mass differs, disputed")
+        # The contract compares the masses itself, so an `accept` cannot pass custody.
+        if self._scenario.records_findings:
+            self._say(weighbridge, partner, "accept", where, answer, remark="mass differs, disputed")
+        else:
+            self._say(weighbridge, partner, "accept", "offered", answer, outcome="mass_out_of_tolerance")
+            self._say(weighbridge, partner, "accept_with_differences", where, answer, remark="mass differs, disputed")
         decision: Payload = {"decision": difference.resolution, "reason": "Weighed again by both sides"}
         self._say(partner.officer, partner, "resolve", f"{where}, {partner.name} agreed", decision)
         handed_over = difference.resolution == "handed_over"
@@ -339,6 +342,10 @@ class _StandardCrossingBuilder:
         self._say(self._terminal(at.name, "gate"), partner, "arrive", f"arrived at {at.title}", {})
         unload: Payload = {"as_declared": True, "seals": self._readings()}
         self._say(partner.officer, partner, "unload", f"unloaded at {at.title}, discharged", unload)
+        # What counts as exported is what the other side weighed, so a shortfall must be explained.
+        difference = crossing.mass_difference
+        is_short = self._scenario.records_findings and difference and difference.measured_g < crossing.mass_g
+        rest: Payload = {"rest": "Less arrived than was loaded"} if is_short else {}
         for ucr in crossing.declarations:
-            clear: Payload = {"note": f"Exit confirmed by {crossing.mrn}"}
+            clear: Payload = {"note": f"Exit confirmed by {crossing.mrn}", **rest}
             self._say(self._home.system, self._home, "declaration.clear", "cleared", clear, subject=ucr)

@@ -20,6 +20,7 @@ from comity.nodes.demo.authoring.scenario import Position, Seal
 SPEED_MM_S: Final = 8_300
 MINUTE_S: Final = 60
 CERTIFICATE_MS: Final = 30 * 86_400_000
+_ANY_START_MS: Final = 10**12  # for checking a payload before its story has begun
 ACCEPTED: Final = "accepted"
 
 Payload = Mapping[str, Value]
@@ -46,9 +47,12 @@ class ScriptStep:
     names_proposal: bool = False  # it refers to the proposing statement
     names_decision: bool = False  # it refers to the previous decision, which it reverts
 
-    def payload_at(self, time_ms: int) -> dict[str, Value]:
-        """Return the payload as signed at the given device time."""
+    def payload_at(self, time_ms: int, began_ms: int = _ANY_START_MS) -> dict[str, Value]:
+        """Return the payload as signed at the given device time. A ruling's times count from `began_ms`."""
         payload = dict(self.payload)
+        if self.kind == "escort.rule":
+            times = ((name, value) for name, value in payload.items() if name.endswith("_ms"))
+            payload |= {name: began_ms + value for name, value in times if isinstance(value, int)}
         if self.fix is not None:
             payload["fix"] = {
                 "at_ms": time_ms,
@@ -62,7 +66,7 @@ class ScriptStep:
 
     def decides(self) -> bool:
         """Whether the step is expected to be accepted and is more than a report."""
-        told = ("escort.position", "escort.control", "escort.seen")
+        told = ("escort.position", "escort.control", "escort.seen", "escort.note")
         return self.outcome == ACCEPTED and not self.wait and self.kind not in told
 
     def check(self) -> None:

@@ -282,6 +282,7 @@ async def _check_records(run: DemoRun, running: RunningNetwork, stage: ScriptPla
             reported, flagged = len(found["incidents"]), story.wrong_clocks
             require(found["flagged"] >= flagged, f"{crossing.mrn}: expected {flagged} flagged, got {found['flagged']}")
             require(reported == incidents, f"{crossing.mrn}: expected {incidents} incidents, got {reported}")
+            differs = differs and not run.scenario.records_findings  # a finding counts only while it is open
             require(bool(found["differences"]) == differs, f"{crossing.mrn}: unexpected {found['differences']}")
         declarations, movements = len(run.script.declarations), len(run.script.crossings)
         step.detail = f"{format_count(declarations, 'declaration')}, {format_count(movements, 'movement')}"
