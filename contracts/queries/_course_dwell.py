@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple, cast
 
 from comity.contracts.escort.changeover import course_of
-from comity.contracts.escort.course import MAX_ENTRIES_KEPT, Course, Step
+from comity.contracts.escort.course import MAX_STEPS_KEPT, Course, Step
 from comity.contracts.escort.record import AT_BORDER, Movement, decode_movement, movement_key
 from comity.contracts.kernel.working_set import cached_record
 from comity.contracts.queries._courses import keeps_courses
@@ -35,7 +35,7 @@ from comity.ledger.statement import Statement
 
 _WAIVE = "document.waive"
 # A full course drops steps from its middle, so only these can still be read later.
-_STEPS_READ = MAX_ENTRIES_KEPT // 2
+_STEPS_READ = MAX_STEPS_KEPT // 2
 _WAIVERS_COUNTED = 16
 _TRUCK, _GATE = "truck_at_border", "gate_at_border"
 _OFFER_ENDS = ("offer_lapsed", "offer_withdrawn", "rerouted")
