@@ -26,6 +26,7 @@ from comity.nodes.transport._probe import ProbeService
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory
 
 RETRY_S = 1.0
+SECOND_DIRECTION_S = 5.0
 # Another doctor is taken to have finished when it has not called for this long.
 QUIET_S = 3.0
 _OPTIONS = (*WITHOUT_PROXY, ("grpc.use_local_subchannel_pool", 1), ("grpc.so_reuseport", 0))
@@ -91,15 +92,21 @@ class PeerChecker:
     async def probe(self, wait_s: float, *, await_callers: bool) -> None:
         """Measure each peer in turn, since they share a line. Repeat for up to `wait_s` while one is missing."""
         deadline_s = time.monotonic() + wait_s
-        missing = self.peers
+        missing = dialled = [peer for peer in self.peers if self._may_dial(peer)]
         while True:
             for peer, error in zip(missing, await asyncio.gather(*map(self._connection_error, missing)), strict=True):
                 self._results[peer.name] = error or await self._measure(peer)
-            missing = [peer for peer in self.peers if isinstance(self._results[peer.name], str)]
-            all_called = not await_callers or self.callers >= set(self._results)
-            if (all_called and not missing) or time.monotonic() >= deadline_s:
+            missing = [peer for peer in dialled if isinstance(self._results[peer.name], str)]
+            silent = [peer for peer in self.peers if peer.name not in self.callers]
+            if all(peer in dialled and peer not in missing for peer in silent):
+                # Every peer is up, so a direction that does not work by then is closed.
+                deadline_s = min(deadline_s, time.monotonic() + SECOND_DIRECTION_S)
+            if not (missing or (await_callers and silent)) or time.monotonic() >= deadline_s:
                 return
             await asyncio.sleep(RETRY_S)
+
+    def _may_dial(self, peer: PeerEntry) -> bool:
+        return self._config.line.dial or peer.authority == self._config.authority
 
     async def _connection_error(self, peer: PeerEntry) -> str:
         async with self._channel(peer.name, peer.authority, peer.address) as channel:
@@ -119,14 +126,16 @@ class PeerChecker:
     def findings(self, callers: set[str] | None) -> Iterable[Finding]:
         """Judge the probes. `callers` are the peers that have dialled this validator, or None if that is unknown."""
         for peer in self.peers:
-            result = self._results[peer.name]
-            reached = not isinstance(result, str)
+            result = self._results.get(peer.name)
+            reached = isinstance(result, line.LineMeasurement)
             yield self._judge_outgoing(peer, result, called=peer.name in (callers or ()))
             yield self._judge_incoming(peer, callers, reached=reached)
             if isinstance(result, line.LineMeasurement):
                 yield from line.judge(peer.name, result, self._network)
 
-    def _judge_outgoing(self, peer: PeerEntry, result: line.LineMeasurement | str, *, called: bool) -> Finding:
+    def _judge_outgoing(self, peer: PeerEntry, result: line.LineMeasurement | str | None, *, called: bool) -> Finding:
+        if result is None:
+            return ok("dial out", peer.name, "switched off by line.dial; its operator's doctor measures the line")
         if not isinstance(result, str):
             return ok("dial out", peer.name, f"connected to {peer.address}")
         detail = f"{peer.address}: {result}"

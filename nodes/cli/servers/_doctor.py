@@ -87,6 +87,7 @@ def _run_checks(kind: str, config_path: Path, wait_s: float, report: Callable[[F
             return asyncio.run(check_gateway(config_path, report))
         from comity.nodes._doctor.validator import check_validator
 
+        click.echo(f"peers are checked last, and awaited for up to {wait_s:g} s", err=True)
         return asyncio.run(check_validator(config_path, wait_s, report))
     except ConfigError as error:
         report(failed("configuration", "", str(error), "Correct that line: docs/configuration.md lists every key."))
