@@ -606,6 +606,7 @@ export const COURSE = [
   "weighed_by",
   "count_is_final",
   "finding_count",
+  "has_its_keys",
   "undo",
   "custody",
   "lots",
@@ -618,7 +619,10 @@ export const COURSE = [
   "rulings",
   "breaches",
   "notes",
-  "encoded"
+  "encoded",
+  "encoded_lists",
+  "frame",
+  "claims"
 ];
 
 export const COURSE_ENTRIES = {
