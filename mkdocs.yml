@@ -38,7 +38,7 @@ nav:
   - Home: [index.md, start/practice.md, demo.md, changelog.md]
   - Carrier: [start/carrier.md, proofs.md, devices.md]
   - Declarant: [start/declarant.md, national-formats.md, spreadsheets.md, declarations.md, privacy.md]
-  - Officer: [start/officer.md, console.md, decmessage.md, official-documents.md, governance.md, dwell-times.md]
+  - Officer: [start/officer.md, console.md, movements.md, decmessage.md, official-documents.md, governance.md, dwell-times.md]
   - Operator:
       - start/operator.md
       - install.md

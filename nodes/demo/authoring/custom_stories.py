@@ -514,7 +514,7 @@ class _ProposalStoryBuilder(_CustomStoryBuilder):
         return {} if event == "approve" else {"reason": BY_BOTH}
 
     def names_proposal(self, kind: str) -> bool:
-        return kind.startswith("governance.") and kind != "governance.propose"
+        return kind.startswith("governance.") and kind not in ("governance.propose", "governance.note")
 
 
 def custom_proposal_story(scenario: Scenario, proposal: Proposal) -> Story:
