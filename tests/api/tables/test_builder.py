@@ -8,6 +8,7 @@ import pytest
 
 from comity.api.tables._builder import update_tables
 from comity.api.tables._database import TablesDatabase
+from comity.api.tables._schema import time_text
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import load_movement
 from comity.contracts.kernel.working_set import WorkingSet
@@ -15,6 +16,8 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry
 from tests.api.tables.log_support import QUERIES, archive, built, entries_of, everything, lodged, played
+from tests.contracts.courses_support import ChainedPost, eventful_day
+from tests.contracts.escort.v4.post_support import CN, FAR, WHY
 from tests.ledger.archives import edit, flip
 
 
@@ -71,6 +74,47 @@ def test_every_weighing_is_a_reading_and_every_officers_statement_a_decision(tab
     officers = {row["participant"] for row in tables["participants"] if "customs.officer" in row["roles"]}
     signed = {each.id_hex for each in statements if each.iss in officers}
     assert {row["statement"] for row in tables["decisions"] if row["signer"] in officers} == signed
+
+
+def tables_of(post, folder):
+    with built(folder, list(post.book.chain.entries(0, post.book.chain.size))) as database:
+        return everything(database)
+
+
+def test_a_loss_a_crossing_on_paper_and_a_breach_are_shown_as_what_they_are(tmp_path):
+    post, day = eventful_day()
+    tables = tables_of(post, tmp_path)
+    (finding,) = (row for row in tables["findings"] if row["mrn"] == day.light)
+    assert (finding["kind"], int(finding["expected"]) - int(finding["seen"]), finding["verdict"]) == (
+        "mass",
+        10**7,
+        None,
+    )
+    movements = {row["mrn"]: row for row in tables["movements"]}
+    for row in (movements[day.paper], movements[day.listed]):
+        assert (row["border_wait_s"], row["handed_over_at"]) == (2400, time_text(day.reached_ms + 2_400_000))
+        assert row["handover_recorded_at"] > time_text(day.reached_ms + 5 * 3_600_000)
+    counted = {row["mrn"]: row["counted"] for row in tables["loads"]}
+    assert (counted[day.plain], counted[day.breached], movements[day.breached]["breaches"]) == (
+        "exported",
+        "under_way",
+        1,
+    )
+    assert [(row["document"], row["kind"]) for row in tables["documents"]] == [(day.scan, "inspection")]
+
+
+@pytest.mark.parametrize("escort", [3, 4])
+def test_a_finding_is_listed_once_under_either_contract(tmp_path, escort):
+    post = ChainedPost(escort)
+    mrn = post.trip(post.declare(), "offered")
+    post.do("accept_with_differences", FAR, mrn, {**post.weighed(mrn, 35), "note": "ten tonnes less"})
+    if escort == 4:
+        numbers = [each.number for each in post.movement(mrn).course.open_findings()]
+        post.do("answer", CN, mrn, {"findings": numbers, "verdict": "misread", **WHY})
+    tables = tables_of(post, tmp_path)
+    assert [row["event"] for row in tables["readings"]] == ["load", "offer", "accept_with_differences"]
+    (row,) = (each for each in tables["findings"] if "mass" in f"{each['kind']} {each['seen']}")
+    assert (row["verdict"], row["statement"]) == ("misread" if escort == 4 else None, post.last.id_hex)
 
 
 def test_many_runs_give_the_tables_of_one_and_each_reads_only_what_is_new(tables, entries, tmp_path):
