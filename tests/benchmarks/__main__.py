@@ -13,7 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from tests.benchmarks import baseline, cometbft
+from tests.benchmarks import baseline, cometbft, line
 from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
 from tests.benchmarks.report import checks_a_statement, ratios, table, targets_met
 from tests.benchmarks.signatures import beside_checks, measure_signatures
@@ -26,6 +26,8 @@ AMOUNTS = ("entries", "ledger", "validators", "per-s", "seconds")
 # The mean of our statements.
 PEER_TRANSACTION_BYTES = 295
 DEFAULT_OUT = REPOSITORY / "build" / "bench.json"
+# How long latency is measured over a line; the overload lasts half as long again.
+LINE_S, LINE_QUICK_S = 20, 4
 EXIT_DONE = 0
 EXIT_NO_BASELINE = 3
 
@@ -48,6 +50,12 @@ def _arguments() -> argparse.Namespace:
     )
     parser.add_argument("--beside", choices=("cometbft",), help="measure its key-value store before and after ours")
     parser.add_argument("--baseline", metavar="COMMIT", help="measure that commit first, and show it beside this one")
+    parser.add_argument(
+        "--line",
+        metavar="200ms,2mbit",
+        help=f"measure only over a line of this round trip and rate, beside --baseline ({line.RELEASE} if not given) "
+        "and CometBFT; with --quick, this commit alone",
+    )
     parser.add_argument("--keep", type=Path, help="keep the network, its logs and its archive in this directory")
     arguments = parser.parse_args()
     if not all(0 < share <= 1 for share in arguments.share):
@@ -57,11 +65,14 @@ def _arguments() -> argparse.Namespace:
     if arguments.keep is not None and arguments.keep.exists() and any(arguments.keep.iterdir()):
         parser.error(f"{arguments.keep} is not empty")
     try:
+        if arguments.line:
+            arguments.line = line.LineSpec.parse(arguments.line)
+            arguments.baseline = arguments.baseline or (None if arguments.quick else line.RELEASE)
         if arguments.baseline:
             arguments.baseline = baseline.commit_of(arguments.baseline)
         if arguments.beside:
             cometbft.build()
-    except (baseline.NoBaseline, cometbft.NotAvailable) as error:
+    except (baseline.NoBaseline, cometbft.NotAvailable, ValueError) as error:
         parser.error(str(error))
     return arguments
 
@@ -121,8 +132,25 @@ def _baseline(arguments: argparse.Namespace, directory: Path) -> dict[str, Any]:
     return report | {"checks_a_statement": checks_a_statement(report)}
 
 
+def _write(report: dict[str, Any], shown: str, out: Path) -> int:
+    out.parent.mkdir(parents=True, exist_ok=True)
+    out.write_text(json.dumps(report, indent=2) + "\n")
+    sys.stdout.write(f"\n{shown}\n\nwritten to {out}\n")
+    return EXIT_DONE
+
+
+def _over_a_line(arguments: argparse.Namespace) -> int:
+    seconds = arguments.seconds or (LINE_QUICK_S if arguments.quick else LINE_S)
+    with tempfile.TemporaryDirectory(prefix="comity-bench-") as temporary:
+        directory = (arguments.keep or Path(temporary)).resolve()
+        report = line.measure(arguments.line, seconds, directory, arguments.baseline, progress)
+    return _write({"machine": describe_machine(), **describe_commit(), **report}, line.table(report), arguments.out)
+
+
 def main() -> int:
     arguments = _arguments()
+    if arguments.line:
+        return _over_a_line(arguments)
     scale: Scale = QUICK if arguments.quick else FULL
     if arguments.entries is not None:
         scale = scale.with_entries(arguments.entries)
@@ -157,10 +185,7 @@ def main() -> int:
     finally:
         if arguments.keep is None:
             shutil.rmtree(directory, ignore_errors=True)
-    arguments.out.parent.mkdir(parents=True, exist_ok=True)
-    arguments.out.write_text(json.dumps(report, indent=2) + "\n")
-    sys.stdout.write(f"\n{table(report)}\n\nwritten to {arguments.out}\n")
-    return EXIT_DONE
+    return _write(report, table(report), arguments.out)
 
 
 if __name__ == "__main__":

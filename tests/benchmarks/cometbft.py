@@ -18,11 +18,14 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+import httpx
+
 from comity.nodes.config import Address
 from comity.nodes.provisioning.rehearsal_network import free_ports
 from tests.benchmarks.machine import REPOSITORY, percentiles
-from tests.benchmarks.paced import Request, run_paced
+from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.raw_http import Answer, HttpConnection
+from tests.nodes.line_support import Line
 
 MODULE = "github.com/cometbft/cometbft/cmd/cometbft"
 VERSION = "v0.38.17"
@@ -56,9 +59,10 @@ def build() -> Path:
 
 
 class Peers:
-    """Four CometBFT validators running its bundled key-value store."""
+    """Four CometBFT validators running its bundled key-value store. A `line` separates two from the others."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, line: Line | None = None) -> None:
+        self._line = line
         self._binary = build()
         self._homes = [directory / f"node{number}" for number in range(VALIDATORS)]
         self._run("testnet", "--v", str(VALIDATORS), "--o", str(directory), "--populate-persistent-peers=false")
@@ -72,24 +76,34 @@ class Peers:
 
     def _start(self) -> None:
         ids = [self._run("show-node-id", "--home", str(home)) for home in self._homes]
-        everybody = ",".join(f"{each}@{HOST}:{port}" for each, port in zip(ids, self._peer_ports, strict=True))
-        for home, address, port in zip(self._homes, self.addresses, self._peer_ports, strict=True):
+        for number, (home, address, port) in enumerate(zip(self._homes, self.addresses, self._peer_ports, strict=True)):
+            everybody = ",".join(f"{each}@{self._route(number, other)}" for other, each in enumerate(ids))
             command = [self._binary, "node", "--home", str(home), "--proxy_app=kvstore"]
             command += [f"--rpc.laddr=tcp://{address}", f"--p2p.laddr=tcp://{HOST}:{port}"]
             command += [f"--p2p.persistent_peers={everybody}"]
+            if self._line is not None:
+                command += ["--p2p.pex=false"]  # or they would learn addresses that bypass the line
             with (home / "log").open("wb") as log:
                 self._processes.append(subprocess.Popen(command, stdout=log, stderr=log))
 
+    def _route(self, source: int, target: int) -> Address:
+        address, side = Address(HOST, self._peer_ports[target]), 2 * source // VALIDATORS
+        return address if self._line is None or side == 2 * target // VALIDATORS else self._line.relay(address, side)
+
     async def __aenter__(self) -> Peers:
         self._start()
-        async with asyncio.timeout(READY_TIMEOUT_S):
-            while not await self._grows():  # noqa: ASYNC110
-                await asyncio.sleep(0.2)
+        try:
+            async with asyncio.timeout(READY_TIMEOUT_S):
+                while not await self._grows():  # noqa: ASYNC110
+                    await asyncio.sleep(0.2)
+        except BaseException:
+            await self.__aexit__()
+            raise
         return self
 
     async def __aexit__(self, *_: object) -> None:
         for process in self._processes:
-            process.terminate()
+            process.kill()
         for process in self._processes:
             process.wait(timeout=20)
 
@@ -114,6 +128,15 @@ class Peers:
             first = until + 1
         return sorted(found)
 
+    async def transaction_sizes(self, first: int, last: int) -> list[int]:
+        sizes = []
+        # Long responses are chunked, which `ask` does not understand.
+        async with httpx.AsyncClient(trust_env=False, timeout=READY_TIMEOUT_S) as http:
+            for height in range(first, last + 1):
+                block = (await http.get(f"http://{self.addresses[0]}/block?height={height}")).json()["result"]["block"]
+                sizes += [len(base64.b64decode(each)) for each in block["data"]["txs"]]
+        return sizes
+
 
 async def ask(address: Address, target: str) -> dict[str, Any]:
     connection = await HttpConnection.open(address.host, address.port)
@@ -124,9 +147,9 @@ async def ask(address: Address, target: str) -> dict[str, Any]:
 
 
 def call(method: str, size_bytes: int) -> dict[str, Any]:
-    """A transaction that the store takes: a new key, and a value that fills it up."""
+    """A transaction that the store takes: a new key, and a random value that fills it up."""
     key = secrets.token_hex(8)
-    raw = f"{key}={'v' * (size_bytes - len(key) - 1)}".encode()
+    raw = f"{key}={secrets.token_urlsafe(size_bytes)}"[:size_bytes].encode()
     return {"jsonrpc": "2.0", "id": 1, "method": method, "params": {"tx": base64.b64encode(raw).decode()}}
 
 
@@ -147,6 +170,13 @@ async def latency(peers: Peers, size_bytes: int, per_s: int, seconds: int) -> di
     ]
     result = await run_paced(requests, per_s, _judge, COMMITTED, per_s)
     return {"submit_to_committed_ms": percentiles(result.milliseconds), "outcomes": dict(result.outcomes)}
+
+
+async def commit_paced(address: Address, size_bytes: int, per_s: float, seconds: int) -> Latencies:
+    """Send transactions to one validator at a fixed rate, and wait for each to be committed."""
+    bodies = [json.dumps(call("broadcast_tx_commit", size_bytes)).encode() for _ in range(int(per_s * seconds))]
+    requests = [Request(address, "POST", "/", body, "Content-Type: application/json\r\n") for body in bodies]
+    return await run_paced(requests, per_s, _judge, COMMITTED)
 
 
 async def saturated(peers: Peers, size_bytes: int, seconds: float) -> float:

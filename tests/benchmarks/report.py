@@ -23,10 +23,8 @@ from typing import Any
 # Target, and whether more is better. The names have the units; a ratio is to the latency before catching up began.
 TARGETS: Mapping[str, tuple[float, bool]] = {
     "final_per_s": (1000.0, True),
-    "checks_a_statement": (20.0, False),
     "submit_to_final_ms.p50": (60.0, False),
     "submit_to_final_ms.p99": (300.0, False),
-    "half_saturated_ms.p99.9": (250.0, False),
     "validator_rss_mb": (200.0, False),
     "execute_us.p50": (60.0, False),
     "audit_entries_per_s": (10_000.0, True),

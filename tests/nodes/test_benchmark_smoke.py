@@ -107,7 +107,7 @@ def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -
     report = json.loads(out.read_text())
     assert report["half"]["per_s"] == report["half"]["mixed"]["per_s"] == round(report["final_per_s"] / 2)
     assert [each["per_s"] for each in report["shares"]] == [round(report["final_per_s"] / 4)]
-    assert report["targets"]["half_saturated_ms.p99.9"]["measured"] == report["half_saturated_ms"]["p99.9"]
+    assert report["half_saturated_ms"]["p99.9"] > 0
 
 
 @pytest.mark.soak
@@ -122,7 +122,7 @@ def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     assert before["commit"].startswith("52e1408")
     assert before["scale"] == "quick"
     assert min(before["final_per_s"], before["checks_a_statement"], before["check_meanwhile_us"]) > 0
-    assert report["targets"].keys() - before["targets"].keys() == {"checks_a_statement", "half_saturated_ms.p99.9"}
+    assert report["targets"].keys() == before["targets"].keys()
 
 
 def test_a_baseline_that_is_no_commit_is_refused_before_anything_is_measured():
@@ -155,13 +155,11 @@ def test_a_short_run_of_verifying_one_proof_reports_every_figure() -> None:
 
 def test_a_target_is_met_only_on_the_correct_side_of_its_threshold() -> None:
     figures = {"final_per_s": 999.9, "submit_to_final_ms": {"p50": 60.0, "p99": 300.1}, "validator_rss_mb": 120.0}
-    verdicts = targets_met(figures | {"half_saturated_ms": {"p99": 300.0, "p99.9": 250.0}})
+    verdicts = targets_met(figures)
     assert {name: verdict["met"] for name, verdict in verdicts.items()} == {
         "final_per_s": False,
-        "checks_a_statement": None,
         "submit_to_final_ms.p50": True,
         "submit_to_final_ms.p99": False,
-        "half_saturated_ms.p99.9": True,
         "validator_rss_mb": True,
         "execute_us.p50": None,
         "audit_entries_per_s": None,

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import io
-import json
 import re
 import subprocess
 import sys
@@ -29,7 +28,7 @@ from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
-from comity.nodes.provisioning.rehearsal_network import Network, init_network, load_network
+from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.validator import Validator
 from tests.nodes.line_support import Line
 from tests.nodes.network import (
@@ -43,11 +42,10 @@ from tests.nodes.network import (
     until,
     wait_ready,
 )
+from tests.nodes.releases_support import install_old_names, network_made_by
 from tests.unpacking import take_out
 
 ROOT = Path(__file__).resolve().parents[2]
-# Under the names that the release before has, too.
-MAKE = "import sys, json; from nodes.network import init_network as i; i(sys.argv[1], **json.loads(sys.argv[2]))"
 # So many statements a device sends in one go.
 EACH = 3
 
@@ -95,8 +93,7 @@ def released(tmp_path: Path) -> Release:
 def second_release(tmp_path: Path) -> Release:
     """Release 0.2.0, which wrote stored format 2."""
     program = sources("3ab2e4ef", tmp_path / "program", "comity")
-    # What its own `.pth` file does.
-    (program / "sitecustomize.py").write_text("import comity.old_names; comity.old_names.install()")
+    install_old_names(program)
     command = [sys.executable, "-c", "import nodes.validator; print(nodes.validator.__file__)"]
     assert subprocess.check_output(command, **sources_in(program), text=True).startswith(str(program))
     return Release(program, 5, True, True)
@@ -105,10 +102,7 @@ def second_release(tmp_path: Path) -> Release:
 @asynccontextmanager
 async def network_of(program: Path, directory: Path, line: Line | None = None) -> AsyncIterator[Processes]:
     """A network made and run by another release; killed at the end."""
-    options = json.dumps({"origin": ORIGIN, "authorities": AUTHORITIES})
-    command = [sys.executable, "-c", MAKE, str(directory), options]
-    await asyncio.to_thread(subprocess.run, command, **sources_in(program), check=True, timeout=60)
-    processes = Processes(load_network(directory))
+    processes = Processes(await asyncio.to_thread(network_made_by, program, directory))
     if line is not None:
         line.connect(processes.network)
     processes.start(program=program)

@@ -1,0 +1,331 @@
+"""Measures a network whose authorities are joined by a slow, long line: `make bench BENCH="--line 200ms,2mbit"`.
+
+This commit, an earlier release and CometBFT each get a fresh relay (`tests.nodes.line_support`) with two validators on
+each side, and the same two loads:
+
+- **Latency**: small statements over HTTP, five a second from each side, from when each was due until it is final.
+- **Overload**: declarations of 25 kB from both sides, at twice the rate of the line, beside one small statement a
+  second from each side. `payload_share` is the size of the declarations that became final, as a part of what one
+  direction of the line can carry. Their text is random, so compression saves only about a quarter.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import re
+import subprocess
+import sys
+import time
+from collections import Counter
+from collections.abc import AsyncIterator, Callable, Sequence
+from dataclasses import dataclass
+from hashlib import sha256
+from pathlib import Path
+from typing import Any
+
+from comity.api.proto import validator_pb2
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.ledger.merkle import leaf_hash
+from comity.ledger.statement import sign_statement
+from comity.nodes.config import Address
+from comity.nodes.provisioning.rehearsal_network import Network
+from tests.benchmarks import baseline, cometbft
+from tests.benchmarks.machine import percentiles
+from tests.benchmarks.paced import Latencies, Request, run_paced
+from tests.benchmarks.raw_http import Answer
+from tests.large_declarations import large_lodging
+from tests.nodes.line_support import Line
+from tests.nodes.network import Client, Processes, Signer, accepted, sources_in, until, wait_ready
+from tests.nodes.releases_support import install_old_names, network_made_by
+
+RELEASE = "3ab2e4ef"
+SMALL_PER_S = 5
+SMALL_BYTES, LARGE_BYTES = 295, 25_800
+OVERLOAD_FACTOR = 2
+# Within the daily budget of two declarants. This overloads a line of up to about 5 Mbit/s.
+MAX_DECLARATIONS = 1600
+IDLE_S = 3.0
+# The part of the overload in which queues fill; it is not counted.
+WARM_UP_SHARE = 0.2
+READY_S = 60.0
+DRAIN_S = 15.0
+FINAL = "final"
+COSE = "Content-Type: application/cose\r\n"
+# Name: the target, and whether more is better. They are meant for 200 ms and 2 Mbit/s.
+TARGETS = {
+    "leaders_side.p50": (1.3, False),
+    "other_side.p50": (2.2, False),
+    "payload_share": (0.6, True),
+    "elections": (0, False),
+    "lost": (0, False),
+}
+ROWS = {
+    "leaders_side.p50": "to final from the leader's side, round trips: p50",
+    "leaders_side.p99": "  p99",
+    "other_side.p50": "from the other side: p50",
+    "other_side.p99": "  p99",
+    "idle_bytes_per_s": "idle, bytes a second in both directions",
+    "bytes_per_statement": "bytes above idle for a small statement",
+    "payload_share": "overload: share of the line that is final payload",
+    "small_in_overload.p50": "  small statements meanwhile, round trips: p50",
+    "small_final_share": "  share of them that became final",
+    "elections": "elections",
+    "lost": "acknowledged statements that were lost",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class LineSpec:
+    round_trip_ms: int
+    bits_per_s: int
+
+    @classmethod
+    def parse(cls, text: str) -> LineSpec:
+        """Parse `200ms,2mbit`. Raises ValueError."""
+        found = re.fullmatch(r"([1-9]\d*) ?ms, ?(\d+(?:\.\d+)?) ?([km])bit(?:/s)?", text.strip().lower())
+        if found is None or not float(found[2]):
+            raise ValueError(f"expected a round trip and a rate, such as 200ms,2mbit, got {text!r}")
+        return cls(int(found[1]), int(float(found[2]) * {"k": 1e3, "m": 1e6}[found[3]]))
+
+    @property
+    def large_per_s(self) -> float:
+        return OVERLOAD_FACTOR * self.bits_per_s / 8 / LARGE_BYTES
+
+    def in_round_trips(self, milliseconds: Sequence[float]) -> dict[str, float] | None:
+        return percentiles([each / self.round_trip_ms for each in milliseconds]) if milliseconds else None
+
+    def share(self, size_bytes: int, seconds: float) -> float:
+        return round(size_bytes * 8 / seconds / self.bits_per_s, 2)
+
+
+class Ledger:
+    """A running network of one release, and the load generator's view of it."""
+
+    def __init__(self, network: Network) -> None:
+        self.network = network
+        self.gateways: dict[str, Address] = {each.authority: each.http_address for each in network.gateways}
+        self.acknowledged: set[str] = set()
+
+    async def status(self) -> Any:
+        async with Client(self.network, self.network.validators[0].name) as client:
+            return await client.status()
+
+    async def leaders_side(self) -> str:
+        async def leader() -> str:
+            return str((await self.status()).leader)
+
+        return str(await until(leader, timeout_s=READY_S, what="a leader")).rpartition("-")[0]
+
+    async def entries(self, first: int, end: int) -> list[bytes]:
+        raws: list[bytes] = []
+        async with Client(self.network, self.network.validators[0].name) as client:
+            while first + len(raws) < end:
+                page = await client.stub.GetEntries(validator_pb2.EntriesQuery(first=first + len(raws), limit=100))
+                raws += [entry.raw for entry in page.entries]
+        return raws[: end - first]
+
+    async def send(self, authority: str, raws: Sequence[bytes], per_s: float) -> Latencies:
+        requests = [Request(self.gateways[authority], "POST", "/v1/statements?wait=final", raw, COSE) for raw in raws]
+        return await run_paced(requests, per_s, self._judge, FINAL)
+
+    def _judge(self, answer: Answer) -> str:
+        document = json.loads(answer.body)
+        if document.get("index") is not None:
+            self.acknowledged.add(document["id"])
+        return str(document.get("state") or document.get("code") or answer.status)
+
+    async def small(self, authority: str, per_s: int, seconds: float) -> Latencies:
+        signer = Signer(self.network, authority)
+        return await self.send(authority, [signer.enrol().raw for _ in range(int(per_s * seconds))], per_s)
+
+    async def declarations(self, home: str, count: int) -> list[bytes]:
+        """Enrol a declarant, and return its signed declarations."""
+        signer, key = Signer(self.network, home), PrivateKey.generate(EDDSA)
+        name, partner = f"{signer.country}/declarant/bulk", next(each for each in self.gateways if each != home)
+
+        def sign(by: PrivateKey, kind: str, iss: str, sub: str, payload: dict[str, Any]) -> Any:
+            cti = sha256(sub.encode()).digest()[:16]
+            return sign_statement(by, kind=kind, iss=iss, sub=sub, iat_s=int(time.time()), cti=cti, payload=payload)
+
+        enrolment = {"key": key.public.cose_key, "roles": ["declarant"]}
+        async with Client(self.network, f"{home}-1") as client:
+            await accepted(client, sign(signer.key, "registry.enrol", signer.issuer, name, enrolment))
+        return [sign(key, "declaration.lodge", name, *large_lodging(n, home, partner)).raw for n in range(count)]
+
+
+@contextlib.asynccontextmanager
+async def running(program: Path | None, directory: Path, line: Line) -> AsyncIterator[Ledger]:
+    """Run the validators and gateways of a release, or of this checkout, over a line."""
+    network = await asyncio.to_thread(network_made_by, program, directory)
+    line.connect(network)
+    processes, gateways = Processes(network), []
+    processes.start(program=program)
+    try:
+        for gateway in network.gateways:
+            command = (sys.executable, "-m", "nodes.cli", "gateway", "run", "--config", str(gateway.config))
+            with gateway.config.with_name("log.jsonl").open("ab") as log:
+                gateways.append(
+                    await asyncio.create_subprocess_exec(*command, **sources_in(program), stdout=log, stderr=log)
+                )
+        await wait_ready(network, processes.running, timeout_s=READY_S)
+        ledger = Ledger(network)
+        for authority in ledger.gateways:
+
+            async def answers(authority: str = authority) -> bool:
+                return bool((await ledger.small(authority, 1, 1)).milliseconds)
+
+            await until(answers, timeout_s=READY_S, what=f"the gateway of {authority}")
+        yield ledger
+    finally:
+        processes.kill(*processes.running)
+        for process in gateways:
+            process.kill()
+            await process.wait()
+
+
+async def _idle_bytes_per_s(line: Line) -> float:
+    before = sum(line.carried)
+    await asyncio.sleep(IDLE_S)
+    return (sum(line.carried) - before) / IDLE_S
+
+
+async def _latency(spec: LineSpec, line: Line, near: Any, far: Any) -> dict[str, Any]:
+    """Measure the idle line, then run the two coroutines that send small statements from each side."""
+    idle = await _idle_bytes_per_s(line)
+    before, began_s = sum(line.carried), time.monotonic()
+    results: Sequence[Latencies] = await asyncio.gather(near, far)
+    above_idle = sum(line.carried) - before - idle * (time.monotonic() - began_s)
+    return {
+        "leaders_side": spec.in_round_trips(results[0].milliseconds),
+        "other_side": spec.in_round_trips(results[1].milliseconds),
+        "outcomes": dict(results[0].outcomes + results[1].outcomes),
+        "idle_bytes_per_s": round(idle),
+        "bytes_per_statement": round(above_idle / sum(each.outcomes.total() for each in results)),
+    }
+
+
+def _small_in_overload(spec: LineSpec, results: Sequence[Latencies]) -> dict[str, Any]:
+    milliseconds = [each for result in results for each in result.milliseconds]
+    return {
+        "small_in_overload": spec.in_round_trips(milliseconds),
+        "small_final_share": round(len(milliseconds) / sum(result.outcomes.total() for result in results), 2),
+    }
+
+
+async def _overload(ledger: Ledger, spec: LineSpec, seconds: int) -> dict[str, Any]:
+    per_s = min(spec.large_per_s, MAX_DECLARATIONS / seconds) / 2
+    large = {side: await ledger.declarations(side, int(per_s * seconds)) for side in ledger.gateways}
+    sending = asyncio.gather(
+        *(ledger.small(side, 1, seconds) for side in large), *(ledger.send(side, large[side], per_s) for side in large)
+    )
+    await asyncio.sleep(seconds * WARM_UP_SHARE)
+    first, began_s = (await ledger.status()).final_size, time.monotonic()
+    await asyncio.sleep(seconds * (1 - WARM_UP_SHARE))
+    end, counted_s = (await ledger.status()).final_size, time.monotonic() - began_s
+    results = await sending
+    offered = {raw for raws in large.values() for raw in raws}
+    payload = sum(len(raw) for raw in await ledger.entries(first, end) if raw in offered)
+    return {
+        "payload_share": spec.share(payload, counted_s),
+        "large_outcomes": dict(sum((each.outcomes for each in results[2:]), Counter[str]())),
+        **_small_in_overload(spec, results[:2]),
+    }
+
+
+async def _lost(ledger: Ledger) -> int:
+    """Return how many acknowledged statements are not in the ledger, after the line has had time to drain."""
+
+    async def missing() -> set[str]:
+        entries = await ledger.entries(0, (await ledger.status()).final_size)
+        return ledger.acknowledged - {leaf_hash(raw).hex() for raw in entries}
+
+    async def complete() -> bool:
+        return not await missing()
+
+    with contextlib.suppress(TimeoutError):
+        await until(complete, timeout_s=DRAIN_S)
+    return len(await missing())
+
+
+async def measure_release(program: Path | None, directory: Path, spec: LineSpec, seconds: int) -> dict[str, Any]:
+    with Line(spec.round_trip_ms, spec.bits_per_s) as line:
+        async with running(program, directory, line) as ledger:
+            near = await ledger.leaders_side()
+            far = next(side for side in ledger.gateways if side != near)
+            term = (await ledger.status()).term
+            small = [ledger.small(side, SMALL_PER_S, seconds) for side in (near, far)]
+            report = await _latency(spec, line, *small) | await _overload(ledger, spec, seconds * 3 // 2)
+            report["elections"] = (await ledger.status()).term - term
+            line.bits_per_s = None  # what a stalled network has acknowledged is late, not lost
+            return report | {"lost": await _lost(ledger), "acknowledged": len(ledger.acknowledged)}
+
+
+async def measure_cometbft(directory: Path, spec: LineSpec, seconds: int) -> dict[str, Any]:
+    """Its proposer rotates, so the two sides are alike, and `elections` has no meaning."""
+    with Line(spec.round_trip_ms, spec.bits_per_s) as line:
+        async with cometbft.Peers(directory, line) as peers:
+            sides = (peers.addresses[0], peers.addresses[-1])
+            report = await _latency(
+                spec, line, *(cometbft.commit_paced(side, SMALL_BYTES, SMALL_PER_S, seconds) for side in sides)
+            )
+            seconds = seconds * 3 // 2
+            sending = asyncio.gather(
+                *(cometbft.commit_paced(side, SMALL_BYTES, 1, seconds) for side in sides),
+                *(cometbft.commit_paced(side, LARGE_BYTES, spec.large_per_s / 2, seconds) for side in sides),
+            )
+            await asyncio.sleep(seconds * WARM_UP_SHARE)
+            first, began_s = await peers.height(), time.monotonic()
+            await asyncio.sleep(seconds * (1 - WARM_UP_SHARE))
+            last, counted_s = await peers.height(), time.monotonic() - began_s
+            results = await sending
+            payload = sum(size for size in await peers.transaction_sizes(first + 1, last) if size == LARGE_BYTES)
+            return report | {"payload_share": spec.share(payload, counted_s), **_small_in_overload(spec, results[:2])}
+
+
+def measure(
+    spec: LineSpec, seconds: int, directory: Path, commit: str | None, progress: Callable[[str], None]
+) -> dict[str, Any]:
+    """Return the figures of this commit and, unless `commit` is None, those of that commit and of CometBFT."""
+    progress("this commit over the line")
+    systems = {"this commit": asyncio.run(measure_release(None, directory / "own", spec, seconds))}
+    if commit is not None:
+        program = directory / "release"
+        baseline.check_out(commit, program)
+        if (program / "comity" / "old_names.py").exists():
+            install_old_names(program)
+        others = {
+            commit[:8]: lambda: measure_release(program, directory / "baseline", spec, seconds),
+            "CometBFT": lambda: measure_cometbft(directory / "cometbft", spec, seconds),
+        }
+        for name, run in others.items():
+            progress(f"{name} over the line")
+            try:
+                systems[name] = asyncio.run(run())
+            except (TimeoutError, cometbft.NotAvailable, subprocess.CalledProcessError) as error:
+                systems[name] = {"failed": str(error) or "it did not start in time"}
+    return {"round_trip_ms": spec.round_trip_ms, "bits_per_s": spec.bits_per_s, "systems": systems}
+
+
+def _value(figures: dict[str, Any], name: str) -> float | None:
+    group, _, member = name.partition(".")
+    value = figures.get(group)
+    return value[member] if member and value is not None else value
+
+
+def table(report: dict[str, Any]) -> str:
+    systems = report["systems"]
+    rows = [[f"{report['round_trip_ms']} ms, {report['bits_per_s'] / 1e6:g} Mbit/s", *systems, "target", "met"]]
+    for name, title in ROWS.items():
+        values = [_value(figures, name) for figures in systems.values()]
+        verdict = ["", ""]
+        if name in TARGETS:
+            target, more_is_better = TARGETS[name]
+            met = values[0] is not None and (values[0] >= target if more_is_better else values[0] <= target)
+            verdict = [f"{'>=' if more_is_better else '<='} {target}", "yes" if met else "NO"]
+        rows.append([title, *("-" if value is None else f"{value:,g}" for value in values), *verdict])
+    widths = [max(len(cell) for cell in column) for column in zip(*rows, strict=True)]
+    lines = ["  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:])]).rstrip() for row in rows]
+    failures = [f"{name} was not measured: {each['failed']}" for name, each in systems.items() if "failed" in each]
+    return "\n".join([*lines, *failures])

@@ -1,0 +1,26 @@
+"""Running an earlier release from the history of this checkout."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+from comity.nodes.provisioning.rehearsal_network import Network, load_network
+from tests.nodes.network import AUTHORITIES, ORIGIN, sources_in
+
+# Under the names that every release has.
+MAKE = "import sys, json; from nodes.network import init_network as i; i(sys.argv[1], **json.loads(sys.argv[2]))"
+
+
+def install_old_names(program: Path) -> None:
+    """Do what the `.pth` file of release 0.2.0 does when it is installed."""
+    (program / "sitecustomize.py").write_text("import comity.old_names; comity.old_names.install()")
+
+
+def network_made_by(program: Path | None, directory: Path) -> Network:
+    """Create a network with the sources in `program`, or with those of this checkout."""
+    options = json.dumps({"origin": ORIGIN, "authorities": AUTHORITIES})
+    subprocess.run([sys.executable, "-c", MAKE, str(directory), options], **sources_in(program), check=True, timeout=60)
+    return load_network(directory)
