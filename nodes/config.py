@@ -471,14 +471,16 @@ def _copy_settings(table: _Table) -> CopySettings:
     from comity.api.gateway.config import CopySettings, CopySource
 
     sources = []
-    for item in table.tables("sources"):
+    # Without sources, the gateway only receives what others push to it.
+    listed = "sources" in table
+    for item in table.tables("sources") if listed else ():
         url = item.text("url")
         if not re.fullmatch(r"https?://[^\s/?#@]+(/[^\s?#]*)?", url):
             raise item.fault("url", f"expected the address of a gateway, such as https://host:port, got {url!r}")
         ca_certificate = item.file("ca_certificate") if "ca_certificate" in item else None
-        sources.append(CopySource(item.text("authority"), url, ca_certificate))
+        sources.append(CopySource(item.text("authority"), url, ca_certificate, "push" in item and item.truth("push")))
         item.end()
-    if not sources:
+    if listed and not sources:
         raise table.fault("sources", "expected at least one gateway to copy from")
     key_file = table.file("key")
     key = _key_in(table, "key", key_file, PrivateKey.from_pem)

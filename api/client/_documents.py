@@ -35,6 +35,24 @@ def _opened(path: str, retry: Retry, rng: random.Random) -> Conversation[Documen
     return Document(safe_file_name(name), reply.headers.get("content-type", UNKNOWN_MEDIA_TYPE), reply.content)
 
 
+def wanted_attachments(after: bytes, retry: Retry, rng: random.Random) -> Conversation[list[bytes]]:
+    query = f"?after={after.hex()}" if after else ""
+    reply = yield from exchange(get(f"/v1/wanted-attachments{query}", authenticated=True), retry, rng)
+    try:
+        return [bytes.fromhex(each) for each in member(json_of(reply), "wanted", list)]
+    except (TypeError, ValueError) as error:
+        raise UnexpectedAnswer("wanted attachments: expected hashes in hex") from error
+
+
+def put_wanted_attachment(
+    sha256: bytes, offset: int, size_bytes: int, part: bytes, retry: Retry, rng: random.Random
+) -> Conversation[int]:
+    path = f"/v1/wanted-attachments/{sha256.hex()}?offset={offset}&size_bytes={size_bytes}"
+    request = Request("PUT", path, {"content-type": "application/octet-stream"}, part, authenticated=True)
+    reply = yield from exchange(request, retry, rng)
+    return member(json_of(reply), "received_bytes", int)
+
+
 def attachment_part(
     sha256: str, offset: int, length: int, retry: Retry, rng: random.Random
 ) -> Conversation[tuple[bytes, int]]:

@@ -383,6 +383,14 @@ class Client:
         """
         return self._run(self._driver.attachment(sha256, statement_id))
 
+    def wanted_attachments(self, after: bytes = b"") -> list[bytes]:
+        """Return the next page of the hashes of files that the gateway lacks; an empty page is the last."""
+        return self._run(self._driver.wanted_attachments(after))
+
+    def put_wanted_attachment(self, sha256: bytes, offset: int, size_bytes: int, part: bytes) -> int:
+        """Send a part of a file that the gateway lacks, and return the offset at which to continue."""
+        return self._run(self._driver.put_wanted_attachment(sha256, offset, size_bytes, part))
+
     def attachment_part(self, sha256: str, offset: int, length: int) -> tuple[bytes, int]:
         """Return up to `length` bytes of a file from `offset`, unverified, and the size of the whole file."""
         return self._run(self._driver.attachment_part(sha256, offset, length))

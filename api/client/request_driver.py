@@ -226,6 +226,12 @@ class RequestDriver:
     def attachment(self, sha256: str, statement_id: str | None) -> Conversation[bytes]:
         return exchange.attachment(sha256, statement_id, self.retry, self._rng)
 
+    def wanted_attachments(self, after: bytes) -> Conversation[list[bytes]]:
+        return _documents.wanted_attachments(after, self.retry, self._rng)
+
+    def put_wanted_attachment(self, sha256: bytes, offset: int, size_bytes: int, part: bytes) -> Conversation[int]:
+        return _documents.put_wanted_attachment(sha256, offset, size_bytes, part, self.retry, self._rng)
+
     def attachment_part(self, sha256: str, offset: int, length: int) -> Conversation[tuple[bytes, int]]:
         return _documents.attachment_part(sha256, offset, length, self.retry, self._rng)
 

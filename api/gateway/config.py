@@ -79,6 +79,8 @@ class CopySource(NamedTuple):
     authority: str
     url: str
     ca_certificate: Path | None = None
+    # Whether to also send it the files that it lacks, because it cannot dial us.
+    push: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -35,6 +35,7 @@ from comity.api.gateway.routes import (
     _log_browser,
     _official_documents,
     _sealing,
+    _wanted_attachments,
     attachments,
     certificates,
     console,
@@ -68,6 +69,7 @@ from comity.api.problems import Problem
 ROUTES = (
     statements,
     attachments,
+    _wanted_attachments,
     erasures,
     holds,
     documents,

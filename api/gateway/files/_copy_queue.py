@@ -31,6 +31,11 @@ _FILE_MODE = 0o600
 _DIRECTORY_MODE = 0o700
 
 
+def priority_of(kind: str) -> int:
+    """Return the rank of a kind of file: the lowest is copied first."""
+    return _PRIORITIES[kind]
+
+
 class WantedFile(NamedTuple):
     """A file that `issuer` named in a statement about `subject`, queued at `since_ms`."""
 
@@ -83,6 +88,18 @@ class CopyQueue:
                         return WantedFile(*row)
         return None
 
+    def find(self, sha256: bytes) -> WantedFile | None:
+        with self._database.transaction() as db:
+            sql = "SELECT sha256, kind, subject, issuer, since_ms FROM wanted WHERE sha256 = ?"
+            row = db.execute(sql, (sha256,)).fetchone()
+        return None if row is None else WantedFile(*row)
+
+    def page(self, after: bytes, count: int, since_ms: int) -> list[bytes]:
+        """Return the next hashes of the files that were queued after `since_ms`, or that a reader has asked for."""
+        sql = "SELECT sha256 FROM wanted WHERE sha256 > ? AND (since_ms > ? OR priority = ?) ORDER BY sha256 LIMIT ?"
+        with self._database.transaction() as db:
+            return [row[0] for row in db.execute(sql, (after, since_ms, _REQUESTED, count))]
+
     def postpone(self, file: WantedFile, now_ms: int, delay_ms: int, *, interrupted: bool) -> None:
         """Schedule another attempt. `interrupted`: some source could not be asked."""
         with self._database.transaction() as db:
@@ -121,6 +138,12 @@ class PartialFiles:
             return self._path(sha256, source).read_bytes()
         except FileNotFoundError:
             return b""
+
+    def size(self, sha256: bytes, source: str) -> int:
+        try:
+            return self._path(sha256, source).stat().st_size
+        except FileNotFoundError:
+            return 0
 
     def append(self, sha256: bytes, source: str, part: bytes) -> None:
         """Add a part. It is not synced: after a crash, the hash of the whole file finds a torn one."""

@@ -4,8 +4,10 @@ The copier reads the log at its own validators, queues each file that the gatewa
 
 Guarantees: a file is stored only if it has the hash in the statement. After a restart or a lost connection, copying
 resumes where it stopped, also within a file. A file that was erased or has expired here is never copied back. The
-copier only reads: it sends its token only while its participant has no role but `auditor`, and the token is valid only
-at the gateways of the source's authority.
+copier decides nothing: it sends its token only while its participant has no role but `auditor`, and the token is valid
+only at the gateways of the source's authority.
+
+A gateway that we cannot dial sends us the queued files instead (`_pushing`); they are verified in the same way.
 
 It trusts no source, and copies no files that no final statement names. It stops asking for a file that no source has
 had for `_GIVE_UP_MS`, until a reader asks for it.
@@ -17,8 +19,8 @@ import asyncio
 import hashlib
 import ssl
 import time
-from collections.abc import Awaitable, Callable, Sequence
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from enum import Enum, auto
 from functools import partial
@@ -36,6 +38,7 @@ from comity.api.gateway.access import AccessControl
 from comity.api.gateway.config import CopySettings, CopySource, GatewayConfig
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
+from comity.api.gateway.files._pushing import AttachmentPusher
 from comity.api.gateway.files._references import FileReferences
 from comity.api.gateway.files.store import AttachmentDeleted, AttachmentStore, QuotaExceeded
 from comity.api.gateway.supervisor import keep_running
@@ -50,6 +53,8 @@ from comity.ledger.statement import parse_statement
 COPIER_ROLE = "auditor"
 _WORKERS = 4
 _PART_BYTES = 256 * 1024
+PUSHED_PART_MAX_BYTES = _PART_BYTES
+WANTED_PAGE_FILES = 1000
 _PART_TIMEOUT_S = 120.0
 # What each request is charged against the rate limit, beside the bytes of its answer.
 _REQUEST_BYTES = 1024
@@ -152,6 +157,7 @@ class AttachmentCopier:
         self._sources: list[_SourceGateway] = []
         self._active: set[bytes] = set()
         self._choosing = asyncio.Lock()
+        self._receiving = asyncio.Lock()
         self._wake = asyncio.Event()
         self._enrolment_requested_s: float | None = None
 
@@ -164,6 +170,8 @@ class AttachmentCopier:
         self._sources = [self._connect(*each) for each in zip(self._settings.sources, self._tls, strict=True)]
         parts: list[Callable[[], Awaitable[None]]] = [self._scan, self._count, *[self._work] * _WORKERS]
         parts += [partial(self._watch, each) for each in self._sources]
+        pushed_to = [source for source, each in zip(self._sources, self._settings.sources, strict=True) if each.push]
+        parts += [partial(self._push_to, each) for each in pushed_to]
         try:
             async with asyncio.TaskGroup() as tasks:
                 for part in parts:
@@ -182,6 +190,58 @@ class AttachmentCopier:
         """Remove a file from the queue, with whatever was fetched of it. Blocks on the disk."""
         self._partial.discard(sha256)
         self._queue.remove(sha256)
+
+    # ---- when only one side may dial
+
+    async def _push_to(self, source: _SourceGateway) -> None:
+        pusher = AttachmentPusher(
+            source.url,
+            source.client,
+            store=self._store,
+            references=self._references,
+            metrics=self._metrics,
+            pace=RateLimiter(self._settings.rate_bytes_per_s).acquire,
+            part_bytes=self._part_bytes,
+        )
+        await pusher.run(lambda: source.is_up)
+
+    async def wanted(self, after: bytes) -> list[bytes]:
+        """Return a page of the queued files' hashes, in ascending order. Raises Problem."""
+        with _storage_problems():
+            return await asyncio.to_thread(self._queue.page, after, WANTED_PAGE_FILES, _now_ms() - _GIVE_UP_MS)
+
+    async def receive(self, sender: str, sha256: bytes, offset: int, size_bytes: int, part: bytes) -> int:
+        """Take a part of a queued file, and return how many of its bytes this sender has delivered. Raises Problem."""
+        tag = "p" + hashlib.sha256(sender.encode()).hexdigest()[:12]
+        async with self._receiving:
+            with _storage_problems():
+                if self._store.entry(sha256) is not None:
+                    return size_bytes
+                file = await asyncio.to_thread(self._queue.find, sha256)
+                if file is None or not await asyncio.to_thread(self._is_wanted, sha256):
+                    raise Problem("not_found", "this gateway does not want that file")
+                if not offset + len(part) <= size_bytes <= KINDS[file.kind].max_bytes:
+                    raise Problem("too_large", f"{len(part)} bytes at {offset} of {size_bytes} do not fit its kind")
+                held = await asyncio.to_thread(self._partial.size, sha256, tag)
+                if held >= size_bytes:  # left by an attempt that claimed another size
+                    await asyncio.to_thread(self._partial.discard, sha256, tag)
+                    held = 0
+                if held != offset:
+                    return held
+                if offset + len(part) < size_bytes:
+                    await asyncio.to_thread(self._partial.append, sha256, tag, part)
+                else:
+                    await self._complete(file, tag, part)
+                return offset + len(part)
+
+    async def _complete(self, file: WantedFile, tag: str, last_part: bytes) -> None:
+        data = await asyncio.to_thread(self._partial.read, file.sha256, tag) + last_part
+        if (await asyncio.to_thread(hashlib.sha256, data)).digest() != file.sha256:
+            self._metrics.failures.labels("bad_copy").inc()
+            await asyncio.to_thread(self._partial.discard, file.sha256, tag)
+            raise Problem("attachment_differs", "the bytes do not have the hash in the statement")
+        await self._keep(file, data)
+        await asyncio.to_thread(self.forget, file.sha256)
 
     # ---- reading the log
 
@@ -412,6 +472,18 @@ class AttachmentCopier:
             if sha256 in references_of(statement.kind, statement.payload):
                 return statement.iss
         raise Problem("not_final")
+
+
+@contextmanager
+def _storage_problems() -> Iterator[None]:
+    try:
+        yield
+    except Malformed as error:
+        raise Problem("bad_attachment", str(error)) from error
+    except QuotaExceeded as error:
+        raise Problem("attachments_full", str(error)) from error
+    except OSError as error:
+        raise Problem("attachments_full", f"disk error at the gateway: {error.strerror or error}") from error
 
 
 def _tls_context(source: CopySource) -> ssl.SSLContext:

@@ -49,6 +49,18 @@ class Deletions(Model):
     deletions: list[Deletion]
 
 
+class WantedAttachments(Model):
+    """A page of the hashes of files that a gateway lacks."""
+
+    wanted: list[Hex32]
+
+
+class ReceivedPart(Model):
+    """How much of a file has arrived. The file is stored once this is its size."""
+
+    received_bytes: int
+
+
 class DeletedAttachment(Model):
     """Confirmation that an attachment was deleted."""
 

@@ -194,6 +194,7 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
     yield Question(f"{path}?statement={statement}", what, "HEAD")
     yield Question(f"/v1/attachments?about={s.UCR}")
     yield Question("/v1/deletions")
+    yield Question("/v1/wanted-attachments")
     yield Question(f"/v1/declarations/{s.UCR}/documents", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/documents/{sha256(story.document).hexdigest()}", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/content", sided=True)
@@ -223,6 +224,7 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     for kind, data in (*files, (TELEMETRY, s.TRACK), (PHOTO, s.PICTURE)):
         path = f"/v1/attachments/{sha256(data).hexdigest()}"
         yield Question(path, f"of kind `{kind.name}`", "PUT", data, kind.media_type)
+    yield Question(f"/v1/wanted-attachments/{NOTHING}?size_bytes=1", "", "PUT", b"x", "application/octet-stream")
     yield Question(f"/v1/attachments/{NOTHING}?absent=true", "", "DELETE", sided=True)
 
 

@@ -14,9 +14,10 @@ from comity.api.attachments.kinds import PHOTO
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import Unreachable
 from comity.api.gateway.config import CopySettings, CopySource
-from comity.api.gateway.files import copying
+from comity.api.gateway.files import _pushing, copying
 from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
 from comity.api.gateway.files.copying import RateLimiter
+from comity.api.problems import Problem
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from tests.api.conftest import until
 from tests.api.gateway.document_support import (
@@ -256,6 +257,70 @@ class FakeTime:
     async def sleep(self, seconds):
         self.now_s += seconds
         await asyncio.sleep(0)
+
+
+def pushing_to(corridor, partner):
+    """Start a gateway that dials the partner, and cannot be dialled."""
+    key = PrivateKey.generate(EDDSA)
+    corridor.enrol(f"{KZ}/gateway-1", "auditor", key=key)
+    source = CopySource(CN, partner.url, push=True)
+    return corridor.gateway(KZ, copying=CopySettings(f"{KZ}/gateway-1", key, (source,), 1 << 30))
+
+
+async def test_files_cross_both_ways_when_only_one_gateway_may_dial(corridor, monkeypatch):
+    monkeypatch.setattr(_pushing, "_PAUSE_S", 0.05)
+    monkeypatch.setattr(copying, "WANTED_PAGE_FILES", 2)
+    async with partner_of(corridor) as partner, pushing_to(corridor, partner) as dialling:
+        ours = await corridor.lodge(dialling, documents=[SCAN])
+        theirs = await corridor.lodge(partner, ucr=OTHER_UCR)
+        await until(lambda: has_all(partner, ours)() and has_all(dialling, theirs)())
+        assert (await partner.get(CN_OFFICER, ours.path())).content == SCAN.data
+        await until(lambda: dialling.metric("copy_pushed_bytes_total") == sum(len(data) for _, data in ours.files))
+        await until(lambda: not partial_files(corridor))
+        assert await partner.erase(CN_OFFICER, f"{KZ}/gateway-1") == []
+
+
+async def test_a_gateway_pushes_no_file_that_no_statement_names(corridor, monkeypatch):
+    monkeypatch.setattr(_pushing, "_PAUSE_S", 0.05)
+    lists = []
+
+    async def asks_for_the_picture(_client, after=b""):
+        lists.append(after)
+        return [] if after else [hashlib.sha256(PICTURE).digest()]
+
+    monkeypatch.setattr(AsyncClient, "wanted_attachments", asks_for_the_picture)
+    async with partner_of(corridor) as partner, pushing_to(corridor, partner) as dialling:
+        dialling.gateway.attaching.store.put(hashlib.sha256(PICTURE).digest(), PHOTO, GATE, PICTURE)
+        lists.clear()
+        await until(lambda: len(lists) > 4)
+        assert not dialling.metric("copy_failures_total", reason="push")
+        assert not dialling.metric("copy_pushed_bytes_total")
+
+
+async def test_pushed_parts_are_resumed_and_only_a_wanted_file_with_the_right_hash_is_stored(corridor):
+    digest, size = hashlib.sha256(PICTURE).digest(), len(PICTURE)
+    async with partner_of(corridor) as partner:
+        copier = partner.gateway.copier
+
+        async def refusal(*arguments):
+            with pytest.raises(Problem) as refused:
+                await copier.receive(*arguments)
+            return refused.value.code
+
+        assert await refusal("honest", digest, 0, size, PICTURE) == "not_found"
+        name_photo(corridor)
+        await until(lambda: copier._queue.find(digest))
+        assert await copier.wanted(b"") == [digest]
+        assert await copier.receive("honest", digest, 0, size, PICTURE[:5]) == 5
+        assert await refusal("liar", digest, 0, size, bytes(size)) == "attachment_differs"
+        assert await refusal("liar", digest, 0, PHOTO.max_bytes + 1, b"x") == "too_large"
+        assert await refusal("liar", digest, 0, 1, b"xx") == "too_large"
+        assert await copier.receive("honest", digest, 0, size, PICTURE[:5]) == 5
+        assert await copier.receive("honest", digest, 7, size, PICTURE[7:]) == 5
+        assert not partner.has(PICTURE)
+        assert await copier.receive("honest", digest, 5, size, PICTURE[5:]) == size
+        assert partner.has(PICTURE)
+        assert await copier.wanted(b"") == []
 
 
 async def test_every_byte_is_charged_against_the_rate_limit(corridor, home, monkeypatch):
