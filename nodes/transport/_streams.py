@@ -18,7 +18,7 @@ from comity.nodes.transport._window import SMALLEST_WINDOW_BYTES
 BATCH_MAX_BYTES = 2 * 1024 * 1024
 # Silence is counted in checks and not in seconds, so that a stall of our own process is not blamed on the peer.
 CHECK_S = 0.5
-_KEEP_ALIVE_CHECKS = 2
+_KEEP_ALIVE_CHECKS = 4
 _DEAD_CHECKS = 12
 DEAD_S = _DEAD_CHECKS * CHECK_S
 

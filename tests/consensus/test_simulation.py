@@ -287,7 +287,7 @@ def enter_by(wrong: Callable[[Membership, ConfigurationChange], Membership]) -> 
         return wrong(membership, change) if change.steps else leave_joint(membership)
 
     return patch("comity.consensus.leadership.begin_change", wrong), patch(
-        "comity.consensus.raft.apply_change", apply_change
+        "comity.consensus._verification.apply_change", apply_change
     )
 
 

@@ -1,7 +1,8 @@
 """A slow, long line between the parties: one queue in each direction, which all their connections share.
 
 Streams that cross it run the production framing and flow control (`nodes.transport._link`). The queue is unbounded, as
-it appears to be behind TCP: whatever is sent waits for all that was sent before it.
+it appears to be behind TCP: whatever is sent waits for all that was sent before it. A lost packet stalls its connection
+until it is sent again; the rate that TCP gives up after a loss is not modelled.
 """
 
 from __future__ import annotations
@@ -24,10 +25,14 @@ PACKET_BYTES, PACKET_OVERHEAD_BYTES = 1448, 52
 class LineSpeed:
     round_trip_us: int
     bits_per_s: int
+    # The share of packets that are lost, and by how much the delay varies in each direction.
+    loss: float = 0.0
+    jitter_us: int = 0
 
     @classmethod
     def draw(cls, rng: random.Random) -> LineSpeed:
-        return cls(rng.choice((20, 60, 200, 200, 400, 1000)) * MS, rng.choice((1, 2, 2, 10)) * 1_000_000)
+        round_trip_us = rng.choice((20, 60, 200, 200, 400, 1000)) * MS
+        return cls(round_trip_us, rng.choice((1, 2, 2, 10)) * 1_000_000, jitter_us=rng.choice((0, round_trip_us // 15)))
 
 
 class Line:
@@ -38,12 +43,19 @@ class Line:
         # The bytes carried from one party to another.
         self.carried: Counter[tuple[str, str]] = Counter()
 
-    def transmit(self, direction: tuple[str, str], size: int, arrive: Callable[[], None]) -> None:
+    def transmit(self, direction: tuple[str, str], size: int) -> int:
+        """Queue a frame, and return when it arrives."""
+        speed, rng = self.speed, self.world.rng
         size += FRAME_OVERHEAD_BYTES + size // PACKET_BYTES * PACKET_OVERHEAD_BYTES
         self.carried[direction] += size
         begins_us = max(self._free_us[direction], self.world.now_us)
         self._free_us[direction] = begins_us + size * 8 * S // self.speed.bits_per_s
-        self.world.at(self._free_us[direction] + self.speed.round_trip_us // 2, arrive)
+        delay_us = speed.round_trip_us // 2 + (rng.randint(-speed.jitter_us, speed.jitter_us) if speed.jitter_us else 0)
+        lost = 1 - (1 - speed.loss) ** (1 + size // PACKET_BYTES)
+        while lost and rng.random() < lost:
+            delay_us += speed.round_trip_us * 5 // 4
+            lost = speed.loss
+        return self._free_us[direction] + delay_us
 
 
 class Crossing:
@@ -59,6 +71,7 @@ class Crossing:
         self.sender, receiver = Link(self._now_s()), Link(self._now_s())
         self._ends = (self.sender, receiver)
         self._directions = (direction, (direction[1], direction[0]))
+        self._last_arrival_us = [0, 0]
         self._flush_due = False
         self._keep_alive()
 
@@ -85,9 +98,9 @@ class Crossing:
 
     def _flush(self, end: int) -> None:
         while (frame := self._ends[end].next_frame(self._now_s())) is not None:
-            self._line.transmit(
-                self._directions[end], frame.ByteSize(), lambda frame=frame: self._arrive(1 - end, frame)
-            )
+            arrival_us = max(self._line.transmit(self._directions[end], frame.ByteSize()), self._last_arrival_us[end])
+            self._last_arrival_us[end] = arrival_us
+            self._world.at(arrival_us, lambda frame=frame: self._arrive(1 - end, frame))
 
     def _arrive(self, end: int, frame: peer_pb2.Frame) -> None:
         if not self._is_open():

@@ -94,6 +94,35 @@ def test_a_validator_whose_colleague_fails_it_gets_the_entries_from_the_leader(f
         assert median(sites.round_trips_to_final(CN) for _ in range(3)) < 2.3
 
 
+@pytest.mark.parametrize(("round_trip_ms", "loss"), [(200, 0.01), (200, 0.05), (300, 0.05)])
+def test_lost_packets_and_jitter_only_delay_statements(round_trip_ms: int, loss: float) -> None:
+    with two_sites(LineSpeed(round_trip_ms * MS, 2_000_000, loss, 15 * MS)) as sites:
+        assert median(sites.round_trips_to_final(KZ) for _ in range(15)) < 2
+        assert median(sites.round_trips_to_final(CN) for _ in range(15)) < 3.2
+        sites.lodge(KZ, 10)
+
+
+def test_resetting_all_connections_loses_no_statement() -> None:
+    with two_sites() as sites:
+        sites.simulation.oracle.leader_must_stay = False  # simulated streams take up to 1.5 s to come back
+        errand = sites.clients[CN].fresh()
+        sites.clients[CN].send([errand])
+        sites.run(50 * MS)
+        for stream in list(sites.simulation.links.crossings):
+            sites.simulation.links.disconnect(stream)
+        sites.wait(lambda: sites.is_final(errand, CN), 8 * S)
+
+
+def test_statements_are_final_soon_after_the_line_returns_from_ten_minutes_down() -> None:
+    with two_sites() as sites:
+        links = sites.simulation.links
+        sites.simulation.oracle.leader_must_stay = False
+        links.block(set(links.crossings))
+        sites.run(600 * S)
+        links.heal()
+        assert sites.round_trips_to_final(CN) * USUAL.round_trip_us < 8 * S
+
+
 def test_the_leadership_returns_to_the_preferred_side() -> None:
     with two_sites() as sites:
         sites.simulation.oracle.leader_must_stay = False

@@ -61,3 +61,22 @@ def test_leadership_is_transferred_once_when_there_is_a_reason(why: str, orderin
     asked: list[str] = []
     _made(asked, **ordering).transfer_if_unhealthy()
     assert len(asked) == times, why
+
+
+def test_the_preferred_side_is_offered_the_lead_only_if_it_agrees_and_not_too_often() -> None:
+    asked: list[str] = []
+    clock = HandClock(0)
+    ordering: Any = SimpleNamespace(leading=True, transfer_leadership=asked.append)
+    voters = {name: SimpleNamespace(party=name[:-2]) for name in OTHERS}
+    roster: Any = SimpleNamespace(voters=lambda: voters)
+    handing_over = LeadershipTransfer(ordering, SimpleNamespace(), roster, clock, "cn-gacc")
+    for peer, side in (("kz-kgd-2", "cn-gacc"), ("cn-gacc-2", "kz-kgd"), ("cn-gacc-1", "")):
+        handing_over.heard(peer, side)
+    handing_over.transfer_to_preferred_side("kz-kgd")
+    assert asked == []
+    handing_over.heard("cn-gacc-1", "cn-gacc")
+    handing_over.transfer_to_preferred_side("cn-gacc")
+    assert asked == []
+    for _ in range(2):
+        handing_over.transfer_to_preferred_side("kz-kgd")
+    assert asked == ["cn-gacc-1"]

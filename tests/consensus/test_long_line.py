@@ -1,0 +1,106 @@
+"""What the core does for a long, slow line: commits that followers find, probes without blocks, and windows."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from comity.consensus import (
+    ChangeAction,
+    ChangeStep,
+    Configuration,
+    ConfigurationChange,
+    Membership,
+    Message,
+    MessageType,
+)
+from tests.consensus.group import Group
+
+VOTERS = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
+
+
+@pytest.fixture
+def group() -> Group:
+    made = Group(VOTERS).elect("k1")
+    for node in made.nodes.values():
+        node.report_stored_to(made.nodes)
+    return made
+
+
+def spread(group: Group, lost=lambda _: False) -> list[Message]:
+    """Deliver everything but messages to the leader, which are returned, and those that are `lost`."""
+    held: list[Message] = []
+    while sent := [message for name in group.nodes for message in group.work(name) if not lost(message)]:
+        held += [message for message in sent if message.to == "k1"]
+        group.deliver([message for message in sent if message.to != "k1"])
+    return held
+
+
+def committed(group: Group) -> dict[str, int]:
+    return {name: node.status().committed_index for name, node in group.nodes.items()}
+
+
+def reported_by(*senders: str):
+    return lambda message: message.type is MessageType.STORED and message.sender in senders
+
+
+@pytest.mark.parametrize("missing", [(), ("k2",), ("c2",)])
+def test_a_follower_commits_before_the_leader_has_heard_anything(group: Group, missing: tuple[str, ...]) -> None:
+    group.nodes["k1"].propose(b"block")
+    spread(group, reported_by(*missing))
+    assert (committed(group)["k1"], committed(group)["c1"]) == (1, 2)
+    assert group.applied["c1"][-1].data == b"block"
+
+
+@pytest.mark.parametrize("missing", [("k1",), ("k2", "c2")], ids=["the leader", "a majority"])
+def test_a_follower_waits_while_a_report_is_missing(group: Group, missing: tuple[str, ...]) -> None:
+    group.nodes["k1"].propose(b"block")
+    spread(group, reported_by(*missing))
+    assert committed(group)["c1"] == 1
+
+
+@pytest.mark.parametrize("forged", [{"term": 2}, {"sender": "stranger"}])
+def test_a_report_of_another_term_or_from_a_stranger_does_not_count(group: Group, forged: dict) -> None:
+    group.nodes["k1"].propose(b"block")
+    spread(group, reported_by("k2", "c2"))
+    report = Message(MessageType.STORED, "c1", "c2", 1, index=2)
+    group.deliver([replace(report, **forged)])
+    assert committed(group)["c1"] == 1
+    group.deliver([report])
+    assert committed(group)["c1"] == 2
+
+
+def test_during_a_membership_change_only_the_leader_commits(group: Group) -> None:
+    group.nodes["k1"].propose_change(ConfigurationChange((ChangeStep(ChangeAction.ADD_LEARNER, "c3"),)))
+    group.nodes["k1"].propose(b"block")
+    spread(group)
+    assert set(committed(group).values()) == {1}
+
+
+def test_a_read_covers_what_a_follower_has_executed_before_the_leader_knew(group: Group) -> None:
+    leader = group.nodes["k1"]
+    leader.propose(b"block")
+    acknowledgements = spread(group)
+    leader.read_index(b"read")
+    group.deliver([message for message in spread(group) if message.type is MessageType.HEARTBEAT_RESPONSE])
+    group.work("k1")
+    assert group.reads["k1"] == []
+    group.deliver(acknowledgements)
+    group.settle()
+    assert [read.index for read in group.reads["k1"]] == [2]
+
+
+def test_a_probe_carries_no_block_and_a_window_limits_what_follows(group: Group) -> None:
+    leader = group.nodes["k1"]
+    leader.limit_appends({"c1": 2500})
+    leader.report_unreachable("c1")
+    leader.propose([bytes(1000)] * 10)
+
+    def entries_sent() -> int:
+        sent = [message for message in group.work("k1") if message.to == "c1"]
+        group.deliver(sent)
+        group.deliver(group.work("c1"))
+        return sum(len(message.entries) for message in sent)
+
+    assert [entries_sent() for _ in range(3)] == [0, 3, 3]
