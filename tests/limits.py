@@ -91,6 +91,7 @@ SUBJECTS: dict[str, str] = {
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
     "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
     " nodes.config:MAX_CONFIG_BYTES ledger.parsing.*",
+    "between gateways": "api.gateway.files.copying",
     "between validators": "nodes.transport._link:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
     "connector": "api.connect.* nodes._connect_config",
 }

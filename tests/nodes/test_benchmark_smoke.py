@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from comity.nodes.provisioning.rehearsal_network import init_network
+from tests.benchmarks.line import LineSpec
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.report import TARGETS, ratios, table, targets_met
 from tests.benchmarks.workload import Workload
@@ -123,6 +124,26 @@ def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     assert before["scale"] == "quick"
     assert min(before["final_per_s"], before["checks_a_statement"], before["check_meanwhile_us"]) > 0
     assert report["targets"].keys() == before["targets"].keys()
+
+
+@pytest.mark.soak
+@pytest.mark.processes
+def test_a_short_run_over_a_line_reports_every_figure(tmp_path):
+    out = tmp_path / "bench.json"
+    command = [sys.executable, "-m", "tests.benchmarks", "--quick", "--line", "200ms,2mbit", "--out", str(out)]
+    subprocess.run(command, cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
+    figures = json.loads(out.read_text())["systems"]["this commit"]
+    assert figures["leaders_side"]["p50"] >= 1
+    assert figures["other_side"]["p50"] >= 2
+    assert figures["payload_share"] > 0
+    assert figures["acknowledged"] > figures["lost"] == 0
+
+
+def test_a_line_is_named_by_its_round_trip_and_rate():
+    assert LineSpec.parse("200ms,2mbit") == LineSpec.parse("200 ms, 2000 kbit/s") == LineSpec(200, 2_000_000)
+    for text in ("200ms", "0ms,2mbit", "200ms,0mbit", "2mbit,200ms"):
+        with pytest.raises(ValueError, match="such as 200ms,2mbit"):
+            LineSpec.parse(text)
 
 
 def test_a_baseline_that_is_no_commit_is_refused_before_anything_is_measured():

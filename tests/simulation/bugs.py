@@ -199,7 +199,8 @@ def skips_the_authority_rule() -> list[Patch]:
     return [(Configuration, "committed_index", wrong)]
 
 
-@_bug(40, "leader completeness", "committed entries stay", "state machine safety")
+# A candidate that lacks a membership change counts other voters, so a term may also get two leaders.
+@_bug(40, "leader completeness", "committed entries stay", "state machine safety", "election safety")
 def elects_without_a_look_at_the_log() -> list[Patch]:
     """Elected without a look at the log."""
 

@@ -42,7 +42,7 @@ def _copier_for(gateway: Gateway, caller: Principal) -> AttachmentCopier:
     if not caller.sees_all:
         raise Problem("not_found")
     if gateway.copier is None:
-        raise Problem("attachments_not_kept", "this gateway copies no attachments: it needs [attachments.copy]")
+        raise Problem("bad_request", "this gateway copies no attachments: it needs [attachments.copy]")
     return gateway.copier
 
 
@@ -57,7 +57,7 @@ def _copier_for(gateway: Gateway, caller: Principal) -> AttachmentCopier:
     response_model=WantedAttachments,
     responses={
         200: example({"wanted": [EXAMPLE_ID]}),
-        **problems("bad_identifier", *AUTHENTICATION, "not_found", "attachments_not_kept", "attachments_full"),
+        **problems("bad_identifier", "bad_request", *AUTHENTICATION, "not_found", "attachments_full"),
     },
 )
 async def list_wanted_attachments(
@@ -88,7 +88,6 @@ async def list_wanted_attachments(
             "empty_body",
             *AUTHENTICATION,
             "not_found",
-            "attachments_not_kept",
             "too_large",
             "body_too_slow",
             "unsupported_media_type",
