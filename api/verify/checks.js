@@ -449,7 +449,8 @@ function enough(policy, names) {
 // proves nothing about the record.
 const PRINTABLE = /^[\x20-\x7e]+$/;
 const NAMED = /^(declaration\/[0-9A-Z/-]{1,35}|registry\/[a-z0-9][a-z0-9./_-]{0,63})$/;
-const canBe = (key) => NAMED.test(key) || (key.startsWith("escort/") && isMrn(key.slice(7)));
+const DOCUMENT = /^document\/[a-z][a-z0-9_]{0,31}\/[A-Z]{2}\/[A-Z0-9_-]{1,80}$/;
+const canBe = (key) => NAMED.test(key) || DOCUMENT.test(key) || (key.startsWith("escort/") && isMrn(key.slice(7)));
 
 // Check an MRN's format and check digit. As for containers (ISO 6346), letter values start at 10
 // and skip multiples of 11.

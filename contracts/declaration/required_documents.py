@@ -64,7 +64,7 @@ def _listed_lines(summary: _Map) -> list[GoodsLine]:
 def draft_goods(declarant: str, payload: _Map) -> DeclaredGoods:
     """Return what documents must cover of a content in the form of a payload, which need not be lodged."""
     summary = payload.get("goods_list", {})
-    lines = _listed_lines(summary) if summary else list(map(_item_line, payload["goods"]))
+    lines = _listed_lines(summary) if summary else list(map(_item_line, payload.get("goods", ())))
     # Goods without a mass of their own share what the others leave of the whole.
     unknown = sum(not line.mass_g for line in lines)
     whole_g = payload.get("net_mass_g", payload["gross_mass_g"])

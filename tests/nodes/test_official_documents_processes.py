@@ -156,7 +156,7 @@ def add_a_kind(desk):
 
 async def test_the_manual_works_and_a_new_kind_reaches_the_partners_queue(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    options = {"contracts": contracts_of(["escort:4"]), "parameters": {"effect_lead_blocks": 1}, "documents": True}
+    options = {"contracts": contracts_of([]), "parameters": {"effect_lead_blocks": 1}, "documents": True}
     async with (
         running(tmp_path / "net", validators_per_authority=1, **options) as processes,
         gateway_of(processes, "kz-kgd") as kz,

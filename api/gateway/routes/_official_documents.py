@@ -44,8 +44,14 @@ from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import movement_coverage
 from comity.contracts.governance.record import authorities
 from comity.contracts.kernel.machine import ContractBug
-from comity.contracts.kernel.parameters import Parameters, read_parameters
-from comity.contracts.kernel.working_set import UnreadableRecord, WorkingSet
+from comity.contracts.kernel.parameters import (
+    Parameters,
+    encode_parameter,
+    genesis_parameters,
+    parameter_key,
+    read_parameters,
+)
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.coverage import Coverage, Direction, Matcher
 from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.kinds import DEFAULT_KINDS, document_kinds
@@ -58,6 +64,8 @@ MAX_CHECK_BYTES = 1024 * 1024
 router = APIRouter(tags=["records"])
 
 _T = TypeVar("_T")
+# They stand in for parameter records that have not been fetched yet.
+_DEFAULTS = {parameter_key(name): encode_parameter(value) for name, value in genesis_parameters({}).items()}
 _ID = "phytosanitary/KZ/0702-4711"
 _DocumentInPath = Annotated[str, Path(description="Kind, country and number.", examples=[_ID])]
 _PROBLEM = {
@@ -104,10 +112,10 @@ async def _evaluate(gateway: Gateway, function: Callable[[WorkingSet, Parameters
     state = _PartialState()
     while True:
         try:
-            result = function(WorkingSet(state), read_parameters(state.get))
+            result = function(WorkingSet(state), read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key)))
             if not state.wanted:
                 return result
-        except (ContractBug, UnreadableRecord, Problem):
+        except (ContractBug, Problem):
             if not state.wanted:
                 raise
         keys, state.wanted = sorted(state.wanted), set()

@@ -32,7 +32,6 @@ def farm_goods_scenario() -> Scenario:
         declarations={},
         crossings=(),
         parameters={"effect_lead_blocks": 1},
-        contracts=("escort:4",),
     )
 
 
