@@ -121,8 +121,13 @@ def _rules_on(statement: Statement, mrn: str) -> bool:
 
 
 def ruling_statements(course: Course | None) -> list[bytes]:
-    """Return the ids of the statements of a movement's joint rulings. One on a list has another subject."""
-    return [signature[2] for ruling in (course.rulings if course else ()) for signature in ruling.signatures]
+    """Return the ids of all statements that may be a joint ruling on a movement. One on a list has another subject."""
+    if course is None or not course.rulings:
+        return []
+    signed = [signature[2] for ruling in course.rulings for signature in ruling.signatures]
+    # The record keeps fewer rulings than steps and periods of custody.
+    ruled = [step.statement for step in course.steps if step.event == "rule" and step.statement]
+    return [*signed, *ruled, *(period.statement for period in course.custody)]
 
 
 def _read(path: Path) -> bytes:

@@ -156,19 +156,22 @@ class TrafficGenerator:
         return found
 
     async def _follow(self, trip: Trip, *, planned: bool = True) -> None:
+        is_free = True
         try:
             if not planned:
                 await trip.declare()
                 await trip.plan()
             await trip.go_on()
             self.counts.crossed += 1
-        except TripEnded:
-            pass
+        except TripEnded as ended:
+            # A truck can be on one movement at a time. One that is late or sent back waits for a visitor.
+            is_free = ended.args[0] not in ("overdue", "sent_back")
         except ClientError as error:  # report an unexpected error, and continue with the next truck
             self.counts.trouble = f"{type(error).__name__}: {error}"
         finally:
             self._changed(self.counts)
-            self._free.put_nowait(trip.truck)
+            if is_free:
+                self._free.put_nowait(trip.truck)
 
     async def photographed(
         self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
@@ -305,7 +308,7 @@ class Trip:
                 await steps[state]()
             except RejectedStatement as error:
                 # A visitor acted first: reload the state.
-                if error.outcome != "movement_transition_not_allowed":
+                if error.outcome not in ("movement_transition_not_allowed", "finding_not_open"):
                     raise
         cleared = {"note": f"Exit confirmed by {self.mrn}"}
         try:
@@ -456,7 +459,16 @@ class Trip:
     async def until_resumed(self) -> None:
         """Wait for a visitor, then have an officer of the side with custody reseal the truck."""
         side = self.traffic.scenario.authority((await self._record())["custody"]["authority"])
-        if await self._people_may_decide("movements", side, lambda each: each["state"]) == "held":
+        if await self._people_may_decide("movements", side, lambda each: each["state"]) != "held":
+            return
+        findings = [each for each in (await self._record())["finding_details"] if each["open"]]
+        if findings:  # left by a dispute that lapsed, or by a visitor's reading; only the side that found it answers
+            finder = self.traffic.scenario.authority(findings[0]["authority"])
+            numbers = [each["number"] for each in findings if each["authority"] == finder.name]
+            answer = {"findings": numbers, "verdict": "misread", "reason": "Checked again, and found as declared"}
+            self.turn = 0
+            await self.traffic.say(finder.officer, finder.name, "escort.answer", self.mrn, answer)
+        else:
             seals = [new_seal(self._seal(3 + self.rng.randrange(7), None))]
             payload = {"seals": seals, "note": "Goods found complete, sealed anew"}
             await self.traffic.say(side.officer, side.name, "escort.resume", self.mrn, payload)
