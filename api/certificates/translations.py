@@ -167,7 +167,7 @@ def _text(name: str) -> Callable[[Mapping[str, Any], str], str]:
 
 
 def _texts(name: str) -> Callable[[Mapping[str, Any], str], str]:
-    return lambda payload, _: ", ".join(payload[name])
+    return lambda payload, _: ", ".join(map(str, payload[name]))
 
 
 def _value(name: str) -> Callable[[Mapping[str, Any], str], str]:
@@ -218,6 +218,8 @@ _DETAILS: tuple[tuple[str, Callable[[Mapping[str, Any], str], str]], ...] = (
     ("legal_basis", lambda payload, language: legal_basis(payload["legal_basis"], language)),
     ("vehicle", _text("vehicle")),
     ("findings", _texts("findings")),
+    ("verdict", lambda payload, language: word(language, "verdict", payload["verdict"])),
+    ("reason_code", lambda payload, language: word(language, "reason", payload["reason_code"])),
     ("reasons", _texts("reasons")),
     ("reason", _text("reason")),
     ("note", _text("note")),

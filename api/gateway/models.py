@@ -166,7 +166,7 @@ class PassageTime(Model):
     statement: str
     ended_ms: int = Field(description="When it happened.")
     took_ms: int
-    recorded_ms: int = Field(description="When the ledger recorded that.")
+    recorded_ms: int | None = Field(None, description="When the ledger recorded that.")
 
 
 class PassageTimes(Model):
@@ -198,9 +198,9 @@ class FoundRecord(Model):
     since_ms: int | None
     first_entry: int
     last_entry: int
-    vehicle: str
-    title: str
-    category: str
+    vehicle: str = ""
+    title: str = ""
+    category: str = ""
     identifiers: dict[str, Any]
 
 
@@ -357,10 +357,10 @@ class DescribedRecord(Model):
     contract: str
     subject: str
     since_ms: int
-    summary: RecordSummary
-    tasks: list[RecordTask]
-    urgent: bool
-    priority: str | None = Field(description="Why it is served before others.")
+    summary: RecordSummary | None = None
+    tasks: list[RecordTask] = Field(default_factory=list)
+    urgent: bool = False
+    priority: str | None = Field(None, description="Why it is served before others.")
     record: dict[str, Any]
 
 

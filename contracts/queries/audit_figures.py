@@ -85,12 +85,12 @@ class AuditStatistics:
     forgotten: int = 0
     first_ms: int = 0
     last_ms: int = 0
-    # If true, the durations are not valid until `replace_times` has given those of an executed log.
-    needs_execution: bool = False
     _pending: list[Statement] = field(default_factory=list)
     _passages: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
     _contracts: set[str] = field(default_factory=set)
     _over: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
+    # If true, the durations are not valid until `replace_times` has given those of an executed log.
+    needs_execution: bool = False
 
     def observe(self, chunk: CheckedBundle, skip: int) -> None:
         """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""

@@ -77,7 +77,7 @@ async def test_the_special_cases_appear_in_the_records(shipped: Scenario, tmp_pa
     assert {seal.state for seal in movement.seals} == {"replaced", "removed"}
     differing = next(item for item in shipped.crossings if item.mass_difference)
     movement = decode_movement(ledger.state[f"escort/{differing.mrn}"])
-    assert movement.differences
+    assert movement.findings
     assert movement.departure_decision == movement.destination_decision == "handed_over"
 
 
