@@ -35,6 +35,8 @@ EVENTS: dict[str, str] = {
 }
 # Posts as plans name them, before the coordinates.
 _POSTS = {"KZ/BAKHTY": "bakhty", "CNBKT": "baketu"}
+# From `escort` 4 these are recorded whatever they find, so the state that followed is printed too.
+_OPEN_OUTCOME = ("offer", "accept", "unload", "forward", "answer", "resolve", "rule")
 _GRAMS_A_KILOGRAM = 1000
 _THOUSANDS = {"en": ",", "zh": ""}
 _DAY_FIRST = ("ru", "kk")
@@ -133,6 +135,8 @@ def event_detail(told: HistoryEvent, language: str = "en") -> str:
 def event_details(told: HistoryEvent, language: str = "en") -> list[str]:
     """Return the details of a timeline event. The list has the same length in every language."""
     parts = payload_details(told.payload, language)
+    if told.happened_ms is not None and told.event in _OPEN_OUTCOME:
+        parts.append(translate(language, "course.then", state=word(language, "movement.state", told.state)))
     if told.lapsed:
         parts.insert(0, translate(language, "paper.lapsed", state=word(language, "movement.state", told.lapsed)))
     return parts

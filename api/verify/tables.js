@@ -838,7 +838,7 @@ export const EVENTS = {
   "escort.refuse_start": "Start refused",
   "escort.reach_border": "Border reached",
   "escort.offer": "Offered for handover",
-  "escort.accept": "Accepted: custody passes",
+  "escort.accept": "Read for acceptance",
   "escort.accept_with_differences": "Differences found",
   "escort.refuse_handover": "Handover refused",
   "escort.resolve": "Decision in the dispute",

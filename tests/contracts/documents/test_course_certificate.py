@@ -9,22 +9,32 @@ from types import SimpleNamespace
 import pypdfium2
 import pytest
 
+from comity.api.certificates._course_sections import course_sections
 from comity.api.certificates.builder import certificate_of_archive
 from comity.api.certificates.pdf import certificate_pdf
+from comity.api.certificates.translations import LANGUAGES, event_detail, event_title
 from comity.api.epcis.document import movement_document
-from comity.api.history import read_archive
+from comity.api.history import History, RecordedStatement, authorities_of, read_archive
 from comity.contracts.documents import certificate_selection
+from comity.contracts.documents._course_history import CourseHistory
 from comity.contracts.documents.certificate_check import check_certificate
 from comity.contracts.documents.certificate_facts import certificate_facts
+from comity.contracts.documents.crossing_history import HistoryEvent
 from comity.contracts.documents.crossing_pass import parse_facts
 from comity.contracts.documents.pass_facts import pass_facts
+from comity.contracts.escort.record import decode_movement, movement_key
 from comity.ledger import cbor
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.proof_check import Verdict
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.script import write_script
 from tests.api.access.network import both_gateways
+from tests.api.epcis.document_support import OUR_SCHEMA
 from tests.contracts.courses_support import HOUR_MS, ChainedPost, eventful_day, forged_certificates
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ
+from tests.nodes.everything_support import Playing
 
 
 @pytest.fixture(scope="module")
@@ -88,7 +98,9 @@ def test_the_printed_certificate_has_what_the_record_says(archive):
         pages = pypdfium2.PdfDocument(certificate_pdf(POLICY, certificate(archive, name), (), *languages))
         return " ".join(" ".join(page.get_textpage().get_text_range() for page in pages).split())
 
-    assert "mass differs; expected: 30,000 kg, seen: 20,000 kg; not answered" in printed("light", "en")
+    text = printed("light", "en")
+    assert "mass differs; expected: 30,000 kg, seen: 20,000 kg; not answered" in text
+    assert "then: In dispute" in text
     text = printed("waived", "en")
     for expected in ("<b>tractor</b> changed", "result pending", "waived its own inspection"):
         assert expected in text
@@ -174,3 +186,28 @@ def test_only_the_second_form_of_pass_names_trusted_traders():
         parse_facts(cbor.encode({**cbor.decode(passed(1)), "trusted": ["OTHER"]}))
     post.do("document.suspend", KZ, status, {"reason": "under review"})
     assert not parse_facts(passed(2)).is_trusted
+
+
+def test_every_crossing_of_the_border_day_can_be_told_in_every_language_and_exported():
+    scenario = load_scenario(shipped_scenario("border-day"))
+    script, playing = write_script(scenario), Playing(scenario)
+    for story in script.stories():
+        playing.play(story)
+    entries = tuple(RecordedStatement(*each) for each in playing.accepted)
+    for story in script.crossings:
+        record = decode_movement(playing.rows.get(movement_key(story.subject)))
+        own = tuple(each for each in entries if each.statement.sub == story.subject)
+        events = [
+            HistoryEvent(each.index, each.block_time_ms, each.statement, "")
+            for each in own
+            if each.statement.kind != "escort.position"
+        ]
+        told = CourseHistory(record, {}, events, playing.now_ms)
+        assert (told.missing_statements(), told.custody[-1].authority) == ([], story.custody)
+        for language in LANGUAGES:
+            assert all(text for _, rows in course_sections(told, language) for _, text in rows)
+            assert all(event_title(each, language) + event_detail(each, language) for each in told.told)
+        history = History("example.org/log", 1, 0, authorities_of(playing.genesis), own, record.course)
+        document = json.loads(movement_document(story.subject, history))
+        OUR_SCHEMA.validate(document)
+        assert document["epcisBody"]["eventList"][-1]["comity:custody"] == story.custody

@@ -41,7 +41,8 @@ def test_each_titled_story_is_logged_with_its_rejections_and_its_result() -> Non
     assert len(titles) == sum(bool(each.title) for each in (*scenario.crossings, *scenario.declarations.values())) + 4
     begins = next(at for at, line in enumerate(lines) if line.startswith("Recognition is withdrawn"))
     told = lines[begins : lines.index("", begins)]
-    assert any("Accepted: custody passes: REFUSED, declaration not recognised" in line for line in told)
+    assert any("custody does not pass" in line for line in told)
+    assert any("REFUSED, side not allowed" in line for line in lines)
     assert told[-1] == "  ended: discharged; custody with kz-kgd, whoever drives liable"
     assert "  ended: released; recognised by the partner" in lines
     late = lines.index("            (time passes)            Overdue: snow: the road is closed")
