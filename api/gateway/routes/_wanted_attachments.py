@@ -7,10 +7,8 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
-from comity.api.gateway.access import Principal
-from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_ID
-from comity.api.gateway.files.copying import PUSHED_PART_MAX_BYTES, WANTED_PAGE_FILES, AttachmentCopier
+from comity.api.gateway.files.copying import PUSHED_PART_MAX_BYTES, WANTED_PAGE_FILES
 from comity.api.gateway.files.models import ReceivedPart, WantedAttachments
 from comity.api.gateway.routes.attachments import UPLOAD_TIMEOUT_S, Sha256, attachment_hash
 from comity.api.gateway.routes.common import (
@@ -38,26 +36,19 @@ _BODY: dict[str, Any] = {
 }
 
 
-def _copier_for(gateway: Gateway, caller: Principal) -> AttachmentCopier:
-    if not caller.sees_all:
-        raise Problem("not_found")
-    if gateway.copier is None:
-        raise Problem("bad_request", "this gateway copies no attachments: it needs [attachments.copy]")
-    return gateway.copier
-
-
 @router.get(
     "/v1/wanted-attachments",
     operation_id="listWantedAttachments",
     summary="The files that final statements name and this gateway lacks",
     description=(
         "For customs and auditors, such as the copier of a gateway that this one cannot dial. A page has up to "
-        f"{WANTED_PAGE_FILES} hashes in ascending order; an empty page is the last."
+        f"{WANTED_PAGE_FILES} hashes in ascending order; an empty page is the last. A gateway without "
+        "`[attachments.copy]` wants nothing."
     ),
     response_model=WantedAttachments,
     responses={
         200: example({"wanted": [EXAMPLE_ID]}),
-        **problems("bad_identifier", "bad_request", *AUTHENTICATION, "not_found", "attachments_full"),
+        **problems("bad_identifier", *AUTHENTICATION, "not_found", "attachments_full"),
     },
 )
 async def list_wanted_attachments(
@@ -65,7 +56,10 @@ async def list_wanted_attachments(
     caller: CallerDep,
     after: Annotated[str | None, Query(description="The last hash of the previous page.")] = None,
 ) -> Response:
-    wanted = await _copier_for(gateway, caller).wanted(b"" if after is None else attachment_hash(after))
+    if not caller.sees_all:
+        raise Problem("not_found")
+    last = b"" if after is None else attachment_hash(after)
+    wanted = [] if gateway.copier is None else await gateway.copier.wanted(last)
     return json_response({"wanted": [each.hex() for each in wanted]}, 200, NO_STORE)
 
 
@@ -107,7 +101,11 @@ async def put_wanted_attachment(
     size_bytes: Annotated[int, Query(ge=1, lt=2**63, description="The size of the whole file.")],
     offset: Annotated[int, Query(ge=0, lt=2**63, description="Where this part begins.")] = 0,
 ) -> Response:
-    copier, digest = _copier_for(gateway, caller), attachment_hash(sha256)
+    if not caller.sees_all:
+        raise Problem("not_found")
+    copier, digest = gateway.copier, attachment_hash(sha256)
+    if copier is None:
+        raise Problem("bad_request", "this gateway copies no attachments: it needs [attachments.copy]")
     with gateway.attaching.uploading(caller):
         part = await read_body(request, PUSHED_PART_MAX_BYTES, UPLOAD_TIMEOUT_S)
         if not part:
