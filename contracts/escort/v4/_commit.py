@@ -33,7 +33,8 @@ def commit(draft: Draft) -> Movement:
     state = course.released_state()
     if draft.new_steps:
         _record_steps(draft, state)
-    _run_time_limit(draft)
+    if course.milestone in _TIMED or record.deadline_s is not None or record.remaining_s is not None:
+        _run_time_limit(draft)
     _derive_released_fields(draft, state)
     book_goods(draft)
     update_claims(draft)
@@ -46,7 +47,10 @@ def commit(draft: Draft) -> Movement:
         course=course.freeze(draft.before),
         **changes,
     )
-    update_documents(draft.working, draft.parameters, draft.time_ms, record, after)
+    before = draft.before
+    stays = course.phase == before.phase or (course.phase in c.JOURNEY and before.phase in c.JOURNEY)
+    if not (stays and course.custody is before.custody and (course.lots is before.lots or course.phase == c.PLANNED)):
+        update_documents(draft.working, draft.parameters, draft.time_ms, record, after)
     return after
 
 
@@ -65,8 +69,6 @@ def _record_steps(draft: Draft, state: str) -> None:
 def _run_time_limit(draft: Draft) -> None:
     """Start a limit on each leg, offer and dispute. It pauses while the movement is held."""
     record, course, before = draft.record, draft.course, draft.before
-    if course.milestone not in _TIMED and record.deadline_s is None and record.remaining_s is None:
-        return
     now_s, limit_s = ceil_s(draft.time_ms), draft.limit_s
     same = before.milestone == course.milestone and _RESTARTING.isdisjoint({*before.flags} ^ {*course.flags})
     if course.milestone not in _TIMED or c.LATE in course.flags:

@@ -13,6 +13,7 @@ from comity.contracts.escort import record as m
 from comity.contracts.escort.changeover import course_of
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS_3
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.v1_2 import late_reports
 from comity.contracts.escort.v1_2 import sides as by
 from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.escort.v3.guards import new_seals, place_of
@@ -259,3 +260,11 @@ def movement_is_abandoned(ctx: Context) -> Outcome | None:
     times = [each.recorded_ms for entries in (course.steps, course.readings, course.notes) for each in entries[-1:]]
     times += [record.since_ms, *(each[3] for each in record.more.controls)]
     return None if ctx.time_ms - max(times) > ctx.parameters.silence_s * 1000 else Outcome.DECISION_STILL_AWAITED
+
+
+@refuses(Outcome.REPORT_AFTER_JOURNEY, Outcome.REPORT_TOO_LATE)
+def report_is_timely(ctx: Context) -> Outcome | None:
+    """A report is about the truck's own part of the journey, which ended at most `late_report_s` ago."""
+    if ctx.record.state in late_reports.UNDER_WAY and ctx.record.truck == ctx.issuer.id:
+        return None
+    return late_reports.report_is_of_its_journey(ctx) or late_reports.report_is_not_too_late(ctx)

@@ -13,6 +13,8 @@ from comity.contracts.escort.changeover import course_of
 from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.escort.v4._draft import Draft
 
+_ON_THE_ROAD = frozenset((m.STARTED, m.AT_BORDER, m.OFFERED, m.HANDED_OVER))
+
 
 def claims(record: Movement | Draft, course: c.Course) -> list[str]:
     """Return the index keys of what the movement has to itself at present."""
@@ -52,18 +54,32 @@ def _earlier_claims(draft: Draft) -> list[str]:
 
 def unsecured_claims(draft: Draft) -> list[str]:
     """Return the keys that the draft needs and may not have. Only a plan can lose a key that it has taken."""
-    needed, before = claims(draft, draft.course), draft.before
-    draft.course.claims = needed
+    if _has_same_claims(draft):
+        return []
+    before = draft.before
+    needed = draft.course.claims = claims(draft, draft.course)
     if not before.has_its_keys or (before.phase == c.PLANNED and draft.course.phase != c.PLANNED):
         return needed
     earlier = _earlier_claims(draft)
     return [] if needed == earlier else [key for key in needed if key not in earlier]
 
 
+def _has_same_claims(draft: Draft) -> bool:
+    """Return whether a vehicle that has all its keys has only moved on, without arriving."""
+    course, before, record = draft.course, draft.before, draft.record
+    moving = course.milestone in _ON_THE_ROAD and before.milestone in _ON_THE_ROAD and before.has_its_keys
+    same_load = draft.plan is record.plan and draft.seals is record.seals and course.amendments is before.amendments
+    same_vehicle = course.flags == before.flags and course.vehicle_left == before.vehicle_left
+    return bool(moving and same_load and same_vehicle and draft.more.containers_left == record.more.containers_left)
+
+
 def update_claims(draft: Draft) -> None:
     """Take every free key that the movement needs, and release the others. A seal's key keeps its last movement."""
     working, course, own = draft.working, draft.course, (draft.plan.mrn,)
     course.has_its_keys = 1
+    if _has_same_claims(draft):
+        course.claims = draft.before.claims
+        return
     for key in unsecured_claims(draft):
         row = working.row(key)
         if row is None or (row != own and other_holder(draft, key) is None):
@@ -114,10 +130,17 @@ def _stayed_abroad_g(draft: Draft, lot: c.Lot) -> int:
     return min(lot.mass_g, lot.mass_g * missing_g // max(1, crossed_g))
 
 
+def _is_same_journey(draft: Draft) -> bool:
+    """Return whether the same goods are still under way with the same custodian, which is the usual case."""
+    course, before = draft.course, draft.before
+    unchanged = course.lots is before.lots and course.custody is before.custody and course.findings is before.findings
+    return unchanged and course.phase in c.JOURNEY and before.phase in c.JOURNEY and draft.record.course is not None
+
+
 def book_goods(draft: Draft) -> None:
     """Bring every declaration's count in line with the movement."""
     course = draft.course
-    if course.phase == c.PLANNED and draft.before.phase == c.PLANNED:
+    if course.phase == c.PLANNED == draft.before.phase or _is_same_journey(draft):
         return
     for at, lot in enumerate(course.lots):
         status, mass_g = due_booking(draft, lot)

@@ -24,7 +24,6 @@ from comity.contracts.escort.course import CLOSED, DEPARTING, ENDED, JOURNEY, OF
 from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.v1_2 import guards as guard_2
-from comity.contracts.escort.v1_2 import late_reports
 from comity.contracts.escort.v1_2 import sides as by
 from comity.contracts.escort.v3 import guards as guard_3
 from comity.contracts.escort.v3 import sides as by_3
@@ -234,13 +233,15 @@ def _rows(event: str, phases: tuple[str, ...], who: Any, change: _Change, to: An
     return rows
 
 
-_LATE_REPORT = (late_reports.report_is_of_its_journey, late_reports.report_is_not_too_late)
 _RULED = (DEPARTING, RECEIVED, ENDED, CLOSED)
 _RULING = (guard.reason_is_given, _rulings.ruling_is_possible)
 
 TRANSITIONS_4: Transitions = {
     **{place: row for event, entry in _TABLE.items() for place, row in _rows(event, *entry).items()},
-    **{(phase, "position"): Transition(by_3.TRUCKS, do.position, (phase,), _LATE_REPORT) for phase in _ALL[1:]},
+    **{
+        (phase, "position"): Transition(by_3.TRUCKS, do.position, (phase,), (guard.report_is_timely,))
+        for phase in _ALL[1:]
+    },
     **{(phase, "control"): Transition(_ANY_CUSTOMS, control, (phase,)) for phase in _ALL},
     **{
         (phase, "rule"): Transition(_EITHER, _rulings.rule, tuple(dict.fromkeys((phase, *_RULED))), _RULING)
