@@ -223,9 +223,11 @@ def decision_follows_the_stop(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.OFFICER_NEEDED, Outcome.FINDING_NOT_OPEN, Outcome.FINDING_OF_OTHER_SIDE)
 def findings_can_be_answered(ctx: Context) -> Outcome | None:
-    """The findings that it closes are open, and an officer of this side may answer them. A discharge closes all."""
+    """The findings that it closes are open, and an officer of this side may answer them. A discharge closes all,
+    and needs an officer after a breach too.
+    """
     found = {each.number for each in course_of(ctx.record).open_findings()}
-    if found and OFFICER not in ctx.issuer.roles:
+    if (found or c.BREACH in course_of(ctx.record).flags) and OFFICER not in ctx.issuer.roles:
         return Outcome.OFFICER_NEEDED
     named = {*ctx.payload.get("findings", found)}
     if not named <= found:

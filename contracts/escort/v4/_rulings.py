@@ -177,6 +177,8 @@ def _rule_custody(draft: Draft, result: str, crossed_ms: int | None) -> None:
         # Goods that came back were abroad for a time. Otherwise the handover on record never took place.
         course.count_is_final = int(draft.has_crossed)
         if draft.has_crossed:
+            abroad_ms, statement = course.custody[-1].happened_ms, course.custody[-1].statement
+            draft.set_more(handed_over=(plan.destination, course.custody[-1].liable, abroad_ms, statement))
             draft.pass_custody(plan.departure, plan.carrier)
         else:
             places = {c.DELIVERED: c.TAKEN_OFF}

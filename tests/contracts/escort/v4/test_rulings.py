@@ -7,6 +7,7 @@ import pytest
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import (
     CN,
+    CN_SYSTEM,
     DAY,
     FAR,
     GATE,
@@ -145,6 +146,7 @@ def test_a_breach_uses_up_the_goods_and_is_never_cleared(p):
     m = p.trip(u, "at_border")
     assert p.rule(m, "handed_over", goods_g=40 * T) == "handed_over"
     assert (p.deliver(m, 55), p.view(m)["flags"]) == ("unloaded", ["breach"])
+    assert p.say("discharge", CN_SYSTEM, m, WHY) == "officer_needed"
     p.do("discharge", CN, m, WHY)
     assert p.say("start", KZ, p.trip(u, "sealed", mass=20)) == "declared_mass_exceeded"
     p.correct(u, 70)
