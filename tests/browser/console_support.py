@@ -117,6 +117,17 @@ def sign(page: Page, until: str = "final") -> None:
     expect(page.locator(".progress")).to_have_attribute("data-state", until)
 
 
+def upload(page: Page, selector: str, name: str, data: bytes) -> None:
+    page.set_input_files(selector, {"name": name, "mimeType": "application/octet-stream", "buffer": data})
+
+
+def downloaded(page: Page, selector: str) -> bytes:
+    """Click, and return the file that the browser saves."""
+    with page.expect_download() as saving:
+        page.click(selector)
+    return Path(saving.value.path()).read_bytes()
+
+
 def accessibility_faults(page: Page) -> list[str]:
     """Run axe on the page in both themes."""
     if not AXE.exists():

@@ -1,0 +1,95 @@
+"""A carrier: the fleet board, a request for a trip, a pass on paper, and the certificates of a period."""
+
+from __future__ import annotations
+
+import io
+import re
+import zipfile
+
+from playwright.sync_api import expect
+
+from comity.contracts.documents.certificate import parse_certificate
+from comity.contracts.documents.crossing_pass import parse_pass
+from comity.contracts.documents.pass_code import decode_pass_code
+from tests.browser.console_support import downloaded, go, sign
+from tests.browser.corridor import KZ
+
+
+def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certificate(corridor, computers):
+    trip = corridor.trip()
+    corridor.do(trip.declare())
+    carrier = computers.enter(corridor, "carrier", link={"as": trip.carrier})
+    expect(carrier.locator("h1")).to_have_text("Fleet board")
+    expect(carrier.locator("nav a[href='#/decide']")).to_have_count(0)
+    carrier.click("main a[href='#/request']")
+    carrier.check(f"[data-name=declarations][value='{trip.ucr}']")
+    expect(carrier.locator("[name='containers.0']")).to_have_value(trip.container)
+    carrier.fill("[name=vehicle]", trip.truck.vehicle)
+    carrier.fill("[name=truck]", trip.truck.id)
+    sign(carrier)
+    carrier.click("[data-follow]")
+    expect(carrier.locator("tr", has_text=trip.ucr)).to_contain_text("Waits for customs")
+
+    officer = computers.enter(corridor, link={"to": "requests"})
+    officer.locator("tr", has_text=trip.ucr).locator("[data-plan]").click()
+    expect(officer.locator("[name=carrier]")).to_have_value(trip.carrier)
+    officer.select_option("[name=receiver]", "cn/baketu-logistics")
+    if officer.locator("[data-name=way]").count():
+        officer.check("[data-name=way][value=new]")
+    officer.select_option("[name=exit_post]", label="Bakhty")
+    officer.select_option("[name=entry_post]", label="Baketu")
+    sign(officer)
+    trip.mrn = officer.get_attribute("[data-follow]", "href").rpartition("/")[2]
+    expect(carrier.locator("tr", has_text=trip.ucr)).to_contain_text("Planned")
+
+    go(carrier, "#/trucks")
+    carrier.fill("[name=filter]", trip.mrn[4:12].lower())
+    row = carrier.locator("tbody tr", has_text=trip.mrn)
+    expect(row.get_by_role("img", name="Loading")).to_be_visible()
+    expect(row.get_by_role("link", name="Pass")).to_have_count(0)
+    for step in (trip.load, trip.seal, trip.start):
+        corridor.do(step())
+    row.get_by_role("link", name="Pass").click()
+    expect(carrier.locator(".pass")).to_contain_text(trip.container)
+    text = downloaded(carrier, "button:has-text('Save as text')")
+    assert parse_pass(decode_pass_code(text)).facts.mrn == trip.mrn
+    assert len(re.findall(rb"/Type\s*/Page\b", carrier.pdf())) == 1
+
+    corridor.do(trip.break_seal())
+    go(carrier, "#/trucks")
+    expect(carrier.locator("tr.tone-danger", has_text=trip.mrn)).to_contain_text("Seal broken")
+    expect(carrier.locator("tbody tr").first).to_have_class(re.compile("tone-danger"))
+    expect(carrier).to_have_title(re.compile(r"^\(\d+\) Fleet board"))
+    go(carrier, f"#/pass/{trip.mrn}")
+    expect(carrier.locator("main")).to_contain_text("This truck gets no pass now")
+    expect(carrier.locator("#print")).to_have_count(0)
+
+    go(carrier, "#/trips")
+    bundle = zipfile.ZipFile(io.BytesIO(downloaded(carrier, "#certificates")))
+    assert trip.mrn in {parse_certificate(bundle.read(name)).mrn for name in bundle.namelist()}
+
+    stranger = computers.enter(corridor, "carrier")
+    expect(stranger.locator("main")).to_contain_text("No truck is under way")
+    go(stranger, f"#/pass/{trip.mrn}")
+    expect(stranger.locator("main")).to_contain_text("nothing here that is yours to see")
+
+
+def test_an_officer_plans_an_empty_run_of_a_vehicle_with_a_driver(corridor, computers):
+    officer = computers.enter(corridor, link={"to": "plan"})
+    officer.check("[data-name=load][value=empty]")
+    officer.fill("[name=vehicle]", "kz/ 777 авс 02")
+    officer.check("[data-name=driver][value=manned]")
+    if officer.locator("[data-name=way]").count():
+        officer.check("[data-name=way][value=new]")
+    officer.select_option("[name=exit_post]", label="Bakhty")
+    officer.select_option("[name=entry_post]", label="Baketu")
+    officer.click("[data-review]")
+    expect(officer.locator(".error-summary")).to_contain_text("Carrier")
+    officer.select_option("[name=carrier]", "kz/zhetysu-trans")
+    officer.select_option("[name=receiver]", "cn/baketu-logistics")
+    officer.fill("[name=limit_to_border_s]", "90")
+    sign(officer)
+    mrn = officer.get_attribute("[data-follow]", "href").rpartition("/")[2]
+    record = corridor.do(corridor.running.traffic.record(KZ, "movements", mrn))
+    assert (record["vehicle"], record["empty"], record["manned"]) == ("KZ/777ABC02", True, True)
+    assert (record["legs"]["limit_to_border_s"], record["exit_post"]) == (5_400, "KZ/BAKHTY@46672000,82735000")

@@ -1,0 +1,138 @@
+"""A declarant: from a file to a lodged declaration with its documents, then an amendment, a copy and a draft."""
+
+from __future__ import annotations
+
+import io
+from pathlib import Path
+from urllib.parse import quote
+
+import openpyxl
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.console_support import downloaded, go, sign, upload
+from tests.browser.corridor import CN, KZ
+
+DECLARANT = "kz/urzhar-meat"
+EXAMPLES = Path(__file__).parents[2] / "docs/examples"
+INVOICE = b"%PDF-1.7 the invoice"
+GOODS = """Invoice 17
+HS code;Description;Net weight, kg;Amount, USD
+020230;Beef, frozen;12000;4000
+02O442;Mutton;about 900;1200
+990000;Offal;100;0
+"""
+
+
+def opened(corridor, ucr):
+    return corridor.do(corridor.running.clients[KZ].open_content(ucr))["content"]
+
+
+def fill_in_the_parties(page):
+    page.fill("[name='content.consignor']", "Urzhar Meat")
+    page.fill("[name='content.consignee']", "Tacheng Cold Chain")
+
+
+def test_a_declarant_corrects_a_file_attaches_an_invoice_signs_amends_and_copies(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"as": DECLARANT})
+    page.click("nav a[href='#/lodge']")
+    expect(page.locator("[name='content.origin']")).to_have_value("KZ")
+    expect(page.locator("[name='content.destination']")).to_have_value("CN")
+    upload(page, "#import", "goods.csv", GOODS.encode())
+    expect(page.locator(".goods-row.faulty .goods-number")).to_have_text(["2"])
+    expect(page.locator(".error-summary")).to_contain_text("Row 2, HS code")
+    expect(page.locator("[name='content.goods.1.mass_g']")).to_have_value("about 900")
+    page.fill("[name='content.goods.1.hs']", "0204 42")
+    page.fill("[name='content.goods.1.mass_g']", "900")
+    fill_in_the_parties(page)
+    page.fill("[name='content.gross_mass_g']", "13,500")
+    page.fill("[name='content.value.amount']", "5200")
+    page.click("[data-add='content.containers']")
+    page.fill("[name='content.containers.0']", "csqu 3054384")
+    page.click("[data-add='content.documents']")
+    page.select_option("[name='content.documents.0.kind']", "invoice")
+    page.fill("[name='content.documents.0.number']", "17")
+    upload(page, "[name='content.documents.0.file']", "invoice.pdf", INVOICE)
+    ucr = page.input_value("[name=subject]")
+    page.click("[data-review]")
+    expect(page.locator(".error-summary")).to_contain_text("Container CSQU3054384: the check digit is wrong")
+    expect(page.locator(".goods-row.faulty .goods-number")).to_have_text(["3"])
+    page.fill("[name='content.containers.0']", "CSQU3054383")
+    page.get_by_role("button", name="Remove row 3").click()
+    page.press("[name='content.consignor']", "Enter")
+    expect(page.locator(".review")).to_contain_text("5,200.00 USD")
+    page.click("[data-sign]")
+    page.click("[data-follow]")
+    expect(page.locator("h1")).to_contain_text(ucr)
+
+    content = opened(corridor, ucr)
+    assert content["value"] == {"amount": 520_000, "currency": "USD"}
+    assert [(item["hs"], item["mass_g"]) for item in content["goods"]] == [("020230", 12_000_000), ("020442", 900_000)]
+    assert corridor.do(corridor.running.traffic.record(CN, "declarations", ucr))["content"]["value"] is None
+    client = corridor.running.clients[KZ]
+    files = [corridor.do(client.open_document(ucr, each["sha256"])) for each in corridor.do(client.documents(ucr))]
+    assert {(each.name, each.data) for each in files} == {("invoice.pdf", INVOICE), ("goods.csv", GOODS.encode())}
+
+    go(page, f"#/draft/{ucr}")
+    assert b"CSQU3054383" in downloaded(page, "#save-draft")
+    go(page, f"#/attach/{ucr}")
+    upload(page, "[name='files.0']", "cmr.pdf", b"%PDF-1.7 the waybill")
+    sign(page)
+    assert len(corridor.do(client.documents(ucr))) == 3
+
+    corridor.do(corridor.running.traffic.say(f"{KZ}/system", KZ, "declaration.register", ucr, {}))
+    go(page, f"#/amend/{ucr}")
+    expect(page.locator("[name='content.value.amount']")).to_have_value("5,200")
+    page.fill("[name='content.goods.1.mass_g']", "950")
+    page.fill("[name=reason]", "Weighed again")
+    page.click("[data-review]")
+    expect(page.locator(".changes tbody td")).to_have_text(["Goods · № 2 · Mass", "900 kg", "950 kg"])
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+
+    go(page, "#/declarations")
+    row = page.locator("tr", has_text=ucr)
+    expect(row).to_contain_text("Change requested")
+    row.get_by_role("link", name="Copy").click()
+    page.select_option("[name=currency]", "JPY")
+    copy = page.input_value("[name=subject]")
+    sign(page)
+    assert opened(corridor, copy)["value"] == {"amount": 5_200, "currency": "JPY"}
+    assert "attachments" not in opened(corridor, copy)
+
+
+@pytest.mark.parametrize(("authority", "name"), [(KZ, "wheat-r055.xml"), (CN, "cn-export.xml")])
+def test_a_national_declaration_is_lodged_as_it_is_and_only_once(corridor, computers, authority, name):
+    page = computers.enter(corridor, "declarant", authority, link={"to": "lodge"})
+    for attempt in range(2):
+        go(page, "#/lodge")
+        upload(page, "#import", name, (EXAMPLES / name).read_bytes())
+        expect(page.locator("main")).to_contain_text(f"Filled in from {name}")
+        ucr = page.input_value("[name=subject]")
+        if attempt:
+            page.click("[data-review]")
+            expect(page.locator(".error-summary")).to_contain_text("lodged already")
+        else:
+            sign(page)
+            go(page, f"#/declaration/{quote(ucr, safe='')}")
+    assert opened(corridor, ucr)["goods"][0]["tariff_codes"]
+
+
+def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computers):
+    book, file = openpyxl.Workbook(), io.BytesIO()
+    book.active.append(["HS code", "Description", "Gross weight, kg"])
+    for number in range(1, 301):
+        book.active.append([None if number == 277 else "440711", f"Pine {number}", 10])
+    book.save(file)
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    upload(page, "#import", "notes.txt", b"no table at all")
+    expect(page.get_by_role("alert")).to_contain_text("This file cannot be read")
+    fill_in_the_parties(page)
+    upload(page, "#import", "timber.xlsx", file.getvalue())
+    expect(page.locator(".error-summary")).to_contain_text("in rows 277")
+    page.click("[data-faulty]")
+    page.fill(".goods-row.faulty [name$=hs]", "440712")
+    ucr = page.input_value("[name=subject]")
+    sign(page)
+    goods = opened(corridor, ucr)["goods"]
+    assert (len(goods), goods[276]["hs"]) == (300, "440712")

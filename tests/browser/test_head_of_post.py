@@ -1,0 +1,116 @@
+"""The head of a post: the live overview, statistics for a period, and the records behind each figure."""
+
+from __future__ import annotations
+
+import csv
+import io
+
+from playwright.sync_api import expect
+
+from tests.browser.console_support import downloaded, go, speak
+from tests.browser.corridor import KZ
+
+
+def rows_of(page, scope):
+    return list(
+        csv.reader(io.StringIO(downloaded(page, f"{scope} .table-foot button:has-text('CSV')").decode("utf-8-sig")))
+    )
+
+
+def test_the_head_of_a_post_sees_the_border_and_follows_each_figure_to_its_entry(corridor, computers):
+    crossed = corridor.trip()
+    corridor.crossed(crossed)
+    stopped = corridor.trip()
+    corridor.on_the_road(stopped)
+    corridor.do(stopped.drive(stopped.home, stopped.route.points[1]))
+    page = computers.enter(corridor, link={"to": "overview"})
+    requests = []
+    page.on("request", lambda request: requests.append(request.url))
+    expect(page.locator(".map-post")).to_have_text(["Bakhty", "Baketu"])
+    expect(page.locator(".map-corridor").first).to_be_attached()
+    expect(page.locator(".leaflet-control-scale-line")).to_contain_text("m")
+    expect(page.locator(".chart").first).to_contain_text("Before the corridor: 2 h 26 min")
+    expect(page.locator(".chart canvas")).to_have_count(2)
+    corridor.do(stopped.break_seal())
+    expect(page.locator(".map-truck.trouble").first).to_be_visible()
+    page.click(".stat:has-text('Needs attention')")
+    expect(page.locator("tr.tone-danger", has_text=stopped.mrn)).to_contain_text("Seal broken")
+
+    page.click("nav a[href='#/post']")
+    page.click(".segments button:has-text('Today')")
+    expect(page.locator("#days tbody tr")).to_have_count(1)
+
+    async def accepted_masses():
+        movements = [each async for each in corridor.running.clients[KZ].movements()]
+        return [each["masses_g"]["accepted"] for each in movements if len(each["custody_passages"]) > 1]
+
+    masses = corridor.do(accepted_masses())
+    page.click(".segments button:has-text('7 days')")
+    expect(page.locator("#days tfoot td").nth(1)).to_have_text(str(len(masses)))
+    assert abs(sum(float(row[-1]) for row in rows_of(page, "#days")[1:]) - sum(masses) / 1e6) < 0.11
+    asked = [url for url in requests if "/v1/statistics/dwell" in url]
+    assert {"utc_offset_min=300" in url for url in asked} == {True}, "by the official day of this post"
+
+    median = page.locator("#intervals tr", has_text="At the border altogether").first.locator("a").first
+    minutes = median.inner_text()
+    median.click()
+    expect(page.locator("[data-screen=passages] tbody tr").first.locator("td").nth(2)).to_have_text(minutes)
+    page.locator("tbody .entry-link").first.click()
+    expect(page.locator("[data-screen=entry]")).to_contain_text("Position in the log")
+
+
+def test_mirror_statistics_name_the_goods_and_do_not_call_a_pending_decision_a_difference(corridor, computers):
+    say, declarant = corridor.running.traffic.say, "kz/abai-agro"
+    goods = [{"hs": "040900", "description": "=1+1", "mass_g": 2_500_000}]
+    content = {"consignor": "A", "consignee": "B", "origin": "KZ", "destination": "CN", "gross_mass_g": 3_000_000}
+    lodging = {"home": KZ, "partner": "cn-gacc", "content": {**content, "containers": [], "goods": goods}}
+    corridor.do(say(declarant, KZ, "declaration.lodge", "MIRROR-1", lodging))
+    corridor.do(say(f"{KZ}/system", KZ, "declaration.register", "MIRROR-1", {}))
+    corridor.do(say(f"{KZ}/system", KZ, "declaration.accept", "MIRROR-1", {"number": "51804/010126/0409001"}))
+    page = computers.enter(corridor, link={"to": "mirror"})
+    page.fill("[name=filter]", "honey")
+    expect(page.locator(".stat-value")).to_have_text(["3 t", "0 t", "3 t", "0 t"])
+    expect(page.locator("tr.tone-danger")).to_have_count(0)
+    assert rows_of(page, "main")[1][:2] + rows_of(page, "main")[1][4:] == [
+        "0409",
+        "Dairy, eggs, honey",
+        "1",
+        "2.5",
+        "0",
+        "2.5",
+        "0",
+    ]
+    page.locator("tbody a").first.click()
+    expect(page.locator("[data-screen=counted] .record-link")).to_have_text(["MIRROR-1"])
+    assert "'=1+1" in rows_of(page, "main")[1]
+
+
+def test_a_figure_that_cannot_be_loaded_is_not_shown_as_zero(corridor, computers):
+    page = computers.enter(corridor, link={"to": "help"})
+    problem = {"type": "urn:comity:problem:index-incomplete"}
+    page.route("**/v1/statistics/traffic*", lambda route: route.fulfill(status=503, json=problem))
+    go(page, "#/overview")
+    expect(page.locator(".stat:has-text('Crossed today') .stat-value")).to_have_text("—")
+    expect(page.locator(".card:has-text('Tonnes a day') [role=alert]")).to_be_visible()
+
+
+def test_the_day_begins_at_midnight_of_the_post(corridor, computers):
+    page = computers.enter(corridor)
+    times = page.evaluate("import('./ui/period.js').then((m) => m.timesOf({ from: '2026-12-20', to: '2026-12-20' }))")
+    assert times == {"from_ms": 1_797_706_800_000, "until_ms": 1_797_793_200_000}  # 19:00 UTC on the 19th and 20th
+
+
+def test_the_networks_trouble_is_translated_and_needs_no_key(corridor, computers):
+    trouble = {
+        "state": "waiting for cn-gacc",
+        "state_code": "waiting_for_authority",
+        "validators": [{"name": "kz-1", "size": 9, "halted": "root differs", "reachable": True}],
+        "evidence": ["cn-1 signed both"],
+    }
+    page = computers.open(f"{corridor.running.console(KZ)}#/network")
+    expect(page.locator("main")).to_contain_text("Last confirmed")
+    page.route("**/v1/status", lambda route: route.fulfill(json=route.fetch().json() | trouble))
+    speak(page, "ru")
+    for text in ("Ждёт другую сторону", "Остановлен, нужны люди", "waiting for cn-gacc", "root differs", "signed both"):
+        expect(page.locator("main")).to_contain_text(text)
+    page.unroute_all(behavior="ignoreErrors")

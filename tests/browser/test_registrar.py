@@ -1,0 +1,131 @@
+"""A registrar: proposals with old and new values, a spreadsheet of trucks, and the history of keys."""
+
+from __future__ import annotations
+
+import re
+from urllib.parse import quote
+
+import httpx
+from playwright.sync_api import expect
+
+from comity.api.client.http import Unreachable
+from comity.ledger.algorithms import ES256, PrivateKey
+from tests.browser.console_support import go, sign, upload
+from tests.browser.corridor import CN, KZ
+
+REGISTRAR = "customs.registrar"
+
+
+def propose(page, purpose, rule, value):
+    go(page, "#/proposals/rules")
+    page.locator("tr", has_text=rule).get_by_role("link", name="Propose a change").click()
+    page.fill("[name=title]", purpose)
+    page.fill("[name^='changes.0.to']", value)
+    sign(page)
+    page.click("[data-follow]")
+
+
+def test_a_registrar_makes_reads_approves_and_rejects_proposals(corridor, computers):
+    ours, theirs = (computers.enter(corridor, REGISTRAR, side) for side in (KZ, CN))
+    propose(theirs, "Slower lanes in winter", "Time to settle a dispute", "7")
+    expect(theirs.locator("[data-do]")).to_have_text(["Withdraw"])
+    go(ours, "#/proposals")
+    row = ours.locator("tr.tone-warning", has_text="Slower lanes in winter")
+    expect(row).to_contain_text("Time to settle a dispute: 5 d → 7 d")
+    row.get_by_role("link").click()
+    ours.click("[data-do=approve]")
+    expect(ours.locator(".review tbody td")).to_have_text(["Time to settle a dispute", "5 d", "7 d"])
+    ours.click("[data-sign]")
+    ours.click("[data-close]")
+    expect(theirs.locator(".page-title .badge")).to_have_text(re.compile("Approved|In force"))
+    (approved,) = corridor.do(corridor.running.clients[KZ].proposal(theirs.inner_text(".page-heading p")))["record"][
+        "changes"
+    ]
+    assert approved == {"parameter": {"name": "dispute_s", "from": 5 * 86_400, "to": 7 * 86_400}}
+
+    propose(theirs, "Snow on the scales", "Mass tolerance, absolute", "120")
+    go(ours, "#/decide")
+    expect(ours.locator("main")).to_contain_text("Snow on the scales")
+    go(ours, theirs.evaluate("location.hash"))
+    expect(ours.locator(".changes tbody td")).to_have_text(["Mass tolerance, absolute", "50 kg", "120 kg"])
+    ours.click("[data-do=reject]")
+    ours.fill("[name=reason]", "Clean the scales")
+    sign(ours)
+    expect(theirs.locator(".page-title .badge")).to_have_text("Rejected")
+    expect(theirs.locator("main")).to_contain_text("Clean the scales")
+
+
+def test_a_registrar_enrols_200_trucks_finds_one_and_revokes_its_key(corridor, computers):
+    keys = [PrivateKey.generate(ES256).public for _ in range(201)]
+    rows = [f"kz/truck/batch-{number};{key.cose_key.hex()};Batch 7" for number, key in enumerate(keys[:200])]
+    sheet = "\n".join(["Участник;Открытый ключ;Описание", *rows, "kz/truck/batch-x;0123;"]).encode("cp1251")
+    page = computers.enter(corridor, REGISTRAR, link={"to": "enrol"})
+    upload(page, "#list", "trucks.csv", sheet)
+    expect(page.locator(".stat-value")).to_have_text(["200", "0", "1"])
+    expect(page.locator("tbody tr").first).to_contain_text("Check: Public key")
+    page.click("[data-review]")
+    page.click("[data-sign]")
+    expect(page.locator(".stat-value").first).to_have_text("200 / 200")
+    page.click("[data-again]")
+    upload(page, "#list", "trucks.csv", sheet)
+    expect(page.locator(".stat-value")).to_have_text(["0", "200", "1"])
+    page.click("[data-again]")
+    page.fill("[name=id]", "kz/truck/single")
+    upload(page, "[name=file]", "single.pub", keys[200].cose_key)
+    page.click("button:has-text('Check the key')")
+    page.click("[data-review]")
+    page.click("[data-sign]")
+    expect(page.locator(".stat-value").first).to_have_text("1 / 1")
+
+    go(page, "#/keys")
+    page.fill("[name=filter]", "batch 7")
+    expect(page.locator(".tabs .count")).to_have_text(["200", "0"])
+    page.fill("[name=filter]", "batch-199")
+    page.click("#participants .record-link")
+    page.click("[data-do=revoke]")
+    page.fill("[name=reason]", "Computer stolen")
+    sign(page)
+    page.click("[data-close]")
+    expect(page.locator("#keys tbody tr")).to_contain_text(re.compile(r"Key is revoked.*Computer stolen.*\d\d:\d\d"))
+    expect(page.locator("#keys [data-do]")).to_have_count(0)
+    expect(page.locator("#history tbody tr")).to_have_count(2)
+    go(page, "#/keys?state=revoked&role=truck&q=batch")
+    expect(page.locator("#participants .record-link")).to_have_text(["kz/truck/batch-199"])
+
+
+def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor, computers, monkeypatch):
+    page = computers.enter(corridor, REGISTRAR, link={"to": "keys"})
+    who, client = f"{KZ}/officer-18", corridor.running.clients[KZ]
+
+    async def absent(*_):
+        raise Unreachable("the demonstration's registrar, who enrols everybody, is out")
+
+    monkeypatch.setattr(corridor.running.traffic, "say", absent)
+    # The second request claims another role, which an existing participant must not get.
+    for role, text in (("customs.officer", "Customs officer"), (REGISTRAR, "Has had a key before")):
+        key = PrivateKey.generate(ES256).public
+        request = {"participant": who, "key": key.cose_key.hex(), "roles": [role], "description": "Night shift"}
+        httpx.post(
+            f"{corridor.running.running.url(KZ)}/v1/enrolments", json=request, trust_env=False
+        ).raise_for_status()
+        expect(page.locator("#requests tr", has_text=who)).to_contain_text(text)
+        page.click(f"[data-enrol='{who}']")
+        digits = "".join(f"{int.from_bytes(key.kid[at : at + 2]):05}" for at in range(0, 10, 2))
+        assert page.inner_text(".digits").replace(" ", "") == digits
+        sign(page)
+        page.click("[data-close]")
+        expect(page.locator("#requests tr", has_text=who)).to_have_count(0)
+    record = corridor.do(client.participant(who))["record"]
+    assert (record["roles"], len(record["keys"])) == (["customs.officer"], 2)
+
+    go(page, f"#/participant/{quote(who, safe='')}")
+    page.click("summary:has-text('Other actions')")
+    page.click("[data-do=suspend_all]")
+    page.fill("[name=reason]", "Lost")
+    sign(page)
+    page.click("[data-close]")
+    expect(page.locator("#keys .badge")).to_have_text(["Key is suspended"] * 2)
+    page.locator("[data-do=resume]").first.click()
+    page.fill("[name=reason]", "Found")
+    sign(page)
+    assert [key["state"] for key in corridor.do(client.participant(who))["record"]["keys"]] == ["suspended", "active"]
