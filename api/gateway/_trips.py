@@ -15,7 +15,7 @@ from comity.contracts.queries.lists import TRIPS
 
 # The stage of the journey that each state belongs to. A stopped movement keeps the stage of the state it came from.
 _STAGES = {
-    "preparing": ("requested", "planned", "loaded", "sealed"),
+    "preparing": ("planned", "loaded", "sealed"),
     "to_border": ("started",),
     "at_border": ("at_border", "offered", "disputed"),
     "to_destination": ("handed_over", "sent_back"),
@@ -88,8 +88,11 @@ def _stage(view: Mapping[str, Any]) -> str:
 
 def _trouble(view: Mapping[str, Any]) -> str | None:
     state: str = view["state"]
-    if state == "held" and view["incidents"]:
-        return str(view["incidents"][-1]["code"])
+    findings = [each["kind"] for each in view["finding_details"] if each["open"]]
+    # An incident explains a stop only if it began that stop.
+    incidents = [each["code"] for each in view["incidents"] if each["statement"] == view["since"]["statement"]]
+    if causes := (incidents if state == "held" else []) or findings:
+        return str(causes[-1])
     return state if state in _TROUBLED else None
 
 

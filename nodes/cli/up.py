@@ -45,5 +45,5 @@ def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool,
     from comity.nodes.demo.traffic import TrafficTiming
     from comity.nodes.demo.up import UpOptions, run_up
 
-    pace = TrafficTiming(trucks=trucks, patience_s=float(patience))
+    pace = TrafficTiming(trucks=trucks, step_s=2.0, patience_s=float(patience), positions=48)
     raise SystemExit(run_up(UpOptions(keep, pace, quiet, bridge, history_days)))

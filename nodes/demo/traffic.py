@@ -62,6 +62,7 @@ class TrafficTiming:
     trucks: int = 8
     step_s: float = 3.0
     patience_s: float = 300.0
+    positions: int = POSITIONS  # that a truck reports on a trip, one each step
 
 
 @dataclass(slots=True)
@@ -110,6 +111,19 @@ class TrafficGenerator:
         self._free: asyncio.Queue[Truck] = asyncio.Queue()
         self._officers: set[str] = set()  # authorities with a visiting officer
         self._carriers: dict[str, str] = {}  # the visiting carrier, by authority
+        self._fleet: set[str] = set()  # the trucks that take part
+        self._adopted: dict[str, Trip] = {}  # by truck: a trip that a visitor has requested
+
+    def next_number(self) -> int:
+        self._number += 1
+        return self._number
+
+    def adopt(self, trip: Trip) -> None:
+        """Drive a trip that is planned already, as soon as its truck is free."""
+        self._adopted[trip.truck.id] = trip
+        if trip.truck.id not in self._fleet:
+            self._fleet.add(trip.truck.id)
+            self._free.put_nowait(trip.truck)
 
     def welcome(self, authority: str, visitor: str, roles: Sequence[str]) -> None:
         """Register a visitor at an authority's console, so that the traffic gives them work."""
@@ -129,6 +143,7 @@ class TrafficGenerator:
         mixed = [each for pair in zip(*sides, strict=False) for each in pair] or trucks
         left = await self._left_on_the_road()
         out = {trip.truck.id for trip in left}
+        self._fleet |= out | {truck.id for truck in mixed[: self._pace.trucks]}
         for truck in mixed[: self._pace.trucks]:
             if truck.id not in out:
                 self._free.put_nowait(truck)
@@ -137,6 +152,9 @@ class TrafficGenerator:
                 trips.create_task(self._follow(trip))
             while True:
                 truck = await self._free.get()
+                if truck.id in self._adopted:
+                    trips.create_task(self._follow(self._adopted.pop(truck.id)))
+                    continue
                 self._number += 1
                 # Limit the cases that wait for visitors, so that some trucks keep moving.
                 turn = (self._number - self._first) % INCIDENT_CYCLE_TRIPS if self.counts.waiting < WAITING_MAX else 0
@@ -322,7 +340,7 @@ class Trip:
     async def _record(self) -> dict[str, Any]:
         return await self.traffic.record(self.home.name, "movements", self.mrn)
 
-    def _national_number(self, authority: Authority) -> str:
+    def national_number(self, authority: Authority) -> str:
         today = datetime.datetime.fromtimestamp(self.traffic.now_s(), datetime.UTC).date()
         if authority.country == "KZ":
             return f"51804/{today:%d%m%y}/{self.number % 10_000_000:07}"
@@ -344,10 +362,10 @@ class Trip:
         say = self.traffic.say
         await say(template.declarant, home.name, "declaration.lodge", self.ucr, lodging)
         await self.customs(home, "declaration.register", self.ucr, {})
-        await self.customs(home, "declaration.accept", self.ucr, {"number": self._national_number(home)})
+        await self.customs(home, "declaration.accept", self.ucr, {"number": self.national_number(home)})
         await self.customs(home, "declaration.release", self.ucr, {})
         recognition = recognition_of(self.traffic.scenario, 1, f"Released by {home.name}")
-        recognition["number"] = self._national_number(partner)
+        recognition["number"] = self.national_number(partner)
         if self.turn == WAITS:
             state = await self._people_may_decide("declarations", partner, lambda each: each["recognition"]["state"])
             if state == "recognised":
@@ -356,10 +374,10 @@ class Trip:
                 raise TripEnded(state)
         await self.customs(partner, "declaration.recognise", self.ucr, recognition)
 
-    async def plan(self) -> None:
+    def plan_payload(self) -> dict[str, Any]:
         truck = self.truck
         places = self._places()
-        plan = {
+        return {
             "declarations": [self.ucr],
             "truck": truck.id,
             "vehicle": truck.vehicle,
@@ -373,7 +391,9 @@ class Trip:
             "limit_to_border_s": self.route.border_leg_min * MINUTE_S,
             "limit_to_destination_s": self.route.arrival_leg_min * MINUTE_S,
         }
-        await self.customs(self.home, "escort.plan", self.mrn, plan)
+
+    async def plan(self) -> None:
+        await self.customs(self.home, "escort.plan", self.mrn, self.plan_payload())
         self.traffic.counts.planned += 1
 
     def _places(self) -> list[str]:
@@ -418,9 +438,10 @@ class Trip:
         await asyncio.sleep(self.traffic.pace.step_s)
 
     async def _to_the_border(self) -> None:
-        for number, point in enumerate(positions_along(self.route.points, POSITIONS)[: POSITIONS // 2]):
+        count = self.traffic.pace.positions
+        for number, point in enumerate(positions_along(self.route.points, count)[: count // 2]):
             await self.drive(self.home, point)
-            if self.turn == BROKEN and number == 1:
+            if self.turn == BROKEN and number == count // POSITIONS:
                 self.turn = 0  # once
                 await self.break_seal()
                 return
@@ -446,7 +467,8 @@ class Trip:
             record = await self._record()
 
     async def _to_the_destination(self) -> None:
-        for point in positions_along(self.route.points, POSITIONS)[POSITIONS // 2 :]:
+        count = self.traffic.pace.positions
+        for point in positions_along(self.route.points, count)[count // 2 :]:
             await self.drive(self.partner, point)
         await self.terminal(self.enters, "gate", "arrive", {})
 
@@ -478,7 +500,8 @@ class Trip:
         await self.camera(self.leaves, "weighbridge", "offer", offer, "gate")
 
     async def _answered(self) -> None:
-        await asyncio.sleep(self.traffic.pace.step_s)
+        pace = self.traffic.pace
+        await asyncio.sleep(pace.step_s * pace.positions / POSITIONS)
         await self.answer()
 
     async def answer(self) -> None:

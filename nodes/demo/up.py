@@ -30,6 +30,7 @@ from comity.contracts.registry.v1_2.contract import MAX_KEYS
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
+from comity.nodes.demo._clerks import Clerks
 from comity.nodes.demo._history import DAY_S, RecordedTraffic
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
@@ -208,11 +209,12 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
                     say(f"  {title:<13} {started.entrance(name, role)}")
             say("\nOpen one in a browser and press the button. Two browsers show both sides. Ctrl-C ends all of it.")
             traffic, stopped = asyncio.create_task(started.traffic.run()), asyncio.create_task(stop.wait())
+            clerks = asyncio.create_task(Clerks(started.traffic, started.clients).run())
             done, _ = await asyncio.wait([stopped, traffic], return_when=asyncio.FIRST_COMPLETED)
             say("Ending.")
-            for task in (traffic, stopped):
+            for task in (traffic, stopped, clerks):
                 task.cancel()
-            await asyncio.gather(traffic, stopped, return_exceptions=True)
+            await asyncio.gather(traffic, stopped, clerks, return_exceptions=True)
             if traffic in done:
                 traffic.result()
     finally:

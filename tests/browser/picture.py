@@ -1,37 +1,69 @@
-"""`python -m tests.browser.picture`: regenerates the manual's console screenshot from a running network."""
+"""`python -m tests.browser.picture`: retakes the picture of the console's overview from a running network."""
 
 from __future__ import annotations
 
 import sys
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from comity.nodes.demo.traffic import WAITS
-from tests.browser.corridor import KZ, Corridor, come_in
-from tests.browser.driving import browsing
+from playwright.sync_api import expect
+
+from comity.nodes.demo.authoring.story import positions_along
+from comity.nodes.demo.traffic import DIFFERS, Trip
+from tests.browser.console_support import Computers, browsing
+from tests.browser.corridor import Corridor
 
 PICTURE = Path(__file__).parents[2] / "docs" / "console.png"
+HISTORY_DAYS = 21
+POINTS = 40
+# How far each truck has come, in points of its route, and what happens to it there.
+SCENE = ((0, ""), (4, ""), (9, "seal"), (14, ""), (20, "dispute"), (13, ""), (27, ""), (7, ""), (34, ""))
+
+
+async def _advance(trip: Trip, reached: int, trouble: str) -> None:
+    for step in (trip.declare, trip.plan, trip.load, trip.seal):
+        await step()
+    if not reached:
+        return
+    await trip.start()
+    point = positions_along(trip.route.points, POINTS)[min(reached, POINTS - 1)]
+    if reached <= POINTS // 2:
+        await trip.drive(trip.home, point)
+    if trouble == "seal":
+        await trip.break_seal()
+    if reached >= POINTS // 2:
+        for step in (trip.reach_border, trip.offer, trip.answer):
+            await step()
+    if reached > POINTS // 2:
+        await trip.drive(trip.partner, point)
+
+
+@contextmanager
+def lively_border() -> Iterator[tuple[Corridor, list[Trip]]]:
+    """A network with the history of `comity up`, and a truck in each phase."""
+    with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
+        corridor = Corridor(Path(folder) / "network", history_days=HISTORY_DAYS)
+        try:
+            traffic, trips = corridor.running.traffic, []
+            for truck, (reached, trouble) in zip(traffic.scenario.trucks.values(), SCENE, strict=False):
+                trips.append(Trip(traffic, truck, traffic.next_number(), DIFFERS if trouble == "dispute" else 0))
+                corridor.do(_advance(trips[-1], reached, trouble))
+            yield corridor, trips
+        finally:
+            corridor.close()
 
 
 def main() -> int:
-    with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
-        corridor = Corridor(Path(folder) / "network")
-        try:
-            with browsing(Path(folder)) as browser:
-                for country in ("kz", "cn", "kz"):
-                    corridor.crossed(corridor.trip(country=country))
-                for country in ("kz", "cn"):
-                    corridor.on_the_road(corridor.trip(country=country))
-                stands, differs = corridor.sealed_and_broken(), corridor.disputed()
-                corridor.decided_by_the_other_side(differs)
-                corridor.waits_for_recognition(corridor.trip(WAITS, country="cn"))
-                page = come_in(browser, corridor, KZ, width=1280, height=560)
-                for trip in (stands, differs):
-                    page.until_text(trip.mrn)
-                page.until("document.querySelectorAll('.row').length >= 3")
-                page.picture(PICTURE)
-        finally:
-            corridor.close()
+    with lively_border() as (corridor, _), browsing() as browser:
+        link = {"to": "overview", "name": "Head of post"}
+        page = Computers(browser).enter(corridor, link=link, viewport={"width": 1440, "height": 960})
+        expect(page.locator(".chart canvas")).to_have_count(2)
+        expect(page.locator(".map-truck.trouble")).to_have_count(2)
+        expect(page.locator(".stat-value", has_text="—")).to_have_count(0)
+        page.mouse.move(0, 0)
+        page.screenshot(path=PICTURE)
     sys.stdout.write(f"written: {PICTURE}\n")
     return 0
 

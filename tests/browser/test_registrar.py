@@ -110,7 +110,7 @@ def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor
         ).raise_for_status()
         expect(page.locator("#requests tr", has_text=who)).to_contain_text(text)
         page.click(f"[data-enrol='{who}']")
-        digits = "".join(f"{int.from_bytes(key.kid[at : at + 2]):05}" for at in range(0, 10, 2))
+        digits = f"{int.from_bytes(key.kid[:10]):025}"
         assert page.inner_text(".digits").replace(" ", "") == digits
         sign(page)
         page.click("[data-close]")

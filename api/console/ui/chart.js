@@ -34,7 +34,8 @@ function colorsOf(container) {
 }
 
 /** uPlot draws each series from zero, so stacked bars are running totals, drawn from the tallest down. */
-function plottedOf({ series, bars }) {
+function plottedOf(props) {
+  const { series, bars } = props;
   const total = (count) =>
     series[0].values.map((_, at) => series.slice(0, count).reduce((sum, { values }) => sum + (values[at] ?? 0), 0));
   const plotted = series.map(({ values }, at) => ({ at, values: bars ? total(at + 1) : values }));
@@ -42,7 +43,8 @@ function plottedOf({ series, bars }) {
 }
 
 /** @param {ChartProps} props */
-function optionsOf(uPlot, { points, format, bars, reference, steps, height = 220 }, plotted, colors) {
+function optionsOf(uPlot, props, plotted, colors) {
+  const { points, format, bars, reference, steps, height = 220 } = props;
   const style = (color) =>
     bars
       ? { fill: color, width: 0, paths: uPlot.paths.bars({ size: [0.68, 56] }), points: { show: false } }

@@ -97,6 +97,7 @@ class MapView {
     };
     scale.addTo(this.map);
     this.layers = L.layerGroup().addTo(this.map);
+    /** @type {Record<string, any[]>} */
     this.scene = { roads: [], posts: [], trucks: [], track: [] };
     this.fitted = "";
     this.isMoved = false;

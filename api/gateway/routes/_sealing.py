@@ -15,6 +15,7 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 from pydantic import Field, ValidationError
 
+from comity.api._payload_json import payload_from_json
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, media_type_of, seal_document
 from comity.api.attachments.sealing import seal_content
@@ -195,23 +196,13 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
 def _parse_draft(body: bytes) -> Draft:
     try:
         draft = Draft.model_validate_json(body)
-        draft.payload = {name: _with_bytes(value) for name, value in draft.payload.items()}
+        draft.payload = {name: payload_from_json(value, name) for name, value in draft.payload.items()}
     except ValidationError as error:
         first = error.errors()[0]
         raise Problem("bad_request", f"{'.'.join(map(str, first['loc']))}: {first['msg']}".lower()) from error
     except ValueError as error:
-        raise Problem("bad_request", "hex: expected two hexadecimal digits for each byte") from error
+        raise Problem("bad_request", str(error)) from error
     return draft
-
-
-def _with_bytes(value: Any) -> Any:
-    if isinstance(value, list):
-        return [_with_bytes(each) for each in value]
-    if not isinstance(value, dict):
-        return value
-    if value.keys() == {"hex"}:
-        return bytes.fromhex(str(value["hex"]))
-    return {name: _with_bytes(each) for name, each in value.items()}
 
 
 def _seal(

@@ -1,17 +1,28 @@
 // The screens of a carrier, which customs share: the fleet board, trips, requests, plans and passes.
 
+import { t } from "../../core/i18n.js";
+import { href } from "../../core/router.js";
+import { profiles } from "../records/profiles.js";
+import { troubleCount } from "./watch.js";
 import { Fleet, Trips } from "./board.js";
 import { Pass } from "./pass.js";
 import { Plan, Request } from "./plan.js";
-import { Requests } from "./requests.js";
+import { PlanButton, Requests } from "./requests.js";
 
 export { WORDS } from "./words.js";
 
 export const screens = { trucks: Fleet, trips: Trips, pass: Pass, plan: Plan, request: Request, requests: Requests };
 
+profiles.set("trip", {
+  list: () => ({ href: href("requests"), label: t("requests.title") }),
+  headline: ({ record: { terms, carrier } }) => `${carrier} · ${terms.declarations?.join(", ") ?? t("plan.empty")}`,
+  Advice: PlanButton,
+  elsewhere: { request: "request" },
+});
+
 const board = { screen: "trucks", icon: "truck", group: "work", order: 200, also: ["movement", "pass", "plan"] };
 export const navigation = [
-  { ...board, label: "fleet.title", shown: (caller) => !caller.seesAll },
+  { ...board, label: "fleet.title", count: troubleCount, shown: (caller) => !caller.seesAll },
   { ...board, label: "fleet.title.customs", shown: (caller) => caller.seesAll },
   {
     screen: "requests",

@@ -191,7 +191,7 @@ function routeValues(record) {
 
 /** The fields that a request and a plan share. */
 function termsOf({ load, driver, declarations, containers = [], vehicle, truck }) {
-  const goods = load === "empty" ? { empty: true } : { declarations };
+  const goods = load === "empty" ? { empty: true, declarations: [] } : { declarations };
   return { ...goods, ...(driver === "manned" ? { manned: true } : { truck }), vehicle, containers };
 }
 
@@ -272,7 +272,8 @@ function RequestForm({ choices: { goods, trips }, caller }) {
       goods.filter(({ ucr }) => values.load === "goods" && values.declarations.includes(ucr)).map(({ home }) => home),
     );
     if (homes.length > 1) throw new FormError(t("request.one_side"), "declarations");
-    const { containers, ...terms } = termsOf(values);
+    // A request leaves out what a plan gives as an empty list.
+    const terms = Object.fromEntries(Object.entries(termsOf(values)).filter(([, value]) => value?.length !== 0));
     const payload = {
       ...terms,
       departure: homes[0] ?? values.departure,
@@ -282,7 +283,7 @@ function RequestForm({ choices: { goods, trips }, caller }) {
     return {
       kind: "trip.request",
       subject: newReference(ownCountry()),
-      payload: containers.length ? { ...payload, containers } : payload,
+      payload,
     };
   };
   const sides = authorities().map(({ name, country }) => ({ value: name, label: t(`country.${country}`) }));

@@ -4,20 +4,29 @@ import { useData } from "../../core/data.js";
 import { getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
+import { session } from "../../core/session.js";
 import { Badge, Button, Card, Empty, html, Loaded, Page, RecordLink, stateName, Table } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 
 const RECENT_REQUESTS = 200;
 const TONES = { requested: "info", planned: "success", declined: "danger" };
 
-function Actions({ request: { subject, state, departure, mrn }, caller }) {
+/** A request is answered by a plan, which is a statement about another record. */
+export function PlanButton({ view: { record }, small }) {
+  const { caller } = session.value;
+  if (record.state !== "requested" || !caller.isOfficer || record.departure !== caller.authority) return null;
+  const address = query(href("plan"), { request: record.subject });
+  return html`<div><${Button} small=${small} variant="primary" data-plan href=${address}>${t("movement.do.plan")}<//></div>`;
+}
+
+function Actions({ request, caller }) {
+  const { subject, state, departure, mrn } = request;
   if (mrn) return html`<${Button} small href=${href("movement", mrn)}>${t("plan.open")}<//>`;
   if (state !== "requested") return null;
-  const generic = (kind) =>
-    html`<${Button} small href=${href("sign", `trip.${kind}`, subject)}>${t(`trip.do.${kind}`)}<//>`;
+  const generic = (kind) => html`<${Button} small href=${href("sign", `trip.${kind}`, subject)}>${t(`trip.do.${kind}`)}<//>`;
   if (!caller.seesAll) return generic("withdraw");
-  const plan = html`<${Button} small variant="primary" data-plan href=${query(href("plan"), { request: subject })}>${t("movement.do.plan")}<//>`;
-  return caller.isOfficer && departure === caller.authority && html`${generic("decline")}${plan}`;
+  const mayDecide = caller.isOfficer && departure === caller.authority;
+  return mayDecide && html`${generic("decline")}<${PlanButton} small view=${{ record: request }} />`;
 }
 
 export function Requests({ caller }) {

@@ -1,12 +1,11 @@
 // Enrols devices by their public keys: many from a spreadsheet, or one from its key file.
 
-import { hex } from "../../core/bytes.js";
+import { concat, hex } from "../../core/bytes.js";
 import { saveBlob, toCsv } from "../../core/files.js";
 import { decimal, ownCountry } from "../../core/format.js";
 import { GatewayError, get, query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
-import { useObservable } from "../../core/observable.js";
-import { outbox, submit } from "../../core/outbox.js";
+import { sign as signNow } from "../../core/outbox.js";
 import { href } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
 import { errorText } from "../../core/terms.js";
@@ -56,11 +55,45 @@ const COLUMN_NAMES = {
   valid_until: "field.valid_until",
   post: "nav.post",
 };
+const SEQUENCE_STATEMENTS = 50;
 const MAX_KEY_FILE_BYTES = 8_192;
 
 async function readList(body, role) {
   const options = { method: "POST", body, type: "application/octet-stream", timeout_ms: 60_000 };
   return (await get(query("v1/enrolment-lists", { role }), options)).rows;
+}
+
+/** Send one sequence of statements, and return each one's status, with the reason if it has failed. */
+async function sendSequence(statements) {
+  const options = { method: "POST", body: concat(...statements), type: "application/cbor-seq", anonymous: true };
+  const outcomeOf = ({ state, problem }) => {
+    if (!problem) return { status: state === "final" ? "final" : "recorded" };
+    if (state === "unavailable") return { status: "given_up", failure: t("enrol.try_again") };
+    return { status: "refused", failure: failureText({ state: "refused", outcome: problem.outcome ?? "", detail: problem.detail ?? problem.title }) };
+  };
+  try {
+    return (await get("v1/statements?wait=final", { ...options, timeout_ms: 60_000 })).results.map(outcomeOf);
+  } catch (error) {
+    if (!(error instanceof GatewayError)) throw error;
+    return statements.map(() => ({ status: "given_up", failure: `${errorText(error)} ${t("enrol.try_again")}` }));
+  }
+}
+
+/**
+ * Sign and send the rows, and report each row's status as it changes. They bypass the outbox, which sends one statement
+ * at a time: after an interruption, the same file shows which rows are still missing.
+ */
+async function enrolAll(rows, report) {
+  const statements = await Promise.all(
+    rows.map(({ id, payload }) => signNow({ kind: "registry.enrol", subject: id, payload: withBytes(payload) })),
+  );
+  const results = new Map(rows.map(({ row }) => [row, { status: "signed" }]));
+  report(new Map(results));
+  for (let first = 0; first < rows.length; first += SEQUENCE_STATEMENTS) {
+    const outcomes = await sendSequence(statements.slice(first, first + SEQUENCE_STATEMENTS).map(({ raw }) => raw));
+    for (const [at, outcome] of outcomes.entries()) results.set(rows[first + at].row, outcome);
+    report(new Map(results));
+  }
 }
 
 function OneKey({ onRows }) {
@@ -164,15 +197,9 @@ function Rows({ rows }) {
 
 function Batch({ rows, onBack }) {
   const [isReviewed, setReviewed] = useState(false);
-  const [signed, setSigned] = useState(/** @type {Map<number, string> | null} */ (null));
-  const entries = new Map(useObservable(outbox).map((entry) => [entry.id, entry]));
+  const [signed, setSigned] = useState(/** @type {Map<number, any> | null} */ (null));
   const fresh = rows.filter(({ status }) => status === "new");
-  const sign = async () => {
-    const ids = new Map();
-    for (const { row, id, payload } of fresh)
-      ids.set(row, (await submit({ kind: "registry.enrol", subject: id, payload: withBytes(payload) })).id);
-    setSigned(ids);
-  };
+  const sign = () => enrolAll(fresh, setSigned);
   if (isReviewed && !signed) {
     const byRole = [...Map.groupBy(fresh, ({ payload }) => rolesOf(payload))].map(([role, group]) => [
       role,
@@ -182,10 +209,7 @@ function Batch({ rows, onBack }) {
       <${Review} action=${t("enrol.sign", { n: fresh.length })} onSign=${sign} onBack=${() => setReviewed(false)}><${Facts} items=${byRole} /><${Rows} rows=${fresh} /><//>
     `;
   }
-  const shown = rows.map((row) => {
-    const entry = entries.get(signed?.get(row.row));
-    return entry ? { ...row, status: entry.state, failure: failureText(entry) } : row;
-  });
+  const shown = rows.map((row) => ({ ...row, ...signed?.get(row.row) }));
   const count = (...states) => shown.filter(({ status }) => states.includes(status)).length;
   const failed = count("faulty", "refused", "given_up");
   return html`

@@ -1,9 +1,10 @@
 // The screens of a registrar: proposals, keys and enrolment. Other customs staff and auditors may read them.
 
+import { profiles } from "../records/profiles.js";
 import { Enrol } from "./enrol.js";
 import { Keys } from "./keys.js";
 import { Participant } from "./participant.js";
-import { Proposal, Proposals, Propose } from "./proposals.js";
+import { Proposal, Proposals, Propose, summaryOf } from "./proposals.js";
 
 export { WORDS } from "./words.js";
 
@@ -15,6 +16,11 @@ export const screens = {
   proposal: Proposal,
   propose: Propose,
 };
+
+profiles.set("governance", {
+  headline: ({ record }) => summaryOf(record),
+  elsewhere: { approve: "proposal", reject: "proposal", withdraw: "proposal" },
+});
 
 const items = [
   { screen: "proposals", label: "proposals.title", icon: "vote", also: ["proposal", "propose"] },

@@ -72,7 +72,7 @@ function Changes({ changes }) {
   return html`<${Table} plain label=${t("lodge.changes")} columns=${columns} rows=${changes.map(describe)} />`;
 }
 
-function summaryOf({ changes }) {
+export function summaryOf({ changes }) {
   const part = ({ parameter, ...other }) =>
     parameter
       ? `${parameterName(parameter.name)}: ${parameterValue(parameter.name, parameter.from)} → ${parameterValue(parameter.name, parameter.to)}`

@@ -106,5 +106,6 @@ export const WORDS = {
   "enrol.status.recorded": ["Being confirmed", "Подтверждается", "Расталуда", "确认中"],
   "enrol.status.final": ["Enrolled now", "Подключено сейчас", "Қазір қосылды", "本次已登记"],
   "enrol.status.refused": ["Refused", "Отказано", "Бас тартылды", "被拒绝"],
-  "enrol.status.given_up": ["Not sent", "Не отправлено", "Жіберілмеді", "未发送"]
+  "enrol.status.given_up": ["Not sent", "Не отправлено", "Жіберілмеді", "未发送"],
+  "enrol.try_again": ["Drop the file again to see whether it arrived.", "Загрузите файл снова, чтобы увидеть, дошла ли строка.", "Жолдың жеткенін көру үшін файлды қайта жүктеңіз.", "请重新导入文件以确认是否已送达。"]
 };

@@ -22,7 +22,7 @@ import {
 
 const REFRESH_MS = 60_000;
 const PASSAGES_PAGE = 200;
-const rangeOf = ({ from, to }) => [...new Set([from, to])].map(date).join(" – ");
+const rangeOf = (period) => [...new Set([period.from, period.to])].map(date).join(" – ");
 const noFigures = () => html`<${Empty} icon="chart-column" title=${t("figures.empty")}>${t("period.advice")}<//>`;
 
 /** The list begins at the truck whose time the percentile is (nearest rank). */
