@@ -81,7 +81,8 @@ export function describe(course, id, title, time) {
   for (const each of own("breaches")) parts.push(text("breach", { what: kindOf(each) }));
   for (const each of own("notes"))
     parts.push(...[each.text, each.record, each.status === "pending" && text("pending")].filter(Boolean));
-  if (step && step.state !== course.steps[course.steps.indexOf(own("steps")[0]) - 1]?.state) parts.push(text("then", { state: word("movement.state", step.state) }));
+  if (step && step.state !== course.steps[course.steps.indexOf(own("steps")[0]) - 1]?.state)
+    parts.push(text("then", { state: word("movement.state", step.state) }));
   return text("one", { each: parts });
 }
 

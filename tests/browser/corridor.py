@@ -6,9 +6,11 @@ import asyncio
 import threading
 from collections.abc import Coroutine
 from concurrent.futures import Future
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
+from comity.ledger.algorithms import PrivateKey
 from comity.nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
 from comity.nodes.demo.up import DemoNetwork, demonstration
 
@@ -46,11 +48,27 @@ class Corridor:
         self._number += 1
         return self._number % 10_000_000
 
-    def trip(self, turn: int = 0, country: str = "kz") -> Trip:
-        """A truck of one side, whose story the test tells."""
-        self._number += 1
-        trucks = [each for each in self.running.scenario.trucks.values() if each.id.startswith(f"{country}/")]
-        return Trip(self.running.traffic, trucks[self._number % len(trucks)], self._number, turn)
+    def new_trip(self, turn: int = 0, country: str = "kz") -> Trip:
+        """A trip of a new truck of one side, which is not enrolled yet. A truck can be on one trip only."""
+        serial = self.serial()
+        model = next(each for each in self.running.scenario.trucks.values() if each.id.startswith(f"{country}/"))
+        trip = Trip(self.running.traffic, model, self._number, turn)
+        trip.truck = replace(model, id=f"{country}/truck/t-{serial}", vehicle=f"fleet/BKT-{serial}")
+        return trip
+
+    async def enrol_truck(self, trip: Trip) -> None:
+        key = self.running.keys[trip.truck.id] = PrivateKey.generate()
+        enrolment = {"key": key.public.cose_key, "roles": ["truck"]}
+        await trip.traffic.say(trip.home.registrar, trip.home.name, "registry.enrol", trip.truck.id, enrolment)
+
+    def trip(self, turn: int = 0, country: str = "kz", truck: str = "") -> Trip:
+        """A trip whose story the test tells: of a new truck, or of one that the scenario has."""
+        trip = self.new_trip(turn, country)
+        if truck:
+            trip.truck = self.running.scenario.trucks[truck]
+        else:
+            self.do(self.enrol_truck(trip))
+        return trip
 
     def sealed_and_broken(self) -> Trip:
         trip = self.trip()

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import datetime
 import re
 import sys
 import tempfile
@@ -51,9 +52,48 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
     }
 
 
+def _plain(*names: str) -> dict[str, str]:
+    return {name: f"#/{name}" for name in names}
+
+
 def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[str, str]]]:
     """Return each role with the rest of its demonstration link, and its screens' addresses by name."""
-    return [("customs.officer", {"name": "Айгерим Омарова"}, officers_screens(corridor))]
+    corridor.crossed(corridor.trip())
+    trip, ready = corridor.trip(), corridor.trip()
+    corridor.on_the_road(trip)
+    corridor.do(ready.declare())
+    proposal = f"{CN}/screens-{corridor.serial()}"
+    change = {"parameter": {"name": "pass_minutes", "from": 30, "to": 45}}
+    corridor.do(
+        trip.traffic.say(
+            f"{CN}/registrar", CN, "governance.propose", proposal, {"title": "Passes", "changes": [change]}
+        )
+    )
+    today = datetime.datetime.now(datetime.UTC).date()
+    reports = {
+        **_plain("overview", "post", "mirror", "trucks", "network", "plan"),
+        "passages": f"#/passages/border/destination//{today - datetime.timedelta(days=2)}/{today}/0",
+        "counted": f"#/counted/{today:%Y-%m}/{trip.goods.goods[0].hs[:4]}/{KZ}/{CN}/all",
+    }
+    carrier = {"board": "#/trucks", **_plain("trips", "request", "requests"), "pass": address("pass", trip.mrn)}
+    declarant = {
+        **_plain("declarations", "lodge"),
+        **{name: address(name, trip.ucr) for name in ("amend", "attach", "draft")},
+    }
+    registrar = {
+        **_plain("proposals", "keys", "enrol"),
+        "rules": "#/proposals/rules",
+        "propose": "#/propose?parameter=dispute_s",
+        "proposal": address("proposal", proposal),
+        "participant": address("participant", trip.truck.id),
+    }
+    return [
+        ("customs.officer", {"name": "Айгерим Омарова"}, officers_screens(corridor) | reports),
+        ("carrier", {"as": trip.carrier}, carrier),
+        ("declarant", {"as": trip.goods.declarant}, declarant),
+        ("customs.registrar", {}, registrar),
+        ("auditor", {}, {**_plain("log", "archive"), "entry": "#/entry/1"}),
+    ]
 
 
 def save_pictures(folder: Path, languages: str = ",".join(LANGUAGES), pattern: str = "") -> None:

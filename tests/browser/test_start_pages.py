@@ -36,7 +36,7 @@ def follow(corridor, tmp_path):
 
 
 def test_a_carrier_gets_from_a_plate_to_a_verified_certificate(corridor, follow):
-    trip = next(trip for trip in iter(corridor.trip, None) if trip.truck.vehicle == "KZ/123ABC18")
+    trip = corridor.trip(truck="kz/truck/t-006")
     corridor.crossed(trip)
     assert re.search(rf"^trips/{trip.mrn}.crossing: .*: holds$", follow("carrier"), re.MULTILINE)
 

@@ -43,8 +43,12 @@ const COLUMNS = () => [
 
 /** @param {{ collection: "declarations" | "movements", subject: string }} props */
 export function Coverage({ collection, subject }) {
+  return html`<${CoverageCard} data=${useData(pathOf(collection, subject), { every_ms: REFRESH_MS }).data} />`;
+}
+
+/** `data` is the gateway's answer on the documents that goods need. */
+export function CoverageCard({ data }) {
   useKinds();
-  const { data } = useData(pathOf(collection, subject), { every_ms: REFRESH_MS });
   // A network without the contract `document` has nothing to show.
   if (!data) return null;
   const rows = data.kinds.flatMap(({ kind, unit, documents, problems }) => [

@@ -80,7 +80,8 @@ function presentContent({ view: { history, record } }) {
 }
 
 const CorrectedContent = ({ form, schema }) =>
-  form.get("result") === "corrected" && html`<${SchemaField} form=${form} name="content" schema=${schema.properties.content} />`;
+  form.get("result") === "corrected" &&
+  html`<${SchemaField} form=${form} name="content" schema=${schema.properties.content} />`;
 
 const recognition = { fields: { reason: {}, legal_basis: LegalBasis } };
 

@@ -3,11 +3,11 @@
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { profiles } from "../records/profiles.js";
-import { troubleCount } from "./watch.js";
 import { Fleet, Trips } from "./board.js";
 import { Pass } from "./pass.js";
 import { Plan, Request } from "./plan.js";
 import { PlanButton, Requests } from "./requests.js";
+import { troubleCount } from "./watch.js";
 
 export { WORDS } from "./words.js";
 

@@ -195,11 +195,11 @@ function termsOf({ load, driver, declarations, containers = [], vehicle, truck }
   return { ...goods, ...(driver === "manned" ? { manned: true } : { truck }), vehicle, containers };
 }
 
-function PlanForm({ choices: { goods, trips, routes, posts, participants, request } }) {
+function PlanForm({ choices: { goods, trips, routes, posts, participants, request }, isEmpty }) {
   const { terms = {} } = request ?? {};
   const route = routes.find(({ exit_post }) => !terms.exit_post || exit_post === terms.exit_post);
   const requested = trimmed({ ...terms, carrier: request?.carrier });
-  const kinds = { load: terms.empty ? "empty" : "goods", driver: terms.manned ? "manned" : "unmanned" };
+  const kinds = { load: terms.empty || isEmpty ? "empty" : "goods", driver: terms.manned ? "manned" : "unmanned" };
   const form = useForm(
     { ...routeValues(route), receiver: route?.receiver, ...requested, ...kinds },
     `escort.plan/${request?.subject ?? "form"}/plan`,
@@ -260,7 +260,7 @@ export function Plan({ query, caller }) {
   const result = useData(withQuery("plan", { request: query.request }), { load });
   return html`
     <${Page} title=${t("movement.do.plan")} subtitle=${query.request && t("plan.from_request", { reference: query.request })} back=${{ href: href("trucks"), label: t("fleet.title.customs") }}>
-      <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${PlanForm} choices=${choices} />`}<//></div>
+      <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${PlanForm} choices=${choices} isEmpty=${Boolean(query.empty)} />`}<//></div>
     <//>
   `;
 }

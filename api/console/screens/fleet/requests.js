@@ -23,7 +23,8 @@ function Actions({ request, caller }) {
   const { subject, state, departure, mrn } = request;
   if (mrn) return html`<${Button} small href=${href("movement", mrn)}>${t("plan.open")}<//>`;
   if (state !== "requested") return null;
-  const generic = (kind) => html`<${Button} small href=${href("sign", `trip.${kind}`, subject)}>${t(`trip.do.${kind}`)}<//>`;
+  const generic = (kind) =>
+    html`<${Button} small href=${href("sign", `trip.${kind}`, subject)}>${t(`trip.do.${kind}`)}<//>`;
   if (!caller.seesAll) return generic("withdraw");
   const mayDecide = caller.isOfficer && departure === caller.authority;
   return mayDecide && html`${generic("decline")}<${PlanButton} small view=${{ record: request }} />`;

@@ -67,5 +67,11 @@ export const WORDS = {
   "trip.state.lapsed": ["Expired", "Срок истёк", "Мерзімі өтті", "已过期"],
   "event.trip.request": ["Trip requested", "Подана заявка на рейс", "Рейске өтінім берілді", "已申请运输"],
   "event.trip.withdraw": ["Request withdrawn", "Заявка отозвана", "Өтінім қайтарып алынды", "申请已撤回"],
-  "event.trip.decline": ["Request declined", "Заявка отклонена", "Өтінім қабылданбады", "申请已驳回"]
+  "event.trip.decline": ["Request declined", "Заявка отклонена", "Өтінім қабылданбады", "申请已驳回"],
+  "event.trip.note": ["Note added", "Добавлена заметка", "Ескертпе қосылды", "已添加备注"],
+  "trip.do.note": ["Add a note", "Добавить заметку", "Ескертпе қосу", "添加备注"],
+  "outcome.trip_unknown": ["There is no such request.", "Такой заявки нет.", "Мұндай өтінім жоқ.", "没有该申请。"],
+  "outcome.trip_already_requested": ["A request with this reference exists already.", "Заявка с таким номером уже есть.", "Осы нөмірлі өтінім бар.", "该编号的申请已存在。"],
+  "outcome.trip_transition_not_allowed": ["This request is no longer open.", "Эта заявка уже закрыта.", "Бұл өтінім жабылған.", "该申请已结束。"],
+  "outcome.trip_authority_unknown": ["This customs authority is not on the network.", "Этой таможенной службы нет в сети.", "Бұл кеден қызметі желіде жоқ.", "网络中没有该海关。"]
 };

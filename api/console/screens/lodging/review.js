@@ -4,6 +4,7 @@ import { fileSize, mass, money } from "../../core/format.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { authorityName, countryName } from "../../core/terms.js";
 import { Card, Facts, html, Icon, Notice, Payload, plainLabel, Table, Value } from "../../ui/index.js";
+import { CoverageCard } from "../certificates/coverage.js";
 import { changesOf } from "./content.js";
 
 const SHOWN_FIELDS = [
@@ -77,7 +78,7 @@ function Goods({ goods }) {
 const Attached = ({ file }) =>
   file && html`<span class="subline"><${Icon} name="paperclip" /> ${file.name}, ${fileSize(file.size)}</span>`;
 
-export function DeclarationReview({ statement: { subject, payload, open, sealed }, values, before }) {
+export function DeclarationReview({ statement: { subject, payload, open, sealed, coverage }, values, before }) {
   const filesOf = (file) => !values.leave_open && html`<${Attached} file=${file} />`;
   const documents = open.documents?.map(
     ({ kind, number }, at) =>
@@ -103,6 +104,7 @@ export function DeclarationReview({ statement: { subject, payload, open, sealed 
     <${Facts} items=${facts} />
     <${Goods} goods=${open.goods} />
     ${others.length > 0 && html`<details><summary>${t("lodge.other_fields")}</summary><${Payload} value=${Object.fromEntries(others)} /></details>`}
+    ${coverage?.kinds.length > 0 && html`<${CoverageCard} data=${coverage} />`}
     <${Remarks} remarks=${values.remarks} />
     ${sealed.length ? html`<${Notice} icon="lock">${t("lodge.sealed")}<//>` : html`<${Notice} tone="warning">${t("lodge.open")}<//>`}
   `;

@@ -73,7 +73,10 @@ export async function sealedStatement(kind, values, refuse) {
   }
   const open = leave_open ? checked : await withFiles(checked, values);
   const { payload, sealed } = await prepare(open, false);
-  return { kind, subject, payload: withBytes(payload), open, sealed };
+  // Missing certificates do not prevent lodging, but they will hold up the release.
+  const asked = { method: "POST", json: { home, partner, content: checked } };
+  const coverage = await get("v1/document-checks", asked).catch(ifRefused(null));
+  return { kind, subject, payload: withBytes(payload), open, sealed, coverage };
 }
 
 /** Return a declaration's present content. If the gateway cannot open the sealed fields, they are missing from it. */

@@ -69,7 +69,14 @@ async function sendSequence(statements) {
   const outcomeOf = ({ state, problem }) => {
     if (!problem) return { status: state === "final" ? "final" : "recorded" };
     if (state === "unavailable") return { status: "given_up", failure: t("enrol.try_again") };
-    return { status: "refused", failure: failureText({ state: "refused", outcome: problem.outcome ?? "", detail: problem.detail ?? problem.title }) };
+    return {
+      status: "refused",
+      failure: failureText({
+        state: "refused",
+        outcome: problem.outcome ?? "",
+        detail: problem.detail ?? problem.title,
+      }),
+    };
   };
   try {
     return (await get("v1/statements?wait=final", { ...options, timeout_ms: 60_000 })).results.map(outcomeOf);

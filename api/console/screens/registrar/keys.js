@@ -32,7 +32,16 @@ const DEFAULT_DAYS = 90;
 const MAX_DAYS = 3_650;
 const EXPIRING_MS = 14 * DAY_MS;
 const MAX_LISTED = 10_000;
-const TONES = { active: "success", expiring: "warning", suspended: "warning", expired: "neutral", revoked: "danger" };
+// A firm may be registered without a key, if customs lodges for it.
+const NO_KEY = { state: "none" };
+const TONES = {
+  none: "neutral",
+  active: "success",
+  expiring: "warning",
+  suspended: "warning",
+  expired: "neutral",
+  revoked: "danger",
+};
 
 export const rolesOf = ({ roles }) => roles.map((role) => word("role", role)).join(", ");
 
@@ -47,7 +56,7 @@ export function keyState({ state, valid_until_ms }) {
 /** The key that best describes a participant: the longest valid one, or else the one that changed last. */
 function leadingKey({ keys }) {
   const rank = (key) => ({ active: 0, expiring: 1, suspended: 2 })[keyState(key)] ?? 3;
-  return keys.toSorted((one, other) => rank(one) - rank(other) || other.since_ms - one.since_ms)[0];
+  return keys.toSorted((one, other) => rank(one) - rank(other) || other.since_ms - one.since_ms)[0] ?? NO_KEY;
 }
 
 const stateOf = (participant) => keyState(leadingKey(participant));

@@ -107,5 +107,17 @@ export const WORDS = {
   "enrol.status.final": ["Enrolled now", "Подключено сейчас", "Қазір қосылды", "本次已登记"],
   "enrol.status.refused": ["Refused", "Отказано", "Бас тартылды", "被拒绝"],
   "enrol.status.given_up": ["Not sent", "Не отправлено", "Жіберілмеді", "未发送"],
-  "enrol.try_again": ["Drop the file again to see whether it arrived.", "Загрузите файл снова, чтобы увидеть, дошла ли строка.", "Жолдың жеткенін көру үшін файлды қайта жүктеңіз.", "请重新导入文件以确认是否已送达。"]
+  "enrol.try_again": ["Drop the file again to see whether it arrived.", "Загрузите файл снова, чтобы увидеть, дошла ли строка.", "Жолдың жеткенін көру үшін файлды қайта жүктеңіз.", "请重新导入文件以确认是否已送达。"],
+  "key.none": ["No key", "Без ключа", "Кілтсіз", "无密钥"],
+  "event.registry.assign_kinds": ["Kinds of document assigned", "Назначены виды документов", "Құжат түрлері тағайындалды", "已分配单证类型"],
+  "event.registry.note": ["Note added", "Добавлена заметка", "Ескертпе қосылды", "已添加备注"],
+  "event.registry.register": ["Firm registered", "Организация зарегистрирована", "Ұйым тіркелді", "企业已注册"],
+  "event.registry.strike_basis": ["Legal basis struck out", "Правовое основание исключено", "Құқықтық негіз алынып тасталды", "已撤除法律依据"],
+  "registry.do.assign_kinds": ["Assign kinds of document", "Назначить виды документов", "Құжат түрлерін тағайындау", "分配单证类型"],
+  "registry.do.note": ["Add a note", "Добавить заметку", "Ескертпе қосу", "添加备注"],
+  "registry.do.register": ["Register a firm without a key", "Зарегистрировать организацию без ключа", "Ұйымды кілтсіз тіркеу", "注册无密钥企业"],
+  "registry.do.strike_basis": ["Strike out a legal basis", "Исключить правовое основание", "Құқықтық негізді алып тастау", "撤除法律依据"],
+  "field.document_kinds": ["Kinds of document", "Виды документов", "Құжат түрлері", "单证类型"],
+  "field.restore": ["Restore it", "Восстановить", "Қалпына келтіру", "恢复"],
+  "outcome.agency_kinds_not_allowed": ["Only an agency can be given kinds of document.", "Виды документов назначаются только ведомству.", "Құжат түрлері тек ведомствоға тағайындалады.", "只能为主管机构分配单证类型。"]
 };
