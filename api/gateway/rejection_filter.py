@@ -15,7 +15,7 @@ from comity.api.gateway._queries import fetch_skew_hard_s
 from comity.api.gateway.access import AccessControl
 from comity.api.gateway.upstream.channel import Callback
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.api.gateway.upstream.submit_results import Answer, Rejected
+from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Rejected, Unavailable
 from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, kind_parts
 from comity.contracts.kernel.outcome import Outcome
@@ -49,8 +49,8 @@ class RejectionFilter:
 
     async def _mask(self, statement: Statement, callback: Callback, answer: Rejected) -> None:
         exists = answer.code == Outcome.SIDE_NOT_ALLOWED
-        # The fallback if access cannot be checked.
-        response: Answer = _refused(_UNKNOWN[kind_parts(statement.kind)[0]])
+        # If access cannot be checked, the sender must retry: `unknown` would be final, and might be wrong.
+        response: Answer = Unavailable("validators_unreachable", "the result could not be read", DEFAULT_RETRY_AFTER_MS)
         try:
             # Always do both look-ups, so that the response time reveals nothing.
             absent, seen = await self._as_if_absent(statement), await self._may_see(statement)

@@ -38,6 +38,8 @@ _WAIVE = "document.waive"
 _STEPS_READ = MAX_STEPS_KEPT // 2
 _WAIVERS_COUNTED = 16
 _TRUCK, _GATE = "truck_at_border", "gate_at_border"
+# These come before every interval and end none, so they need no recount.
+_NOT_COUNTED = frozenset(f"escort.{event}" for event in ("position", "plan", "load", "seal", "start"))
 _OFFER_ENDS = ("offer_lapsed", "offer_withdrawn", "rerouted")
 
 
@@ -138,7 +140,7 @@ def _movements_of(statement: Statement) -> list[str]:
     payload: Any = statement.payload
     if statement.kind == _WAIVE:
         return [payload["mrn"]]
-    if not statement.kind.startswith("escort.") or statement.kind == "escort.position":
+    if not statement.kind.startswith("escort.") or statement.kind in _NOT_COUNTED:
         return []
     return [statement.sub, *(each["mrn"] for each in payload.get("also", ()))]
 
