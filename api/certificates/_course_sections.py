@@ -28,7 +28,7 @@ def course_sections(story: CourseHistory, language: str) -> list[tuple[str, list
         "rulings": [_dated(each, _ruling(each, language), language) for each in course.rulings],
         "findings": [_dated(each, _finding(each, language), language) for each in course.findings],
         "readings": [_dated(each, _reading(each, language), language) for each in course.readings],
-        "amendments": [_dated(each, _amendment(each), language) for each in course.amendments],
+        "amendments": [_dated(each, _amendment(each, language), language) for each in course.amendments],
         "notes": [(utc(each.recorded_ms), _joined(_note(each, language))) for each in course.notes],
         "documents": [(each.use.document, _joined(_document(each, language))) for each in story.documents or ()],
     }
@@ -103,9 +103,9 @@ def _value(value: Any) -> str:
     return "–" if value in (None, "") else str(value)
 
 
-def _amendment(amendment: Amendment) -> Iterator[str]:
+def _amendment(amendment: Amendment, language: str) -> Iterator[str]:
     yield from (f"{name}: {_value(old)} > {_value(new)}" for name, old, new in amendment.changes)
-    yield f"{amendment.by}: {amendment.reason or amendment.reason_code}"
+    yield labelled(language, amendment.by, amendment.reason or word(language, "reason", amendment.reason_code))
 
 
 def _note(note: Note, language: str) -> Iterator[str]:
