@@ -80,7 +80,7 @@ FINDING_KINDS = {
     "container_unknown": "a container was found that is not on the movement",
     "vehicle": "another vehicle was seen",
     "trailer": "another trailer was seen",
-    "out_of_place": "seen by the other side before it reached the border",
+    "out_of_place": "the other side has the vehicle, and there was no handover",
     "unrecognised": "a declaration is not recognised",
     "not_released": "a declaration is not released",
     "in_use": "a truck, trailer, container or seal is on another movement",

@@ -82,7 +82,7 @@ def _frozen(value: Any) -> Any:
 
 def _record(draft: Draft, changes: tuple[tuple[str, Any, Any], ...]) -> None:
     course, names = draft.course, {name for name, _, _ in changes}
-    amendment = c.Amendment(changes, *draft.reason, *draft.stamp)
+    amendment = c.Amendment._make((changes, *draft.reason, *draft.stamp))
     course.amendments = c.appended(course.amendments, amendment, c.MAX_DECISIONS_KEPT)
     draft.undoable = False
     draft.step("amended")

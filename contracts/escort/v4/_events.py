@@ -142,6 +142,12 @@ def accept(ctx: Context, draft: Draft) -> None:
         draft.step("disputed")
 
 
+def accept_without_offer(ctx: Context, draft: Draft) -> None:
+    """A gate that was offline has let the vehicle through, and no offer is open. Only a ruling can pass custody."""
+    read(draft)
+    find(draft, "out_of_place")
+
+
 def refuse_handover(ctx: Context, draft: Draft) -> None:
     draft.move(m.AT_BORDER, "handover_refused")
 

@@ -19,7 +19,7 @@ from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.escort.v3.guards import new_seals, place_of
 from comity.contracts.escort.v4._draft import Draft
 from comity.contracts.escort.v4._readings import answerable
-from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, OFFICER, TRUCK, Context, refuses
+from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, OFFICER, TERMINAL, TRUCK, Context, refuses
 from comity.contracts.kernel.notes import note_fault
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import load_authority, load_participant
@@ -210,6 +210,14 @@ def has_occasion(event: str) -> Any:
         return None if _IS_DUE[event](ctx.record, course_of(ctx.record)) else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
     return has_occasion
+
+
+@refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
+def gate_was_offline(ctx: Context) -> Outcome | None:
+    """A terminal signed it more than `iat_skew_soft_s` ago, so it cannot wait for an offer any more."""
+    is_gate = TERMINAL in ctx.issuer.roles
+    late = is_gate and ctx.time_ms > (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000
+    return None if late else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
 @refuses(Outcome.DECISION_BEFORE_STOP)

@@ -242,6 +242,7 @@ TRANSITIONS_4: Transitions = {
         (phase, "position"): Transition(by_3.TRUCKS, do.position, (phase,), (guard.report_is_timely,))
         for phase in _ALL[1:]
     },
+    **_rows("accept", (DEPARTING,), by_3.RECEIVING, do.accept_without_offer, (_SAME,), guard.gate_was_offline),
     **{(phase, "control"): Transition(_ANY_CUSTOMS, control, (phase,)) for phase in _ALL},
     **{
         (phase, "rule"): Transition(_EITHER, _rulings.rule, tuple(dict.fromkeys((phase, *_RULED))), _RULING)

@@ -64,6 +64,18 @@ def test_statements_that_were_signed_offline_keep_their_times(p):
     assert view["late_s"] == 0
 
 
+def test_a_truck_that_an_offline_gate_let_through_waits_for_a_ruling(p):
+    u = p.declare()
+    m = p.trip(u, "offered")
+    crossed_ms = p.now_ms
+    p.wait(2 * HOUR)  # the offer lapses
+    assert p.say("accept", FAR, m, p.weighed(m, 44.9)) == "movement_transition_not_allowed"
+    assert (p.say("accept", FAR, m, p.weighed(m, 44.9), age_s=2 * HOUR), p.open(m)) == ("held", ["out_of_place"])
+    assert [each["event"] for each in p.view(m)["pending"]] == ["rule", "rule"]
+    assert p.rule(m, "handed_over", happened_ms=crossed_ms) == "handed_over"
+    assert (p.deliver(m, 44.9), p.exported(u)) == ("discharged", 29.9)
+
+
 def test_one_ruling_settles_a_list_also_after_a_holiday_and_without_earlier_plans(p):
     u = p.declare(90, [box(7)])
     started = p.trip(u, "started", containers=[box(7)])
