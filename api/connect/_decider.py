@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import logging
-import sqlite3
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 
-from comity.api.client.errors import ClientError, MalformedStatement, ProblemError, RejectedStatement
+from comity.api.client.errors import MalformedStatement, ProblemError, RejectedStatement
 from comity.api.client.exchange import is_temporary_error
 from comity.api.client.responses import Receipt
 from comity.api.connect._config import ConnectorConfig, Input
 from comity.api.connect._dead_letters import DeadLetters, plain_file_name
 from comity.api.connect._documents import read_documents
-from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s
+from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s, for_one_message
 from comity.api.connect._inbox import DEAD, DONE, Inbox, Received
 from comity.api.connect._ledger import Ledger
 from comity.api.connect._planning import Plan, Planner
@@ -23,11 +22,9 @@ from comity.api.connect._records import Intent, Records
 from comity.api.connect._signing import Signed, Signer
 from comity.api.connect._timing import OWN_FAULTS, is_early
 from comity.api.formats.codes import CodeTables
-from comity.api.formats.errors import MissingExtraError
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.advice import advice_of
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
-from comity.ledger.keys.token import KeyUnavailable
 
 _BATCH_MESSAGES = 32
 _LONGEST_RETRY_S = 300.0
@@ -111,17 +108,10 @@ class Decider:
         batch: dict[str, _Outgoing] = {}
         for message in ready:
             try:
-                self._prepare(message, batch)
+                with for_one_message(message.name):
+                    self._prepare(message, batch)
             except (BadMessageError, NotYetError) as error:
                 self._put_aside(message, error)
-            except (ClientError, OSError, sqlite3.Error, KeyUnavailable, MissingExtraError):
-                raise
-            except Exception as error:
-                # A bug that one message triggers must not stop all the others.
-                _log.exception("%s: cannot handle %s", message.input, message.name)
-                self._put_aside(
-                    message, BadMessageError(f"the connector failed on it: {type(error).__name__}: {error}")
-                )
         if batch:
             self._submit(list(batch.values()))
         return bool(ready)

@@ -2,27 +2,21 @@
 
 from __future__ import annotations
 
-import logging
-import sqlite3
 import time
 from typing import Protocol
 
-from comity.api.client.errors import ClientError
 from comity.api.connect._config import Output
 from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s
+from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s, for_one_message
 from comity.api.connect._folders import FolderWriter
 from comity.api.connect._outbox import Outbox, Queued
 from comity.api.connect._rendering import Message, Renderer
 from comity.api.connect._store import Store
-from comity.ledger.errors import Untrue
 
 _BATCH_MESSAGES = 100
 _BATCH_S = 2.0
 _BATCH_FAILURES = 10
 _LONGEST_RETRY_S = 300.0
-
-_log = logging.getLogger(__name__)
 
 
 class Sender(Protocol):
@@ -93,7 +87,8 @@ class Delivery:
         """Send one message, or give it up. Raises NotYetError if its record has to wait."""
         message = None
         try:
-            message = self._render(queued)
+            with for_one_message(queued.event.key):
+                message = self._renderer.render(queued.event)
             if isinstance(self._target, FolderWriter):
                 self._target.stage(message.file_name, message.body)
             else:
@@ -105,18 +100,6 @@ class Delivery:
             message = message or self._renderer.unopened(queued.event)
             self._dead_letters.put(self._name, message.file_name, message.body, str(error))
             self._outbox.settle(queued.seq, is_dead=True)
-
-    def _render(self, queued: Queued) -> Message:
-        try:
-            return self._renderer.render(queued.event)
-        except Untrue as error:
-            raise NotYetError(f"the gateway's answer does not verify: {error}") from error
-        except (BadMessageError, NotYetError, ClientError, OSError, sqlite3.Error):
-            raise
-        except Exception as error:
-            # A bug that one declaration triggers must not stop all the others.
-            _log.exception("%s: cannot write the message about %s", self._name, queued.event.key)
-            raise BadMessageError(f"the connector failed on it: {type(error).__name__}: {error}") from error
 
     def _record(self, sent: list[tuple[int, str]]) -> None:
         if not sent:

@@ -2,10 +2,30 @@
 
 from __future__ import annotations
 
+import logging
+import sqlite3
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from comity.api.client.errors import ClientError, NotAuthenticated, Overloaded, ProblemError, Unavailable, Unreachable
+from comity.api.formats.errors import MissingExtraError
+from comity.ledger.errors import Untrue
+from comity.ledger.keys.token import KeyUnavailable
 
 # After a long standstill, a message is tried this often before its age counts: what it waits for may be next in line.
 _LEAST_ATTEMPTS = 4
+_OF_ALL_MESSAGES = (
+    Unreachable,
+    Overloaded,
+    NotAuthenticated,
+    OSError,
+    sqlite3.Error,
+    KeyUnavailable,
+    MissingExtraError,
+)
+
+_log = logging.getLogger(__name__)
 
 
 class BadMessageError(Exception):
@@ -31,6 +51,24 @@ class NotTakenError(NotYetError):
 
     def may_wait(self, attempts: int, since_s: float, patience_s: float) -> bool:
         return True
+
+
+@contextmanager
+def for_one_message(name: str) -> Iterator[None]:
+    """Turn a failure that may concern only this message into one of the errors above, so that it stops no other."""
+    try:
+        yield
+    except (BadMessageError, NotYetError, *_OF_ALL_MESSAGES):
+        raise
+    except Unavailable as error:
+        raise NotTakenError(f"the gateway failed: {error}") from error
+    except ProblemError as error:
+        raise NotYetError(f"the gateway refused: {error}") from error
+    except (ClientError, Untrue) as error:
+        raise NotYetError(f"the gateway's answer does not verify: {error}") from error
+    except Exception as error:
+        _log.exception("cannot handle %s", name)
+        raise BadMessageError(f"the connector failed on it: {type(error).__name__}: {error}") from error
 
 
 def backoff_s(attempts: int, longest_s: float) -> float:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import signal
 import sqlite3
 import sys
 import tempfile
@@ -23,6 +24,7 @@ from tests.api.connect.receiver_support import SECRET, receiver
 from tests.api.connect.world_support import KZ, World, free_port
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import measure_signatures
+from tests.benchmarks.unlimited import lift_limits
 from tests.benchmarks.workload import Workload
 
 TRANSPORTS = ("folder", "webhook", "amqp")
@@ -30,13 +32,20 @@ LANES = 200
 MEBIBYTE = 2**20
 
 
+def waves(network, statements):
+    """Yield lists of statements. Each must be final before the next, which has one more of every lane."""
+    lanes = min(LANES, 2 * max(1, statements // 100))
+    workload = Workload(network, lanes, seed=5)
+    yield from workload.enrolments()
+    yield from workload.to_their_places()
+    rounds = workload.rounds(max(0, -(-(statements - workload.taken) // lanes)))
+    yield from (rounds[at : at + lanes] for at in range(0, len(rounds), lanes))
+
+
 def fill(world, statements):
-    """Submit the first statements of each lane, and then rounds of one statement from each."""
-    workload = Workload(world.network, min(LANES, 2 * max(1, statements // 100)), seed=5)
-    client, taken = world.client(f"{KZ}/system"), 0
-    waves = iter([*workload.enrolments(), *workload.to_their_places()])
-    while wave := next(waves, None) or (taken < statements and workload.rounds(1)):
-        for result in client.submit_many(wave, wait="final"):
+    taken = 0
+    for wave in waves(world.network, statements):
+        for result in world.client(f"{KZ}/system").submit_many(wave, wait="final"):
             if not isinstance(result, Receipt):
                 raise result
         taken += len(wave)
@@ -97,9 +106,17 @@ def main():
     parser.add_argument("--only", choices=TRANSPORTS, action="append")
     arguments = parser.parse_args()
     available = TRANSPORTS if rabbitmq_support.SERVER else TRANSPORTS[:2]
-    with tempfile.TemporaryDirectory() as name, World(Path(name)).running(enrolled=False) as world:
-        messages = fill(world, arguments.statements)
-        found = {each: measure(world, each, Path(name) / each, messages) for each in arguments.only or available}
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped too
+    found = {}
+    with tempfile.TemporaryDirectory() as name:
+        world = World(Path(name))
+        lift_limits(world.network)
+        with world.running(enrolled=False):
+            messages = fill(world, arguments.statements)
+            for each in arguments.only or available:
+                sys.stderr.write(f"{time.strftime('%H:%M:%S')} {messages} messages by {each}\n")
+                found[each] = measure(world, each, Path(name) / each, messages)
+                sys.stderr.write(f"{found[each]}\n")
     check = measure_signatures(1.0)
     for figures in found.values():
         figures["checks_a_message"] = round(figures["cpu_us_a_message"] / check["one_check_us"], 2)

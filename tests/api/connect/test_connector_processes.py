@@ -23,6 +23,7 @@ from cloudevents.core.formats.json import JSONFormat
 from cloudevents.core.v1.event import CloudEvent
 from prometheus_client.parser import text_string_to_metric_families
 
+from comity.api.client.http import Client
 from comity.contracts.documents.certificate_check import check_certificate
 from comity.nodes.cli import comity
 from comity.nodes.demo._national_systems import ChineseSystem, KazakhSystem
@@ -350,6 +351,22 @@ def test_a_broker_lodges_under_its_own_key(world, tmp_path):
     assert world.kinds(event.get_subject()) == ["lodge"]
     other = world.connector(tmp_path, "kz/declarant/other", tables)
     assert "use a new folder" in other.command("run", "--once", status=2).stderr
+
+
+@pytest.mark.parametrize("who", [TRADER, CN_SYSTEM])
+def test_nothing_is_delivered_that_the_gateway_cannot_prove(world, tmp_path, monkeypatch, who):
+    connector = world.connector(tmp_path, who, '[out.events]\nfolder = "out"\nkinds = ["declaration"]\nfrom = "now"\n')
+    connector.once()
+    ucr = world.lodged(consignee="Honest Mill")[0]
+    other = world.record(world.lodged()[0])["lodged"]["statement"]
+    proof, tile = Client.proof, Client.tile
+    with monkeypatch.context() as patched:
+        patched.setattr(Client, "proof", lambda client, _id, **options: proof(client, other, **options))
+        patched.setattr(Client, "tile", lambda client, path: tile(client, path).replace(b"Honest", b"Forged"))
+        events = connector.once(status=3)["events"]
+    assert (events["done"], events["waiting"]) == (0, 0)
+    connector.once()
+    assert cloud_events(connector.take())[0].get_subject() == ucr
 
 
 def test_sealed_values_reach_postgresql_on_request_and_an_erasure_takes_them_out(world, tmp_path):

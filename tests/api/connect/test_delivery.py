@@ -1,12 +1,14 @@
 """Delivery keeps each record's order, and gives a folder each message once, wherever it is interrupted."""
 
 import itertools
+import subprocess
 import time
 from contextlib import closing, suppress
 
 import pytest
 
-from comity.api.connect._config import Folder, Output, Webhook
+from comity.api.client.errors import UntrueAnswer, error_of
+from comity.api.connect._config import Folder, Listener, Output, Webhook
 from comity.api.connect._dead_letters import DeadLetters
 from comity.api.connect._delivery import Delivery
 from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError
@@ -15,7 +17,7 @@ from comity.api.connect._folders import FolderWriter
 from comity.api.connect._outbox import Outbox
 from comity.api.connect._rendering import Message
 from comity.api.connect._store import Store
-from comity.api.connect._webhooks import WebhookSender
+from comity.api.connect._webhooks import WebhookListener, WebhookSender
 from tests.api.connect.receiver_support import SECRET, receiver
 from tests.api.connect.world_support import free_port
 
@@ -160,6 +162,30 @@ def test_bad_messages_and_those_out_of_time_are_dead_letters_and_their_records_g
         clock[0] += DAY_S
         running.step()
     assert (sender.taken[2:], dead_letters(store)) == (["c2"], ["a1", "b1", "c1"])
+
+
+def test_a_gateway_that_fails_on_one_message_holds_no_other_up(store):
+    faults = {"a1": error_of({"status": 500}), "b1": error_of({"status": 403}), "c1": UntrueAnswer("another file")}
+    sender = ListSender()
+    queue(store, "a1", "b1", "c1", "d1")
+    delivery(store, sender, PlainRenderer(faults)).step()
+    assert (sender.taken, dead_letters(store)) == (["d1"], [])
+
+
+def test_webhooks_over_tls_need_the_receivers_ca(tmp_path):
+    subject = ["-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1"]
+    command = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-out", "certificate"]
+    subprocess.run([*command, *subject], cwd=tmp_path, check=True, capture_output=True)
+    port, taken = free_port(), []
+    settings = Listener("127.0.0.1", port, (SECRET,), tmp_path / "certificate", tmp_path / "key")
+    message, url = PlainRenderer().unopened(RecordEvent("escort.plan", "a", "a1", 0, 0)), f"https://127.0.0.1:{port}/"
+    with closing(WebhookListener(settings, lambda *each: taken.append(each))) as listener:
+        listener.start()
+        with closing(WebhookSender(Webhook(url, (SECRET,)))) as sender, pytest.raises(ConnectionError, match="VERIFY"):
+            sender.send(message)
+        with closing(WebhookSender(Webhook(url, (SECRET,), tmp_path / "certificate"))) as sender:
+            sender.send(message)
+    assert taken == [(message.id, b"a1")]
 
 
 def test_only_a_status_about_the_message_itself_gives_it_up():
