@@ -144,7 +144,7 @@ def certificate_pdf(
         raise Untrue("certificate_does_not_hold", "the certificate has no movement history")
     shown = _disclosed(report.certificate, disclosures)
     told = [statement.payload for _, statement in report.certificate.statements]
-    opened = [opening.value for openings in shown.values() for opening in openings]
+    opened: list[Any] = [opening.value for openings in shown.values() for opening in openings]
     if isinstance(report.story, CourseHistory):
         opened += [course_sections(report.story, each) for each in languages]
     out = BytesIO()

@@ -124,7 +124,11 @@ class Counted:
     @classmethod
     def decode(cls, raw: bytes, mrn: str) -> Counted:
         step_count, waivers_ms, rows = cast(Any, cbor.decode(raw))
-        return cls(step_count, waivers_ms, [(Measurement(*row[:-1], mrn), row[-1]) for row in rows])
+        intervals = [
+            (Measurement(post, side, name, ended_ms, took_ms, mrn), entry)
+            for post, side, name, ended_ms, took_ms, entry in rows
+        ]
+        return cls(step_count, waivers_ms, intervals)
 
 
 class Recount(NamedTuple):
