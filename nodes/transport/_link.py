@@ -23,8 +23,6 @@ from comity.nodes.transport._window import SMALLEST_WINDOW_BYTES, SendWindow
 MAX_MESSAGE_BYTES = 16 * 1024 * 1024
 QUEUE_MAX_BYTES = 32 * 1024 * 1024
 QUEUE_MAX_ENVELOPES = 8192
-# A peer with at least this round trip is on another site: saving bytes and round trips is worth some computation.
-DISTANT_S = 0.005
 _URGENT_MAX_BYTES = 4096
 # Less than this is acknowledged with the next frame that is sent anyway. It must fit into the smallest window.
 _ACKNOWLEDGE_BYTES = SMALLEST_WINDOW_BYTES // 2
@@ -149,7 +147,7 @@ class Link:
 
     @property
     def distant(self) -> bool:
-        return (self.window.base_s or 0.0) >= DISTANT_S
+        return self.window.distant
 
     @property
     def idle(self) -> bool:
@@ -219,11 +217,12 @@ class Link:
             raise LinkBroken(f"the peer acknowledges frame {frame.acknowledged}, which is not under way")
         if not count:
             return
-        for _ in range(count):
-            sent_s, size = self._in_flight.popleft()
-            self._in_flight_bytes -= size
+        frames = [self._in_flight.popleft() for _ in range(count)]
+        size_bytes, answered_s = sum(size for _, size in frames), now_s - frame.delay_us / 1e6
+        self._in_flight_bytes -= size_bytes
         self._acknowledged_frames += count
-        self.window.sample(max(0.0, now_s - sent_s - frame.delay_us / 1e6))
+        self.window.sample(max(0.0, answered_s - frames[-1][0]))
+        self.window.delivered(size_bytes, answered_s - frames[0][0], now_s)
         if self._acknowledged_frames >= self._round_ends_at_frame:
             self.window.end_round(now_s)
             self._round_ends_at_frame = self._acknowledged_frames + len(self._in_flight) + 1

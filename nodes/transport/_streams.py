@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 
 from comity.nodes.config import PeerEntry
 from comity.nodes.proto import peer_pb2
-from comity.nodes.transport._link import DISTANT_S, QUEUE_MAX_BYTES, QUEUE_MAX_ENVELOPES, Link, LinkStatus
-from comity.nodes.transport._window import SMALLEST_WINDOW_BYTES
+from comity.nodes.transport._link import QUEUE_MAX_BYTES, QUEUE_MAX_ENVELOPES, Link, LinkStatus
+from comity.nodes.transport._window import DISTANT_S, SMALLEST_WINDOW_BYTES
 
 BATCH_MAX_BYTES = 2 * 1024 * 1024
 # Silence is counted in checks and not in seconds, so that a stall of our own process is not blamed on the peer.

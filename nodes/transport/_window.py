@@ -23,6 +23,10 @@ _UNUSED_S = 2.0
 # A delay that lasts this long at the smallest window is not our queue, but a longer route or other traffic.
 _REBASE_S = 10.0
 _RECENT_SAMPLES = 4
+# A rate that the line has shown counts half as much after this long.
+_RATE_HALF_LIFE_S = 10.0
+# A peer with at least this round trip is on another site: saving bytes and round trips is worth some computation.
+DISTANT_S = 0.005
 
 
 class SendWindow:
@@ -37,6 +41,11 @@ class SendWindow:
         self._filled_in_round = False
         self._filled_s = now_s
         self._above_smallest_s = now_s
+        self._shown_rate = (0.0, now_s)
+
+    @property
+    def distant(self) -> bool:
+        return (self.base_s or 0.0) >= DISTANT_S
 
     @property
     def round_trip_s(self) -> float | None:
@@ -48,6 +57,16 @@ class SendWindow:
         self._round_least_s = min(self._round_least_s, round_trip_s)
         if self.base_s is None or round_trip_s < self.base_s:
             self.base_s = round_trip_s
+
+    def delivered(self, size_bytes: int, within_s: float, now_s: float) -> None:
+        """Record that the line has carried this much in this time, so its rate is at least that."""
+        rate = size_bytes / max(within_s, 0.001)
+        if rate > self._rate(now_s):
+            self._shown_rate = (rate, now_s)
+
+    def _rate(self, now_s: float) -> float:
+        rate, shown_s = self._shown_rate
+        return rate * math.pow(0.5, (now_s - shown_s) / _RATE_HALF_LIFE_S)
 
     def filled(self, now_s: float) -> None:
         """Record that data had to wait for the window."""
@@ -67,6 +86,9 @@ class SendWindow:
             size = size * (2 if line_is_empty else min(max((base_s + allowance_s) / latest_s, 1), 2)) + _FAIRNESS_BYTES
         elif now_s - self._filled_s > _UNUSED_S:
             size, self._filled_s = max(INITIAL_WINDOW_BYTES, size / 2), now_s
+        if not self.distant:
+            # On one site, a delay comes from a busy peer, and holding data back would only slow it down further.
+            size = max(size, self._rate(now_s) * QUEUE_ALLOWANCE_S)
         self.size_bytes = int(min(max(size, SMALLEST_WINDOW_BYTES), LARGEST_WINDOW_BYTES))
         if self.size_bytes > SMALLEST_WINDOW_BYTES:
             self._above_smallest_s = now_s

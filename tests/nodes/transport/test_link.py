@@ -130,3 +130,17 @@ def test_a_window_that_is_not_used_shrinks_back() -> None:
         window.sample(0.2)
         window.end_round(now_s)
     assert window.size_bytes == INITIAL_WINDOW_BYTES
+
+
+def test_on_one_site_a_busy_peer_does_not_shrink_the_window_but_a_slow_line_does() -> None:
+    sizes = []
+    for bytes_per_s in (10_000_000, 100_000):
+        window = SendWindow(0)
+        window.sample(0.001)
+        window.delivered(bytes_per_s // 100, 0.01, 0)
+        for step in range(10):
+            window.sample(0.3)
+            window.end_round(step * 0.3)
+        sizes.append(window.size_bytes)
+    assert sizes[0] > 500_000
+    assert sizes[1] < 12_000
