@@ -59,10 +59,11 @@ def lodge_wheat(corridor: Corridor, ucr: str, *files: Document, accepted: bool =
 
 
 def issue_certificate(corridor: Corridor, number: str) -> str:
-    """China issues a phytosanitary certificate, which then waits for Kazakhstan's recognition."""
-    subject = document_id("phytosanitary", "CN", number)
+    """China issues a certificate of origin, which then waits for Kazakhstan's recognition."""
+    subject = document_id("origin", "CN", number)
     goods = [{"hs": "0808", "description": "Apples, fresh", "scientific_name": "Malus domestica"}]
     payload = {"number": number, "partner": KZ, "mass_g": 120_000_000, "goods": goods}
+    payload["holders"] = ["cn/junggar-trade"]
     say(corridor, f"{CN}/officer", "document.issue", subject, payload)
     return subject
 

@@ -102,12 +102,12 @@ def test_lanes_and_devices_that_need_a_person_are_in_the_queue(computers, corrid
     gates = page.locator("#gates")
     expect(gates).to_contain_text("Missing: seal HS0000184; mass")
     expect(gates).to_contain_text("Read: vehicle KZ/123ABC02; photo")
-    expect(gates).to_contain_text("Weighbridge: has stopped reporting")
+    expect(gates).to_contain_text("Weighbridge: The device has stopped reporting")
     speak(page, "ru")
     expect(gates).to_contain_text("Не хватает: пломба HS0000184; масса")
     for lane in "23":
         scenes.halt_lane(corridor, lane)
-    expect(page.get_by_text("Весы: нет данных")).to_have_count(0)
+    expect(page.get_by_text("Весы: ")).to_have_count(0)
 
 
 def test_a_reading_becomes_a_finding_which_is_answered_and_both_sides_rule(computers, corridor):
@@ -148,16 +148,17 @@ def test_a_certificate_is_issued_by_one_side_and_recognised_by_the_other(compute
     number = f"№ кz 07/{corridor.serial()}"
     go(kz, "#/certificates")
     kz.get_by_role("link", name="Issue a document").click()
-    kz.select_option("[name='#kind']", "phytosanitary")
+    kz.select_option("[name='#kind']", "origin")
     kz.fill("[name=number]", number)
     kz.fill("[name=mass_g]", "120,000")
+    kz.fill("[name='holders.0']", scenes.DECLARANT)
     kz.click("[data-add=goods]")
     kz.fill("[name='goods.0.hs']", "1001")
     sign(kz)
     open_action(cn, number, "document.recognise")
     expect(cn.locator(".record-body")).to_contain_text("120,000 kg")
     sign(cn)
-    go(kz, address("record", "document", document_id("phytosanitary", "KZ", number)))
+    go(kz, address("record", "document", document_id("origin", "KZ", number)))
     expect(kz.locator(".page-title")).to_contain_text("In force")
 
 

@@ -38,6 +38,8 @@ export function parseNumber(text, { scale = 1, unit = "", round = false } = {}) 
   return Number.isSafeInteger(value) && (round || Math.abs(exact - value) < 1e-3) ? { value } : {};
 }
 
+export const PARTICIPANT_ID = "^[a-z0-9][a-z0-9./_\\-]{0,63}$";
+
 const LATIN_LOOKALIKES = Object.fromEntries([..."АВЕКМНОРСТУХ"].map((letter, at) => [letter, "ABEKMHOPCTYX"[at]]));
 
 /**

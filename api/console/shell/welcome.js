@@ -4,6 +4,7 @@ import { countryOf, health } from "../core/gateway.js";
 import { pair, t, word } from "../core/i18n.js";
 import { newPerson, openLockOf, people, removePerson, wrappedKeyOf } from "../core/keyring.js";
 import { useObservable } from "../core/observable.js";
+import { PARTICIPANT_ID } from "../core/parse.js";
 import { href, navigate, route } from "../core/router.js";
 import { keyOutcome, register, renewKey, session, signIn, signOut } from "../core/session.js";
 import { authorityName } from "../core/terms.js";
@@ -28,7 +29,6 @@ import { Avatar, Brand, LanguageSelect } from "./parts.js";
 import { KeyDigits, newLock, ProtectionFields, reportingErrors } from "./protection.js";
 
 const ROLES = ["customs.officer", "customs.registrar", "carrier", "declarant", "agency", "auditor"];
-const PARTICIPANT_ID = "^[a-z0-9][a-z0-9./_\\-]{0,63}$";
 
 /** The link that `comity up` prints, if the page was opened by one: `#try=role`, with optional `as`, `name`, `to`. */
 export function demoLink() {

@@ -2,6 +2,7 @@
 
 import { authorities, countryOf } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { PARTICIPANT_ID } from "../../core/parse.js";
 import { html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { documentId, kindTitle, useKinds } from "./kinds.js";
@@ -15,19 +16,29 @@ function CoveredGoods({ form, schema }) {
     addLabel=${t("form.add_row")} optional>${row}<//>`;
 }
 
-function Issue({ form, schema: { properties } }) {
-  const kinds = useKinds();
+function Holders({ form, kind }) {
+  const isOptional = kind.applies_to === "producer" || Boolean(form.get("ucr"));
+  const row = (name, at) =>
+    html`<${TextField} form=${form} name=${name} label="${t("field.holders")} ${at + 1}" hideLabel pattern=${PARTICIPANT_ID} optional=${isOptional} />`;
+  return html`<${ListField} form=${form} name="holders" label=${t("field.holders")} hint=${t("certificate.holders.hint")}
+    addLabel=${t("form.add_row")} newItem=${() => ""} optional=${isOptional}>${row}<//>`;
+}
+
+function Issue({ form, schema: { properties }, caller }) {
+  const notTheirs = caller.isOfficer ? "agency" : "customs";
+  const kinds = useKinds().filter(({ issued_by }) => issued_by !== notTheirs);
   const kind = kinds.find(({ name }) => name === form.get("#kind"));
   const field = (name, props = {}) =>
     html`<${SchemaField} form=${form} name=${name} schema=${properties[name]} optional ...${props} />`;
-  const isInspection = kind?.applies_to === "movement" && kind.unit !== "trips";
+  const isInspection = kind?.applies_to === "movement";
   const details = () => html`
     <div class="field-row">${field("valid_from")}${field("valid_until")}</div>
     ${kind.unit === "mass" && html`<${MassField} form=${form} name="mass_g" label=${t("certificate.mass")} hint=${t("certificate.mass.hint")} min=${1} />`}
     ${kind.unit === "trips" && field("trips", { optional: false })}
     ${isInspection ? [field("mrn", { optional: false }), field("inspection", { optional: false })] : field("name", { multiline: false })}
-    ${!isInspection && field("holders", { hint: t("certificate.holders.hint") })}
-    ${!isInspection && html`<${CoveredGoods} form=${form} schema=${properties.goods} />`}
+    ${!isInspection && html`<${Holders} form=${form} kind=${kind} />`}
+    ${kind.applies_to === "goods" && field("ucr", { hint: t("certificate.ucr.hint") })}
+    ${["goods", "producer"].includes(kind.applies_to) && html`<${CoveredGoods} form=${form} schema=${properties.goods} />`}
   `;
   return html`
     <${SelectField} form=${form} name="#kind" label=${t("certificate.kind")}
@@ -43,6 +54,7 @@ const notice = (key) => () => html`<${Notice}>${t(key)}<//>`;
 /** @type {Record<string, import("../records/profiles.js").FormDesign>} */
 export const FORMS = {
   issue: {
+    initial: () => ({ holders: [""] }),
     fields: { number: Issue },
     omit: [
       "valid_from",
@@ -53,6 +65,7 @@ export const FORMS = {
       "inspection",
       "name",
       "holders",
+      "ucr",
       "goods",
       "attachments",
     ],

@@ -19,7 +19,6 @@ export const WORDS = {
   "declaration.release.about": ["You release the goods of version {version}, as this page shows them.", "Вы выпускаете товары по версии {version}, показанной на этой странице.", "Осы бетте көрсетілген {version}-нұсқа бойынша тауарларды шығарасыз.", "您将按本页所示的第 {version} 版放行货物。"],
   "declaration.recognise.about": ["You recognise version {version}, as this page shows it. A later change needs a new recognition.", "Вы признаёте версию {version}, показанную на этой странице. После изменения потребуется новое признание.", "Осы бетте көрсетілген {version}-нұсқаны танисыз. Өзгертілсе, қайта тану қажет.", "您将认可本页所示的第 {version} 版，此后如有修改须重新认可。"],
   "declaration.do.note": ["Add a note", "Добавить отметку", "Белгі қосу", "添加备注"],
-  "event.declaration.note": ["Note added", "Добавлена отметка", "Белгі қосылды", "已添加备注"],
   "documents.no_file": ["No file attached", "Файл не приложен", "Файл тіркелмеген", "未附文件"],
   "documents.none": ["The declaration cites no documents.", "В декларации нет документов.", "Декларацияда құжаттар көрсетілмеген.", "报关单未列随附单证。"],
   "document.code.invoice": ["Invoice", "Инвойс", "Инвойс", "发票"],

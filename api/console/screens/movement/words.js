@@ -44,7 +44,6 @@ export const WORDS = {
   "field.offered_ms": ["Offered at", "Время предъявления", "Ұсынылған уақыты", "提交交接时间"],
   "field.on_paper": ["Already happened, on paper", "Уже состоялась, оформлена на бумаге", "Бұрын өткен, қағазда ресімделген", "已按纸质单证办理"],
   "field.paper_sha256": ["Paper record", "Бумажный акт", "Қағаз акт", "纸质记录"],
-  "field.request": ["Trip request", "Заявка на рейс", "Рейске өтінім", "运输申请"],
   "field.shares": ["Load by declaration", "Вес по декларациям", "Декларациялар бойынша салмақ", "各报关单载重"],
   "field.started_ms": ["Started at", "Время отправления", "Жөнелтілген уақыты", "启运时间"],
   "field.trailer": ["Trailer", "Прицеп", "Тіркеме", "挂车"],

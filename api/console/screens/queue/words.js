@@ -12,11 +12,6 @@ export const WORDS = {
   "queue.theirs": ["With the other side", "У другой стороны", "Екінші тарапта", "待对方处理"],
   "queue.waiting": ["Waiting", "Ожидает", "Күтуде", "已等待"],
   "queue.what": ["What happened", "Что произошло", "Не болды", "事由"],
-  "gate.why.barrier": ["The barrier does not open.", "Шлагбаум не открывается.", "Шлагбаум ашылмайды.", "道闸无法开启。"],
-  "gate.why.finding": ["A finding holds the truck.", "Машину задерживает расхождение.", "Көлікті сәйкессіздік ұстап тұр.", "车辆因不符事项被拦停。"],
-  "gate.why.device_silent": ["has stopped reporting", "нет данных", "дерек келмейді", "已停止上报"],
-  "gate.why.device_fault": ["cannot be reached or understood", "недоступно или отвечает с ошибкой", "қолжетімсіз немесе қате жауап береді", "无法连接或数据异常"],
-  "gate.why.session_lost": ["the session was lost, so messages may be missing", "сеанс потерян, сообщения могли пропасть", "сеанс үзілді, хабарлар жоғалуы мүмкін", "会话丢失，可能遗漏消息"],
   "gate.device.barrier": ["Barrier", "Шлагбаум", "Шлагбаум", "道闸"],
   "gate.device.weighbridge": ["Weighbridge", "Весы", "Таразы", "地磅"],
   "gate.device.broker": ["Message broker", "Брокер сообщений", "Хабар брокері", "消息代理"]

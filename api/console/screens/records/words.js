@@ -40,6 +40,5 @@ export const WORDS = {
   "value.legal": ["Legal note", "Правовая отметка", "Құқықтық белгі", "法律事项"],
   "value.reference": ["Reference", "Ссылка", "Сілтеме", "引用"],
   "value.remark": ["Remark", "Примечание", "Ескертпе", "说明"],
-  "outcome.note_reference_unknown": ["The note refers to a record or a pending note that does not exist.", "Отметка ссылается на несуществующую запись или отметку.", "Белгі жоқ жазбаға немесе белгіге сілтейді.", "备注引用的记录或待定备注不存在。"],
-  "outcome.reason_missing": ["Give the reason in words.", "Укажите причину словами.", "Себебін сөзбен жазыңыз.", "请用文字说明原因。"]
+  "outcome.note_reference_unknown": ["The note refers to a record or a pending note that does not exist.", "Отметка ссылается на несуществующую запись или отметку.", "Белгі жоқ жазбаға немесе белгіге сілтейді.", "备注引用的记录或待定备注不存在。"]
 };
