@@ -33,7 +33,7 @@ def test_forms_that_were_never_opened_are_signed_offline_and_sent_later(computer
     expect(page.locator("#notice")).to_contain_text(re.compile("No connection.*What you see is from"))
 
     page.locator("#work tr", has_text=ucr).locator("[data-action]").click()
-    expect(page.locator("#goods")).to_contain_text("100199")
+    expect(page.locator("#goods")).to_contain_text("1001990000")
     sign(page, "signed")
     go(page, address("sign", "escort.abort", trip.mrn))
     expect(page.locator(".cargo")).to_contain_text(trip.ucr)

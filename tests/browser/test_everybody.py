@@ -31,6 +31,10 @@ HOLDS_USABLE_KEY = """async () => {
 }"""
 
 
+PEOPLE = """async () => (await (await import("./core/keyring.js")).people()).map(
+  ({ participant, key, next }) => ({ participant, kid: [...key.kid], next: next && [...next.cose] }))"""
+
+
 def console_by_name(corridor):
     """Passkeys need a host name."""
     return corridor.running.console(KZ).replace("127.0.0.1", "localhost")
@@ -60,6 +64,13 @@ def unlock(page, pin):
 def use_menu(page, item):
     page.click("summary.user")
     page.click(item)
+
+
+def add_next_key(corridor, page):
+    """As the registrar, add the key whose digits the page shows."""
+    expect(page.locator(".digits")).to_be_visible()
+    [person] = page.evaluate(PEOPLE)
+    say(corridor, f"{KZ}/registrar", "registry.rotate", person["participant"], {"key": bytes(person["next"])})
 
 
 def add_authenticator(page):
@@ -112,16 +123,16 @@ def test_two_shifts_share_a_computer_and_each_signs_in_their_own_name(computers,
 
     page.reload()
     page.click(f"[data-participant='{night}']")
-    verify_user(False)
-    page.click("#unlock")
-    expect(page.locator(".error-summary")).to_contain_text("passkey was not confirmed")
-    verify_user(True)
     page.click("#unlock")
     give_reason(page, "vehicle_fault")
     sign(page)
     assert corridor.record(first)["since"]["by"] == night
 
-    use_menu(page, "#sign-out")
+    use_menu(page, "#lock")
+    verify_user(False)
+    page.click("#unlock")
+    expect(page.locator(".error-summary")).to_contain_text("passkey was not confirmed")
+    page.click("#change-user")
     page.click(f"[data-participant='{day}']")
     unlock(page, PIN)
     settled(page)
@@ -224,6 +235,7 @@ def test_a_key_a_statement_and_a_draft_of_the_last_release_survive(computers, co
     # The old key cannot be encrypted, so a protected one replaces it.
     page.locator("#notice").get_by_text("Protect it").click()
     choose_pin(page, PIN)
+    add_next_key(corridor, page)
     expect(page.locator("main")).to_contain_text("You now sign with the new key")
     assert page.evaluate(HOLDS_USABLE_KEY) is False
     page.goto(f"{console}?again#/sign/escort.abort/{drafted.mrn}")
@@ -236,9 +248,8 @@ def test_a_key_a_statement_and_a_draft_of_the_last_release_survive(computers, co
 
 def test_after_a_key_has_expired_its_owner_makes_another_and_both_tabs_use_it(computers, corridor):
     page = computers.enter(corridor)
-    [person] = page.evaluate("import('./core/keyring.js').then(({ people }) => people())")
-    kid = page.evaluate("import('./core/keyring.js').then(async ({ people }) => [...(await people())[0].key.kid])")
-    ending = {"key": PrivateKey.generate(ES256).public.cose_key, "replaces": bytes(kid), "overlap_s": 0}
+    [person] = page.evaluate(PEOPLE)
+    ending = {"key": PrivateKey.generate(ES256).public.cose_key, "replaces": bytes(person["kid"]), "overlap_s": 0}
     say(corridor, f"{KZ}/registrar", "registry.rotate", person["participant"], ending)
     tab = page.context.new_page()
     tab.goto(corridor.running.console(KZ))
@@ -247,6 +258,7 @@ def test_after_a_key_has_expired_its_owner_makes_another_and_both_tabs_use_it(co
     expect(tab.locator("#renew")).to_be_visible()
     page.reload()
     page.click("#renew")
+    add_next_key(corridor, page)
     for each in (page, tab):
         expect(each.locator("h1")).to_have_text("Work queue")
 

@@ -119,7 +119,7 @@ export function useForm(initial = {}, draftName = "") {
   const [, setCount] = useState(0);
   const id = useId();
   const form = useMemo(
-    () => new FormState(id, initial, draftName && openDraft(draftName), () => setCount((count) => count + 1)),
+    () => new FormState(id, initial, draftName ? openDraft(draftName) : null, () => setCount((count) => count + 1)),
     [draftName],
   );
   useLayoutEffect(() => {

@@ -12,7 +12,7 @@ import { EntryLink, Facts, RecordLink } from "./basics.js";
 
 // Where the translations of a field's values are, if not under `value`.
 const VALUE_PREFIXES = {
-  state: ["seal.state", "state"],
+  state: ["seal.state", "key", "state"],
   status: ["state"],
   code: ["incident"],
   roles: ["role"],
@@ -70,7 +70,10 @@ export function Value({ name, value, parent }) {
 
 /** @param {{ value: Record<string, any>, parent?: string }} props */
 export function Payload({ value, parent = "" }) {
-  const label = (name) => (name === "reason" && value.reason_code ? t("reason.remark") : plainLabel(name, parent));
+  const label = (name) => {
+    if (name === "statement" && parent) return t("entry");
+    return name === "reason" && value.reason_code ? t("reason.remark") : plainLabel(name, parent);
+  };
   const items = Object.entries(value)
     .filter(([, each]) => each !== null && each !== undefined && each !== "")
     .map(([name, each]) => [label(name), html`<${Value} name=${name} value=${each} parent=${parent} />`]);

@@ -24,7 +24,7 @@ export const toneOf = (state) => TONES.get(state) ?? "neutral";
  * @param {string} state
  */
 export function stateName(of, state) {
-  const prefixes = [`${of === "escort" ? "movement" : of}.state`, of];
+  const prefixes = [`${of === "escort" ? "movement" : of}.state`, of === "registry" ? "key" : of];
   return word(prefixes.find((prefix) => hasWord(`${prefix}.${state}`)) ?? "state", state);
 }
 

@@ -3,7 +3,7 @@
 import { cached, useData } from "../../core/data.js";
 import { decimal, fileSize, mass, money } from "../../core/format.js";
 import { get, ifRefused, subjectPath } from "../../core/gateway.js";
-import { pair, t, word } from "../../core/i18n.js";
+import { hasWord, pair, t, word } from "../../core/i18n.js";
 import { errorText } from "../../core/terms.js";
 import { Badge, Card, html, Icon, Notice, Table } from "../../ui/index.js";
 import { OpenFile } from "../records/files.js";
@@ -63,8 +63,10 @@ export function DangerNotice({ contents }) {
   );
 }
 
-export const quantityText = ({ amount, unit }) =>
-  unit === "KGM" ? t("unit.kg", { n: decimal(amount) }) : `${decimal(amount)} ${unit}`;
+export function quantityText({ amount, unit }) {
+  const key = unit === "KGM" ? "unit.kg" : `quantity.${unit}`;
+  return hasWord(key) ? t(key, { n: decimal(amount) }) : `${decimal(amount)} ${unit}`;
+}
 
 /** The declaration's own total, or the sum of its items if they share one currency. */
 export function totalValue({ value, goods }) {
@@ -93,7 +95,7 @@ export function GoodsTable({ content, name }) {
   `;
   const quantities = (item) => html`
     ${mass(item.mass_g) || (!item.quantities && "—")}
-    ${item.quantities?.map((each) => html`<div class="small muted">${quantityText(each)}</div>`)}
+    ${item.quantities?.map((each) => html`<div class=${item.mass_g && "small muted"}>${quantityText(each)}</div>`)}
   `;
   const columns = [
     {
@@ -141,7 +143,31 @@ function useFiles({ ucr, content, attachments }, caller) {
   return useData(key, { load, every_ms: RETRY_MS });
 }
 
-const documentName = ({ kind, number }) => `${word("document.code", kind)} ${number}`;
+// Codes of the EAEU's classifier and of UN/EDIFACT for the commonest documents.
+const DOCUMENT_CODES = new Map(
+  Object.entries({
+    "04021": "invoice",
+    380: "invoice",
+    "03011": "contract",
+    "04131": "packing_list",
+    271: "packing_list",
+    "02015": "cmr",
+    730: "cmr",
+  }),
+);
+
+function documentName({ kind, number, certificate }) {
+  const names = [
+    certificate,
+    DOCUMENT_CODES.get(kind),
+    kind
+      .toLowerCase()
+      .replace(/ certificate$/, "")
+      .replaceAll(" ", "_"),
+  ];
+  const known = names.find((name) => hasWord(`document.code.${name}`));
+  return `${known ? t(`document.code.${known}`) : kind} ${number}`;
+}
 
 /** The documents that a declaration cites, and the files that were attached to it. */
 export function Documents({ record, content, caller, title = t("field.documents") }) {

@@ -21,7 +21,7 @@ import {
 } from "../../ui/index.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { Comparison, inOrder, Reason } from "../records/parts.js";
-import { profiles } from "../records/profiles.js";
+import { eventsOfTasks, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { FORMS, loadBasis } from "./forms.js";
 import { Confidential, DangerNotice, Documents, GoodsTable, totalValue, useContent } from "./goods.js";
@@ -174,6 +174,11 @@ function headline({ record, tasks }) {
     .join(" · ");
 }
 
+// The contract names only the step that goes forward. These are what an officer weighs it against.
+const ALTERNATIVES = { register: ["reject"], accept: ["reject"], release: ["control", "refuse"] };
+
+const suggested = (view) => eventsOfTasks(view).flatMap((event) => [event, ...(ALTERNATIVES[event] ?? [])]);
+
 profiles.set("declaration", {
   title: (subject) => `${t("declaration")} ${subject}`,
   list: () => ({ href: href("declarations"), label: t("nav.declarations") }),
@@ -185,6 +190,7 @@ profiles.set("declaration", {
   Side,
   Actions,
   headline,
+  suggested,
   preload: ({ subject, record }) => Promise.all([loadBasis(record.partner), preloadCoverage("declarations", subject)]),
   forms: FORMS,
   elsewhere: { lodge: "lodge", request_amendment: "amend", attach: "attach" },

@@ -34,5 +34,15 @@ export const WORDS = {
   "outcome.required_document_missing": ["A required certificate or permit is missing.", "Нет обязательного сертификата или разрешения.", "Міндетті сертификат немесе рұқсат жоқ.", "缺少必需的证书或许可证。"],
   "outcome.required_document_not_in_force": ["A required certificate is not recognised, or is suspended or withdrawn.", "Обязательный сертификат не признан, приостановлен или отозван.", "Міндетті сертификат танылмаған, тоқтатылған немесе қайтарып алынған.", "必需的证书未获认可、已暂停或已撤销。"],
   "outcome.required_document_expired": ["A required certificate has expired.", "Срок обязательного сертификата истёк.", "Міндетті сертификаттың мерзімі өткен.", "必需的证书已过期。"],
-  "outcome.required_document_exhausted": ["A required certificate or quota does not cover these goods.", "Остатка по сертификату или квоте не хватает на эти товары.", "Сертификат не квота қалдығы бұл тауарларға жетпейді.", "证书或配额余量不足。"]
+  "outcome.required_document_exhausted": ["A required certificate or quota does not cover these goods.", "Остатка по сертификату или квоте не хватает на эти товары.", "Сертификат не квота қалдығы бұл тауарларға жетпейді.", "证书或配额余量不足。"],
+  "document.code.veterinary": ["Veterinary certificate", "Ветеринарный сертификат", "Ветеринариялық сертификат", "兽医卫生证书"],
+  "quantity.TNE": ["{n} t", "{n} т", "{n} т", "{n} 吨"],
+  "quantity.LTR": ["{n} l", "{n} л", "{n} л", "{n} 升"],
+  "quantity.MTQ": ["{n} m³", "{n} м³", "{n} м³", "{n} 立方米"],
+  "quantity.MTK": ["{n} m²", "{n} м²", "{n} м²", "{n} 平方米"],
+  "quantity.H87": ["{n} pcs", "{n} шт.", "{n} дана", "{n} 件"],
+  "quantity.C62": ["{n} pcs", "{n} шт.", "{n} дана", "{n} 个"],
+  "quantity.NPR": ["{n} pairs", "{n} пар", "{n} жұп", "{n} 双"],
+  "quantity.HEA": ["{n} head", "{n} гол.", "{n} бас", "{n} 头"],
+  "quantity.XPK": ["{n} packages", "{n} мест", "{n} орын", "{n} 包"]
 };

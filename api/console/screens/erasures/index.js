@@ -138,7 +138,7 @@ function Erasure({ params: [subject = ""], caller }) {
       <${Files} files=${erasure.files} />
       <div class="stack">
         ${mayErase(caller) && html`<${Card} class="yours" title=${t("movement.decision")}><${Answer} subject=${subject} erasure=${erasure} onAnswered=${result.reload} /><//>`}
-        <${Card} id="history" title=${t("record.history")}>
+        <${Card} id="history" title=${t("record.history")} hidden=${!erasure.statements.length}>
           <ol class="timeline">${erasure.statements.toReversed().map((each) => html`<${Statement} statement=${each} />`)}</ol>
         <//>
       </div>

@@ -27,7 +27,7 @@ import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
 import { mayPass } from "../fleet/pass.js";
-import { profiles } from "../records/profiles.js";
+import { eventsOfTasks, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { capitalised, movementHeadline, whereabouts } from "./describe.js";
 import { Amendments, Findings, Rulings, Sides } from "./evidence.js";
@@ -143,7 +143,7 @@ function Papers({ record }) {
           <option value="">${t("paper.one_language")}</option>
           ${others.map(([code, name]) => html`<option value=${code} lang=${code}>+ ${name}</option>`)}
         </select>
-        <${ActionButton} id="save-certificate" variant="quiet" icon="download" action=${save}>${t("paper.proof_file")}<//>
+        <${ActionButton} id="save-certificate" icon="download" action=${save}>${t("paper.proof_file")}<//>
       </div>
     <//>
   `;
@@ -159,7 +159,7 @@ function Side({ view: { record, history } }) {
   };
   return html`
     <${Card} id="position" class="no-print" flush title=${t("movement.track")}>
-      <${CorridorMap} corridors=${[corridorOf(record)]} trucks=${record.position ? [truck] : []} track=${track} height=${220} />
+      <${CorridorMap} corridors=${[corridorOf(record)]} trucks=${record.position ? [truck] : []} track=${track} height=${260} />
       <p class="card-note">${record.position ? whereabouts(record) || `${t("movement.position")} · ${dateTime(record.position.at_ms)}` : t("movement.nowhere")}</p>
     <//>
     <${Papers} record=${record} />
@@ -173,7 +173,7 @@ const Actions = ({ view: { record } }) => html`
 
 /** What the user should do next, the usual decision first. */
 function suggested({ record, tasks }) {
-  const events = tasks.filter(({ mine }) => mine).flatMap(({ event }) => event.split(/[^a-z_]+/));
+  const events = eventsOfTasks({ tasks });
   const first = record.proposed_rulings.some(({ event }) => event === "rule")
     ? "rule"
     : events.find((each) => each === "resolve" || each === "resume");

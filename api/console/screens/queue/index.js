@@ -101,7 +101,8 @@ function Items({ items, counts, contract }) {
     {
       title: t("queue.what"),
       value: (item) => [stateName(item.contract, item.summary.state), headline(item)].filter(Boolean).join(". "),
-      cell: (item) => html`<div class="queue-what"><${StateBadges} view=${item} /><span>${headline(item)}</span></div>`,
+      cell: (item) =>
+        html`<div class="queue-what"><div class="actions"><${StateBadges} view=${item} /></div>${headline(item)}</div>`,
     },
     {
       title: t("queue.waiting"),
@@ -164,7 +165,8 @@ function Queue({ data: { items, counts, gates, gatesError, erasures }, contract,
     count,
     tone: items.some((item) => isUrgent(item) && (!name || item.contract === name)) ? "danger" : undefined,
   });
-  const used = Object.entries(counts).filter(([name, count]) => count > 0 || name === contract);
+  const order = [...new Set([...Object.keys(ICONS), ...Object.keys(counts)])];
+  const used = order.map((name) => [name, counts[name] ?? 0]).filter(([name, count]) => count > 0 || name === contract);
   const tabs = [
     tab(
       "",

@@ -1,8 +1,9 @@
 // The form of one action on a record: the contract's own design where it has one, and generated fields for the rest.
 
 import { GatewayError, get, health } from "../../core/gateway.js";
-import { t, word } from "../../core/i18n.js";
+import { t } from "../../core/i18n.js";
 import { href, recordHref } from "../../core/router.js";
+import { errorText } from "../../core/terms.js";
 import { Button, FormError, html, Notice, SignForm, StatementSummary, useForm } from "../../ui/index.js";
 import { useRef, useState } from "../../vendor/hooks.js";
 import { eventOf, profileOf, viewPath } from "./profiles.js";
@@ -19,7 +20,8 @@ const IS_DESTRUCTIVE = /^(abort|reject|refuse|invalidate|withdraw|revoke|suspend
 
 const fingerprint = (record) => JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value));
 const offerOf = (view, kind) => view.possible.find((offer) => offer.kind === kind);
-const unavailableText = (offer) => (offer ? word("outcome", offer.refused.outcome) : t("sign.gone"));
+const unavailableText = (offer) =>
+  offer ? errorText({ code: offer.refused.outcome, message: offer.refused.detail }) : t("sign.gone");
 
 /** What a statement refers to comes from the record or the address, never from typing. */
 function references({ properties }, { record, part }) {
@@ -32,9 +34,11 @@ function references({ properties }, { record, part }) {
 function Fields({ design, fixed, ...context }) {
   const { form, schema } = context;
   const { properties, required = [] } = schema;
-  const hasReason = REASON_FIELDS.some((name) => name in properties);
-  const ownReason = (props) =>
-    html`<${ReasonField} optional=${!REASON_FIELDS.some((name) => required.includes(name))} ...${context} ...${props} />`;
+  // Where a code and a text are both optional, the ledger requires one of them.
+  const reasonFields = REASON_FIELDS.filter((name) => name in properties);
+  const needsReason = reasonFields.length > 1 || reasonFields.some((name) => required.includes(name));
+  const hasReason = reasonFields.length > 0;
+  const ownReason = (props) => html`<${ReasonField} optional=${!needsReason} ...${context} ...${props} />`;
   const designed = Object.entries(design.fields ?? {}).map(([name, layout]) => {
     if (typeof layout === "function") return html`<${layout} key=${name} ...${context} />`;
     if (name === "reason") return hasReason && ownReason(layout);

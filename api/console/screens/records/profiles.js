@@ -63,21 +63,19 @@ export const cachedView = (contract, subject, maxAge_ms = 0) =>
   cached(viewPath(contract, subject), () => fetchView(contract, subject), maxAge_ms);
 
 /** The events that a record waits for from the user. A task names them in a phrase, such as `resume or abort`. */
-function awaitedEvents(item) {
-  const suggested = profileOf(item.contract).suggested?.(item);
-  return suggested ?? item.tasks.filter(({ mine }) => mine).flatMap(({ event }) => event.split(/[^a-z_]+/));
-}
+export const eventsOfTasks = ({ tasks }) =>
+  tasks.filter(({ mine }) => mine).flatMap(({ event }) => event.split(/[^a-z_]+/));
 
 /** Sort the user's possible actions into those that are due, those that are due but refused, and the others. */
 export function actionsOf(item) {
-  const { offers = () => true } = profileOf(item.contract);
-  const awaited = awaitedEvents(item);
+  const { offers = () => true, suggested = eventsOfTasks } = profileOf(item.contract);
+  const awaited = suggested(item);
   const rank = ({ kind }) => awaited.indexOf(eventOf(kind));
   const possible = item.possible.filter((offer) => offers(item, offer));
   const due = possible.filter((offer) => rank(offer) >= 0).sort((one, other) => rank(one) - rank(other));
   return {
     due: due.filter(({ refused }) => !refused),
-    blocked: due.filter(({ refused }) => refused),
+    blocked: due.filter(({ kind, refused }) => refused && eventsOfTasks(item).includes(eventOf(kind))),
     others: possible.filter((offer) => rank(offer) < 0 && !offer.refused),
   };
 }

@@ -5,7 +5,7 @@ import { age } from "../../core/format.js";
 import { get, health } from "../../core/gateway.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { href, navigate } from "../../core/router.js";
-import { actionName } from "../../core/terms.js";
+import { actionName, errorText } from "../../core/terms.js";
 import {
   Badge,
   Button,
@@ -36,7 +36,7 @@ function GenericBody({ view: { record } }) {
   const members = Object.entries(record).filter(
     ([name, value]) => !SHOWN_ELSEWHERE.includes(name) && value?.length !== 0,
   );
-  return html`<${Card} title=${t("record.details")}><${Payload} value=${Object.fromEntries(members)} /><//>`;
+  return html`<${Card} id="details" title=${t("record.details")}><${Payload} value=${Object.fromEntries(members)} /><//>`;
 }
 
 /** The badges of a record's state, from a view or a list's item. */
@@ -56,7 +56,7 @@ function NextStep({ view }) {
   const item = ({ kind }) =>
     html`<a data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}</a>`;
   const refusal = ({ kind, refused }) =>
-    html`<${Notice} tone="neutral">${pair(actionName(kind), word("outcome", refused.outcome))}<//>`;
+    html`<${Notice} tone="neutral">${pair(actionName(kind), errorText({ code: refused.outcome, message: refused.detail }))}<//>`;
   const { headline: describe, Advice } = profileOf(view.contract);
   const headline = describe?.(view);
   const isYours = view.tasks.some(({ mine }) => mine);

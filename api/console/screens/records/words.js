@@ -40,5 +40,14 @@ export const WORDS = {
   "value.legal": ["Legal note", "Правовая отметка", "Құқықтық белгі", "法律事项"],
   "value.reference": ["Reference", "Ссылка", "Сілтеме", "引用"],
   "value.remark": ["Remark", "Примечание", "Ескертпе", "说明"],
-  "outcome.note_reference_unknown": ["The note refers to a record or a pending note that does not exist.", "Отметка ссылается на несуществующую запись или отметку.", "Белгі жоқ жазбаға немесе белгіге сілтейді.", "备注引用的记录或待定备注不存在。"]
+  "outcome.note_reference_unknown": ["The note refers to a record or a pending note that does not exist.", "Отметка ссылается на несуществующую запись или отметку.", "Белгі жоқ жазбаға немесе белгіге сілтейді.", "备注引用的记录或待定备注不存在。"],
+  "field.by": ["Signed by", "Подписал", "Қол қойған", "签署人"],
+  "field.since": ["Last decision", "Последнее решение", "Соңғы шешім", "最近决定"],
+  "field.since_ms": ["Since", "С какого времени", "Қашаннан бері", "起始时间"],
+  "field.recorded_ms": ["Recorded at", "Время записи", "Жазылған уақыты", "记录时间"],
+  "field.enrolled": ["Enrolled", "Подключён", "Тіркелген", "登记信息"],
+  "field.keys": ["Keys", "Ключи", "Кілттер", "密钥"],
+  "field.alg": ["Algorithm", "Алгоритм", "Алгоритм", "算法"],
+  "field.cose_key": ["Public key", "Открытый ключ", "Ашық кілт", "公钥"],
+  "field.status": ["Status", "Статус", "Мәртебесі", "状态"]
 };
