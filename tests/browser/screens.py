@@ -9,11 +9,14 @@ import datetime
 import re
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
+
+from playwright.sync_api import Page, expect
 
 from comity.api.attachments.documents import Document
 from tests.browser import scenes
-from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, Computers, browsing, go, speak
+from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, Computers, browsing, give_reason, go, speak
 from tests.browser.corridor import CN, KZ, Corridor
 from tests.browser.scenes import address
 
@@ -96,21 +99,60 @@ def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[
     ]
 
 
+def _steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+    """Signing in, a form's errors, the review and the result."""
+    trip = corridor.sealed_and_broken()
+    page = computers.open(corridor.running.console(KZ) + address("sign", "escort.abort", trip.mrn))
+    page.fill("[name=name]", "Ерлан Садыков")
+    page.fill("[name=id]", f"{KZ}/officer-{corridor.serial()}")
+    for name in ("pin", "again"):
+        page.fill(f"[name={name}]", "704913")
+    yield "new-key", page
+    page.click("button[type=submit]")
+    page.click("[data-review]")
+    yield "errors", page
+    give_reason(page, "vehicle_fault", "Поломка двигателя")
+    page.click("[data-review]")
+    yield "review", page
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+    yield "signed-final", page
+    page.set_viewport_size(DESKTOP)
+    page.click("summary.user")
+    page.click("#lock")
+    expect(page.locator("#unlock")).to_be_visible()
+    yield "locked", page
+    page.click("#change-user")
+    expect(page.locator("#new-person")).to_be_visible()
+    yield "people", page
+    page.close()
+
+
+def every_screen(computers: Computers, corridor: Corridor, pattern: str = "") -> Iterator[tuple[str, Page]]:
+    """Show each screen whose name matches, and yield its name and page."""
+    wanted = re.compile(pattern).search
+    for role, link, addresses in screens_by_role(corridor):
+        if names := list(filter(wanted, addresses)):
+            page = computers.enter(corridor, role, KZ, link)
+            for name in names:
+                go(page, addresses[name])
+                yield name, page
+            page.close()
+    yield from ((name, page) for name, page in _steps_without_an_address(computers, corridor) if wanted(name))
+
+
 def save_pictures(folder: Path, languages: str = ",".join(LANGUAGES), pattern: str = "") -> None:
     folder.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as temporary, browsing() as browser:
         corridor, computers = Corridor(Path(temporary) / "network"), Computers(browser)
         try:
-            for role, link, addresses in screens_by_role(corridor):
-                page = computers.enter(corridor, role, KZ, link)
-                for name in filter(re.compile(pattern).search, addresses):
-                    go(page, addresses[name])
-                    page.wait_for_timeout(700)  # photos and maps arrive after the screen
-                    for size, viewport in SIZES.items():
-                        page.set_viewport_size(viewport)
-                        for language in languages.split(","):
-                            speak(page, language)
-                            page.screenshot(path=folder / f"{name}-{language}-{size}.png", full_page=True)
+            for name, page in every_screen(computers, corridor, pattern):
+                page.wait_for_timeout(700)  # photos and maps arrive after the screen
+                for size, viewport in SIZES.items():
+                    page.set_viewport_size(viewport)
+                    for language in languages.split(","):
+                        speak(page, language)
+                        page.screenshot(path=folder / f"{name}-{language}-{size}.png", full_page=True)
         finally:
             corridor.close()
             sys.stderr.writelines(f"{each}\n" for each in computers.problems)

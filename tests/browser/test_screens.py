@@ -4,9 +4,8 @@ import re
 
 import pytest
 
-from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, accessibility_faults, go, overflows, speak
-from tests.browser.corridor import KZ
-from tests.browser.screens import SIZES, screens_by_role
+from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, accessibility_faults, overflows, speak
+from tests.browser.screens import SIZES, every_screen
 
 # A translation's key, a placeholder, or a value that was never meant for people.
 UNFINISHED = re.compile(r"(?<![\w/.-])[a-z]+\.[a-z_]{4,}(?![\w/-])|\{\w+\}|\b(?:undefined|null|NaN)\b|\[object")
@@ -15,15 +14,6 @@ UNFINISHED = re.compile(r"(?<![\w/.-])[a-z]+\.[a-z_]{4,}(?![\w/-])|\{\w+\}|\b(?:
 def faults_of(page):
     faults = UNFINISHED.findall(page.inner_text("body"))
     return [*faults, "wider than the window"] if overflows(page) else faults
-
-
-def every_screen(computers, corridor):
-    for role, link, addresses in screens_by_role(corridor):
-        page = computers.enter(corridor, role, KZ, link)
-        for name, address in addresses.items():
-            go(page, address)
-            yield name, page
-        page.close()
 
 
 def test_every_screen_is_finished_and_accessible_in_both_themes(computers, corridor):
