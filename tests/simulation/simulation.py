@@ -156,7 +156,8 @@ class Simulation:
         self.bulk = {client.authority: BulkSender(client) for client in self.clients}
         self.steady = self.season is not None and self.season.steady
         if self.steady:
-            changing = False
+            # The declarations may need longer than the bound for settling; a fresh statement must pass them anyway.
+            changing = self.silent = False
         self.operators: Operators | None = None
         seasonal = self.season.changes if self.season is not None else ()
         if seasonal or (changing if changing is not None else rng.random() < CHANGING):
