@@ -3,16 +3,27 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Protocol, Self
 
 if TYPE_CHECKING:
     from comity.api.gateway.config import MapSettings
-    from comity.nodes.config import _Table
 
 # The host goes into a Content-Security-Policy header, so it may have nothing but a name and a port.
 _TEMPLATE = re.compile(r"(https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?)?/(?!/)[^\s\\]*", re.ASCII)
 _EXAMPLE = "https://tiles.example/{z}/{x}/{y}.png"
 _UDEG = 1_000_000
+
+
+class _Table(Protocol):
+    """The part of a configuration file's table that this module reads."""
+
+    def __contains__(self, key: str) -> bool: ...
+    def text(self, key: str) -> str: ...
+    def decimal(self, key: str, low: float, high: float) -> float: ...
+    def tables(self, key: str) -> Sequence[Self]: ...
+    def fault(self, key: str, what: str) -> Exception: ...
+    def end(self) -> None: ...
 
 
 def read_map_settings(table: _Table) -> MapSettings:

@@ -9,6 +9,7 @@ import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -122,7 +123,8 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
             payload["valid_until_ms"] = _end_of_day_ms(texts["valid_until"])
     except ValueError:
         listed.problems["valid_until"] = f"expected a date such as 2027-12-31, got {texts['valid_until']!r:.40}"
-    for check in (lambda: validate_subject(KIND, listed.id), lambda: validate_payload(KIND, {"key": b"?"} | payload)):
+    checks = (partial(validate_subject, KIND, listed.id), partial(validate_payload, KIND, {"key": b"?"} | payload))
+    for check in checks:
         try:
             check()
         except PayloadError as error:

@@ -21,6 +21,7 @@ from comity.ledger.algorithms import ES256, PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.config import load_validator_config
+from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.authoring.scenario import Authority, Scenario
 from comity.nodes.demo.pictures import hash_of, picture
 from comity.nodes.demo.traffic import BROKEN, DIFFERS, TrafficGenerator, TrafficTiming, Trip
@@ -44,6 +45,7 @@ _MINUTES: Final = {
     "escort.incident": (2, 6),
     "escort.resume": (15, 40),
     "escort.arrive": (6, 14),
+    "escort.unload": (5, 20),
 }
 # The history ends so long before the present that its last trip has ended too.
 _LONGEST_TRIP_S: Final = 4 * 3_600
@@ -121,7 +123,19 @@ class RecordedTraffic(TrafficGenerator):
             pause_s = self._random.uniform(0.2, 2.2 + 5 * share_left) * 3_600
             self._time_ms = round(min(self.now_s() + pause_s, until_s - 60) * 1000)
         for authority, name in zip(self.scenario.authorities, _PROPOSALS, strict=False):
+            await self._leave_goods(authority)
             await self._propose(authority, name)
+
+    async def _leave_goods(self, authority: Authority) -> None:
+        """Leave two declarations that a carrier can request a trip for, and one whose recognition is suspended."""
+        people = self.scenario.participants
+        truck = next(each for each in self.scenario.trucks.values() if people[each.id].authority == authority.name)
+        first = int(self.now_s()) - self.FIRST_NUMBER_S + 1
+        trips = [Trip(self, truck, number, 0) for number in range(first, first + 3)]
+        for trip in trips:
+            await trip.declare()
+        suspension = recognition_of(self.scenario, 1, "The certificate of origin is being checked")
+        await trip.customs(trip.partner, "declaration.suspend_recognition", trip.ucr, suspension)
 
     async def _lose_a_key(self, authority: Authority) -> None:
         """Enrol a spare truck and revoke its key, so that the registry has a history too."""

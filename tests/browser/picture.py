@@ -19,7 +19,7 @@ PICTURE = Path(__file__).parents[2] / "docs" / "console.png"
 HISTORY_DAYS = 21
 POINTS = 40
 # How far each truck has come, in points of its route, and what happens to it there.
-SCENE = ((0, ""), (4, ""), (9, "seal"), (14, ""), (20, "dispute"), (13, ""), (27, ""), (7, ""), (34, ""))
+SCENE = ((0, ""), (4, ""), (9, "seal"), (14, ""), (20, "dispute"), (17, ""), (27, ""), (7, ""), (12, ""))
 
 
 async def _advance(trip: Trip, reached: int, trouble: str) -> None:
@@ -55,15 +55,20 @@ def lively_border() -> Iterator[tuple[Corridor, list[Trip]]]:
             corridor.close()
 
 
+def take_picture(corridor: Corridor, computers: Computers) -> None:
+    link = {"to": "overview", "name": "Head of post"}
+    page = computers.enter(corridor, link=link, viewport={"width": 1440, "height": 960})
+    expect(page.locator(".chart canvas")).to_have_count(2)
+    expect(page.locator(".map-truck.trouble")).to_have_count(2)
+    expect(page.locator(".stat-value", has_text="—")).to_have_count(0)
+    page.mouse.move(0, 0)
+    page.screenshot(path=PICTURE)
+    page.close()
+
+
 def main() -> int:
     with lively_border() as (corridor, _), browsing() as browser:
-        link = {"to": "overview", "name": "Head of post"}
-        page = Computers(browser).enter(corridor, link=link, viewport={"width": 1440, "height": 960})
-        expect(page.locator(".chart canvas")).to_have_count(2)
-        expect(page.locator(".map-truck.trouble")).to_have_count(2)
-        expect(page.locator(".stat-value", has_text="—")).to_have_count(0)
-        page.mouse.move(0, 0)
-        page.screenshot(path=PICTURE)
+        take_picture(corridor, Computers(browser))
     sys.stdout.write(f"written: {PICTURE}\n")
     return 0
 

@@ -114,3 +114,12 @@ def test_the_networks_trouble_is_translated_and_needs_no_key(corridor, computers
     for text in ("Ждёт другую сторону", "Остановлен, нужны люди", "waiting for cn-gacc", "root differs", "signed both"):
         expect(page.locator("main")).to_contain_text(text)
     page.unroute_all(behavior="ignoreErrors")
+
+
+def test_a_failed_request_is_not_shown_as_an_empty_list(corridor, computers):
+    page = computers.enter(corridor, link={"to": "help"})
+    overloaded = {"type": "urn:comity:problem:overloaded"}
+    for path, address in (("lookup*", "#/search/KZ-1"), ("gates", "#/decide"), ("fleet", "#/trucks")):
+        page.route(f"**/v1/{path}", lambda route: route.fulfill(status=503, json=overloaded))
+        go(page, address)
+        expect(page.locator("main")).to_contain_text("Too much is asked at once")

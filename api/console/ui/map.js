@@ -18,8 +18,8 @@ import { Empty } from "./basics.js";
  */
 
 const UDEG = 1e6;
-// Trucks that are closer on the screen than this share a marker.
-const CLUSTER_PX = 30;
+// Trucks that are closer on the screen than this share a marker, but never one in trouble with one that is not.
+const CLUSTER_PX = 26;
 const MAX_ZOOM = 18;
 const NAMED_TRUCKS = 6;
 
@@ -113,9 +113,10 @@ class MapView {
 
   show(scene) {
     this.scene = scene;
-    const places = this.fitted && this.map.getBounds().contains(this.bounds()) ? this.fitted : "";
-    this.fitted = JSON.stringify(scene.posts);
-    if (places !== this.fitted) this.fit();
+    const posts = JSON.stringify(scene.posts);
+    const isInView = posts === this.fitted && this.map.getBounds().contains(this.bounds());
+    this.fitted = posts;
+    if (!isInView) this.fit();
     this.draw();
   }
 
@@ -129,7 +130,12 @@ class MapView {
   fit() {
     this.map.invalidateSize();
     if (this.isMoved || !this.fitted) return;
-    this.map.fitBounds(this.bounds(), { padding: [52, 52], maxZoom: 15, animate: false });
+    this.map.fitBounds(this.bounds(), {
+      paddingTopLeft: [56, 24],
+      paddingBottomRight: [64, 50],
+      maxZoom: 15,
+      animate: false,
+    });
   }
 
   marker(point, content, options = {}) {
@@ -156,7 +162,9 @@ class MapView {
     const clusters = [];
     for (const truck of this.scene.trucks) {
       const at = this.map.project(pointOf(truck.position));
-      const near = clusters.find((cluster) => cluster.at.distanceTo(at) < CLUSTER_PX);
+      const near = clusters.find(
+        (cluster) => !cluster.trucks[0].trouble === !truck.trouble && cluster.at.distanceTo(at) < CLUSTER_PX,
+      );
       if (near) near.trucks.push(truck);
       else clusters.push({ at, trucks: [truck] });
     }
@@ -165,7 +173,7 @@ class MapView {
 
   drawCluster(trucks) {
     const [first] = trucks;
-    const hasTrouble = trucks.some(({ trouble }) => trouble);
+    const hasTrouble = Boolean(first.trouble);
     const dot = element(classes("map-truck", hasTrouble && "trouble", trucks.length > 1 && "several"));
     if (trucks.length > 1) dot.append(String(trucks.length));
     const names = trucks.slice(0, NAMED_TRUCKS).map(({ vehicle, mrn }) => element("", vehicleName(vehicle) || mrn));

@@ -21,6 +21,7 @@ from comity.contracts.documents.certificate import parse_certificate
 from comity.contracts.documents.crossing_pass import parse_pass
 from comity.contracts.documents.pass_code import decode_pass_code
 from comity.ledger.algorithms import ES256, PrivateKey
+from comity.nodes.demo import _clerks
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.processes import comity_command
 from comity.nodes.demo.traffic import TrafficTiming, Trip
@@ -197,3 +198,28 @@ async def test_a_list_is_enrolled_once_and_a_faulty_list_not_at_all(border, tmp_
         ("faulty", "key"),
         ("faulty", "id"),
     ]
+
+
+async def test_the_demos_customs_release_a_visitors_goods_and_drive_the_requested_trip(border, monkeypatch):
+    monkeypatch.setattr(_clerks, "STEP_S", 0)
+    monkeypatch.setattr(_clerks, "POLL_S", 0.1)
+    traffic, truck = border.traffic, border.scenario.trucks["kz/truck/t-006"]
+    payload = declaration([{"hs": "100199", "description": "wheat", "mass_g": 20_000_000}]) | {"carrier": CARRIER}
+    payload["content"]["containers"] = ["CSQU3054383"]
+    terms = {"departure": KZ, "declarations": ["VISITOR-1"], "containers": ["CSQU3054383"]}
+
+    async def until(condition):
+        async with asyncio.timeout(120):
+            while not condition(await traffic.record(KZ, "declarations", "VISITOR-1")):  # noqa: ASYNC110
+                await asyncio.sleep(0.2)
+
+    await traffic.say(DECLARANT, KZ, "declaration.lodge", "VISITOR-1", payload)
+    clerks = asyncio.create_task(_clerks.Clerks(traffic, border.clients).run())
+    try:
+        await until(lambda record: record["status"] == "released" and record["recognition"]["in_force"])
+        await traffic.say(CARRIER, KZ, "trip.request", "R-1", terms | {"vehicle": truck.vehicle, "truck": truck.id})
+        await until(lambda _: truck.id in traffic._adopted)
+    finally:
+        clerks.cancel()
+    await traffic._adopted[truck.id].go_on()
+    assert (await traffic.record(KZ, "declarations", "VISITOR-1"))["status"] == "cleared"

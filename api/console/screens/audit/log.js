@@ -47,7 +47,7 @@ function Filters({ query, period }) {
         <option value="">${t("log.any_kind")}</option>${CONTRACTS.map((name) => html`<option value=${name}>${t(`log.contract.${name}`)}</option>`)}
       </select>
       <span class="spacer"></span>
-      <form class="filters" onSubmit=${openEntry}>
+      <form class="filters entry-number" onSubmit=${openEntry}>
         <input name="entry" inputmode="numeric" size="12" autocomplete="off" aria-label=${t("log.number")} placeholder=${t("log.number")} />
         <${Button} type="submit">${t("log.open")}<//>
       </form>

@@ -80,7 +80,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
   const empty = html`<${Empty} icon="truck" title=${t(trips.length ? "fleet.no_match" : "fleet.empty")}>${!trips.length && t("fleet.empty.about")}<//>`;
   return html`
     ${!complete && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
-    ${trips.length > 0 && html`<${Card} flush><${CorridorMap} corridors=${corridors} trucks=${rows} height=${230} /><//>`}
+    ${trips.length > 0 && html`<${Card} flush class="board-map"><${CorridorMap} corridors=${corridors} trucks=${rows} height=${230} /><//>`}
     <${Tabs} label=${t("fleet.stages")} tabs=${tabs} />
     <div class="filters"><${TripFilter} text=${text} /></div>
     <${Card} flush>

@@ -35,6 +35,7 @@ const PLACE_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+@-?[0-9]+,-?[0-9]+)$";
 const MRN_VALUES = "0123456789A?BCDEFGHIJK?LMNOPQRSTU?VWXYZ";
 const NEW_ROUTE = "new";
 const DEFAULT_ROUTE = { corridor_m: 500, limit_to_border_s: 7_200, limit_to_destination_s: 7_200 };
+const LEFTOVER_SHARE = 0.03;
 const RECENT_TRIPS = 200;
 
 /** A new movement reference number: year, country, twelve random characters, the procedure, and a check digit. */
@@ -47,6 +48,10 @@ function newMrn() {
 const unique = (values) => [...new Set(values.filter(Boolean))];
 const trimmed = (values) =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== null));
+
+// A little always seems to be left, because trucks weigh slightly less than was declared.
+const hasGoodsLeft = ({ consignment, content }) =>
+  !consignment || consignment.to_come_g > LEFTOVER_SHARE * content.gross_mass_g;
 
 /** What the form offers: goods that may travel, the vehicles and routes of recent trips, and the posts. */
 async function loadChoices(caller) {
@@ -65,7 +70,7 @@ async function loadChoices(caller) {
     return code.includes("/") && known ? `${code}@${known.latitude_udeg},${known.longitude_udeg}` : code;
   };
   return {
-    goods: rows.filter(({ consignment }) => consignment?.to_come_g !== 0),
+    goods: rows.filter(hasGoodsLeft),
     trips,
     routes: records.filter(({ departure }) => !caller.seesAll || departure === caller.authority),
     posts: parameters

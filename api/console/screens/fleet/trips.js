@@ -19,7 +19,7 @@ export const wayOf = ({ exit_post, entry_post }) => `${postName(exit_post)} → 
 export function troubleText({ trouble, state }) {
   if (!trouble || trouble === state) return "";
   const key = [`incident.${trouble}`, `finding.${trouble}`, `trouble.${trouble}`].find(hasWord);
-  return key ? t(key) : t("trouble.other");
+  return key ? t(key).replace(/^./, (letter) => letter.toUpperCase()) : t("trouble.other");
 }
 
 export const Vehicle = ({ trip }) => html`

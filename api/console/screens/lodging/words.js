@@ -56,7 +56,7 @@ export const WORDS = {
   "lodge.unchanged": ["No field has changed.", "Ни одно поле не изменено.", "Бірде-бір өріс өзгермеген.", "没有任何改动。"],
   "lodge.follow": ["Follow the declaration", "Перейти к декларации", "Декларацияға өту", "查看报关单进度"],
   "change.what": ["What changes", "Что меняется", "Не өзгереді", "变更项"],
-  "change.before": ["Now", "Сейчас", "Қазір", "现值"],
+  "change.before": ["Old value", "Прежнее значение", "Бұрынғы мәні", "原值"],
   "change.after": ["New value", "Новое значение", "Жаңа мәні", "新值"],
   "goods.hs": ["HS code", "Код ТН ВЭД", "СЭҚ ТН коды", "商品编码"],
   "goods.net": ["Net mass", "Вес нетто", "Нетто салмағы", "净重"],

@@ -63,6 +63,8 @@ function KeyTable({ keys, history, may, onAction }) {
         (event) =>
           html`<${Button} small data-do=${event} onClick=${() => onAction({ event, kid: key.kid })}>${actionName(`registry.${event}`)}<//>`,
       );
+  const ends = ({ state, valid_until_ms: ms }) =>
+    state === "revoked" ? "—" : ms ? html`<${Time} ms=${ms} />` : t("keys.never");
   const columns = [
     { title: t("keys.thumbprint"), cell: ({ kid }) => html`<span class="mono">${thumbprint(kid)}</span>` },
     { title: t("declaration.status"), cell: status },
@@ -71,7 +73,7 @@ function KeyTable({ keys, history, may, onAction }) {
       cell: (key) =>
         html`<${EntryLink} id=${key.statement}><${Time} ms=${key.since_ms} /><//><span class="subline">${key.by}</span>`,
     },
-    { title: t("keys.ends"), cell: ({ valid_until_ms: ms }) => (ms ? html`<${Time} ms=${ms} />` : t("keys.never")) },
+    { title: t("keys.ends"), cell: ends },
     { title: t("review.action"), type: "actions", cell: actions },
   ];
   return html`<${Card} id="keys" title=${t("nav.keys")} count=${keys.length} flush><${Table} plain label=${t("nav.keys")} columns=${columns} rows=${keys.toReversed()} /><//>`;

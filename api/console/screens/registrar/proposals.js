@@ -110,7 +110,13 @@ function Rules({ caller }) {
   const columns = [
     { title: t("rules.rule"), value: ({ name }) => parameterName(name) },
     { title: t("rules.value"), value: (row) => parameterValue(row.name, row.value), cell: value },
-    { title: t("column.since"), type: "time", value: ({ since }) => since?.time_ms },
+    {
+      title: t("column.since"),
+      type: "time",
+      value: ({ since }) => since?.time_ms,
+      cell: ({ since }) =>
+        since ? html`<${Time} ms=${since.time_ms} />` : html`<span class="muted">${t("rules.from_start")}</span>`,
+    },
     caller.isRegistrar && { title: t("rules.change"), type: "actions", cell: change },
   ];
   return html`

@@ -119,5 +119,6 @@ export const WORDS = {
   "registry.do.strike_basis": ["Strike out a legal basis", "Исключить правовое основание", "Құқықтық негізді алып тастау", "撤除法律依据"],
   "field.document_kinds": ["Kinds of document", "Виды документов", "Құжат түрлері", "单证类型"],
   "field.restore": ["Restore it", "Восстановить", "Қалпына келтіру", "恢复"],
-  "outcome.agency_kinds_not_allowed": ["Only an agency can be given kinds of document.", "Виды документов назначаются только ведомству.", "Құжат түрлері тек ведомствоға тағайындалады.", "只能为主管机构分配单证类型。"]
+  "outcome.agency_kinds_not_allowed": ["Only an agency can be given kinds of document.", "Виды документов назначаются только ведомству.", "Құжат түрлері тек ведомствоға тағайындалады.", "只能为主管机构分配单证类型。"],
+  "rules.from_start": ["From the start", "С начала", "Басынан", "自启用起"]
 };

@@ -12,6 +12,7 @@ import { directionName, sum, tonnes } from "./figures.js";
 
 const MAX_MONTHS = 24;
 const MAX_LISTED = 2_000;
+const CHARTED_HEADINGS = 12;
 const SEVERAL = "several";
 const RECOGNISED = { all: undefined, recognised: true, unrecognised: false };
 const PARTS = ["recognised_g", "undecided_g", "contested_g"];
@@ -74,29 +75,37 @@ function Figures({ figures }) {
   return html`<${Table} label=${t("mirror.title")} csv="mirror-statistics" columns=${columns} rows=${rows} rowTone=${(row) => row.contested_g > 0 && "danger"} />`;
 }
 
+/** By month, or by the heaviest headings if only one month has figures. */
+function Bars({ figures, months }) {
+  const isTrend = new Set(figures.map(({ month }) => month)).size > 1;
+  const groups = Map.groupBy(figures, (row) => (isTrend ? row.month : row.heading));
+  const massOf = (key, name) => sum(groups.get(key) ?? [], (row) => row[name]);
+  const heaviest = [...groups.keys()].sort((one, other) => massOf(other, "declared_g") - massOf(one, "declared_g"));
+  const keys = isTrend ? months : heaviest.slice(0, CHARTED_HEADINGS);
+  const series = PARTS.map((name) => ({
+    label: t(`mirror.${name}`),
+    values: keys.map((key) => massOf(key, name) / 1e6),
+  }));
+  const title = t(isTrend ? "mirror.by_month" : "mirror.by_heading");
+  const points = keys.map((key) => (key === SEVERAL ? "…" : date(key)));
+  return html`
+    <${Card} title=${title} class="mirror-chart">
+      <${Chart} bars label=${title} points=${points} series=${series} height=${170} format=${(value) => tonnes(value * 1e6, 1)} />
+    <//>
+  `;
+}
+
 function Report({ figures, months }) {
   if (!figures.length)
     return html`<${Card}><${Empty} icon="scale" title=${t("mirror.empty")}>${t("period.advice")}<//><//>`;
   const total = (name, rows = figures) => sum(rows, (row) => row[name]);
   const share = (name) => t("mirror.share", { n: number((100 * total(name)) / (total("declared_g") || 1), 1) });
-  const series = PARTS.map((name) => ({
-    label: t(`mirror.${name}`),
-    values: months.map(
-      (month) =>
-        total(
-          name,
-          figures.filter((row) => row.month === month),
-        ) / 1e6,
-    ),
-  }));
   return html`
     <div class="stats">
       <${Stat} label=${t("mirror.declared_g")} value=${tonnes(total("declared_g"))} note=${t("mirror.accepted")} />
       ${PARTS.map((name) => html`<${Stat} label=${t(`mirror.${name}`)} value=${tonnes(total(name))} note=${share(name)} tone=${name === "contested_g" && total(name) > 0 ? "danger" : undefined} />`)}
     </div>
-    <${Card} title=${t("mirror.by_month")} class="mirror-chart">
-      <${Chart} bars label=${t("mirror.by_month")} points=${months.map(date)} series=${series} height=${170} format=${(value) => tonnes(value * 1e6, 1)} />
-    <//>
+    <${Bars} figures=${figures} months=${months} />
     <${Card} flush><${Figures} figures=${figures} /><//>
   `;
 }

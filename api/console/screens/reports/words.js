@@ -6,14 +6,14 @@ export const WORDS = {
   "overview.trouble.about": ["Stopped, disputed or late", "Остановка, спор, просрочка", "Тоқтау, дау, кешігу", "暂停、异议或逾期"],
   "overview.wait": ["Wait, last 7 days", "Ожидание за 7 дней", "7 күндегі күту", "近7天等候时间"],
   "overview.tonnes": ["Goods today", "Груз за сегодня", "Бүгінгі жүк", "今日货运量"],
-  "overview.per_day": ["{n} a day over {days} days", "{n} в день за {days} дн.", "{days} күнде күніне {n}", "近{days}天日均{n}"],
+  "overview.per_day": ["{days}-day average: {n}", "В среднем за {days} день: {n}", "{days} күндегі орташа: {n}", "近{days}天日均：{n}"],
   "overview.calm": ["Every truck is moving as planned", "Все машины идут по плану", "Барлық көлік жоспар бойынша жүріп келеді", "所有车辆按计划运行"],
   "overview.all_trucks": ["All trucks", "Все машины", "Барлық көлік", "全部车辆"],
   "figures.wait": ["Time at the border, median", "Время на границе, медиана", "Шекарадағы уақыт, медиана", "口岸停留时间（中位数）"],
   "figures.tonnes": ["Tonnes a day", "Тонн в сутки", "Тәулігіне тонна", "每日货运吨数"],
   "figures.former": ["Before the corridor: {time}", "До коридора: {time}", "Дәлізге дейін: {time}", "通道开通前：{time}"],
-  "figures.shorter": ["{n}% below the former {time}", "На {n}% меньше прежних {time}", "Бұрынғы {time} уақыттан {n}% аз", "比过去的{time}缩短{n}%"],
-  "figures.longer": ["{n}% above the former {time}", "На {n}% больше прежних {time}", "Бұрынғы {time} уақыттан {n}% көп", "比过去的{time}延长{n}%"],
+  "figures.shorter": ["{n}% below the former {time}", "−{n}% к прежним {time}", "Бұрынғы {time}: −{n}%", "较过去{time}缩短{n}%"],
+  "figures.longer": ["{n}% above the former {time}", "+{n}% к прежним {time}", "Бұрынғы {time}: +{n}%", "较过去{time}延长{n}%"],
   "figures.side.departure": ["Outbound", "Выезд", "Шығу", "出境"],
   "figures.side.destination": ["Inbound", "Въезд", "Кіру", "入境"],
   "figures.empty": ["No truck crossed in this period", "За этот период машины не проходили", "Бұл кезеңде көлік өтпеген", "该时段没有车辆过境"],
@@ -62,5 +62,6 @@ export const WORDS = {
   "table.total": ["Total", "Итого", "Барлығы", "合计"],
   "list.incomplete": ["The list is too long: only {n} rows are shown.", "Список слишком длинный: показано только строк: {n}.", "Тізім тым ұзын: тек {n} жол көрсетілген.", "列表过长，仅显示{n}行。"],
   "unit.t": ["{n} t", "{n} т", "{n} т", "{n} 吨"],
-  "unit.m": ["{n} m", "{n} м", "{n} м", "{n} 米"]
+  "unit.m": ["{n} m", "{n} м", "{n} м", "{n} 米"],
+  "mirror.by_heading": ["By heading", "По товарным позициям", "Тауар позициялары бойынша", "按品目统计"]
 };
