@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from comity.ledger.algorithms import EDDSA, PrivateKey
@@ -14,6 +15,8 @@ from tests.nodes.world import World
 
 KEY = PrivateKey.generate(EDDSA)
 WORLD = World()
+# No contract runs in these logs, so their dwell times must follow from the statements, as up to `escort` 3.
+WORLD.genesis = replace(WORLD.genesis, contracts={**WORLD.genesis.contracts, "escort": 3})
 UCR, OTHER_UCR = "KZ26/AGRO-000001", "KZ26/AGRO-000002"
 MRNS = ("26KZ000000000001J9", "26KZ00000000000014")
 
