@@ -286,17 +286,8 @@ def test_our_own_schema_detects_each_fault(fault: str) -> None:
     assert not OUR_SCHEMA.is_valid(_with_fault(fault))
 
 
-# GS1's schema, as a JSON Schema validator reads it, lets these pass: it leaves words of a vocabulary and fields without
-# a prefix to others, and nobody checks the format of a time or of a URI for it.
-ONLY_OURS = {
-    "a time without its zone",
-    "a field that nobody defined",
-    "an event of an unknown type",
-    "a step of no vocabulary",
-    "a disposition of no vocabulary",
-    "things that are no URIs",
-    "children of nobody",
-}
+# With the formats of times and URIs checked, GS1's schema lets only this pass.
+ONLY_OURS = {"children of nobody"}
 
 
 @pytest.mark.skipif(not SCHEMA.exists(), reason=f"no schema {SCHEMA}")

@@ -85,7 +85,7 @@ async def test_a_stopped_truck_is_work_for_the_side_that_has_it_with_the_allowed
     mrn, other = mrns(2)
     broken = IncidentReport("01", "held", "HS01", "kz/truck/t-001", 1, bytes(32), None)
     put_movement(
-        running.ledger, replace(movement(mrn, ucr="KZ26-3", state="held", came_from="started"), incidents=(broken,))
+        running.ledger, replace(movement(mrn, ucr="KZ26-3", state="held"), came_from="started", incidents=(broken,))
     )
     put_movement(running.ledger, movement(other, ucr="KZ26-3", state="started"))
     page = await get(running, "/v1/work", contract="escort")
