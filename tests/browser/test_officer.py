@@ -347,4 +347,4 @@ def test_an_officer_carries_out_or_refuses_an_erasure(computers, corridor, reaso
         told = f"not erased: {reason}" if reason else f"files deleted here: {len(files)}"
         expect(page.locator("#history")).to_contain_text(told)
         assert {each["state"] for each in client.attachments_about(trip.mrn)} == {"kept" if reason else "deleted"}
-        assert not client.erasures(trip.mrn)[0]["open"]
+        assert not next(iter(client.erasures(trip.mrn)))["open"]

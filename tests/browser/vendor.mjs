@@ -7,12 +7,12 @@ const MODULES = new URL("../../node_modules/", import.meta.url);
 const VENDOR = new URL("../../api/console/vendor/", import.meta.url);
 const PACKAGES = ["preact", "htm", "leaflet", "uplot", "lucide-static", "@fontsource-variable/inter"];
 const ICONS = `
-  activity archive arrow-down arrow-left arrow-right arrow-up badge-check bell bell-off calendar camera chart-column
-  chart-line check chevron-down chevron-left chevron-right circle-alert circle-check circle-help circle-x clipboard-check
-  clock copy download external-link eye file-check file-spreadsheet file-text fingerprint flag flask-conical funnel gauge
-  gavel git-compare-arrows history inbox info key-round landmark layout-dashboard list lock log-out map map-pin menu
-  network package paperclip pen-line plus printer qr-code radio-tower refresh-cw route scale scan-line scroll-text search
-  send settings shield-alert shield-check trash-2 triangle-alert truck upload user user-plus users vote wifi-off x
+  archive arrow-down arrow-up badge-check bell bell-off calendar camera chart-column chevron-down chevron-left
+  chevron-right circle-alert circle-check circle-help circle-x clipboard-check clock copy download eye file-check
+  file-text fingerprint flag flask-conical history inbox info key-round layout-dashboard list lock log-out map menu
+  network package paperclip pen-line plus printer qr-code radio-tower refresh-cw route scale scan-line scroll-text
+  search send settings shield-alert shield-check trash-2 triangle-alert truck upload user user-plus users vote
+  wifi-off x
 `
   .trim()
   .split(/\s+/);

@@ -15,6 +15,15 @@ let owner = "";
 
 /** When the oldest data on screen whose refresh has failed was loaded, or 0. */
 export const staleSince = new Observable(0);
+const staleSources = new Map();
+
+/** Report when a source's data was loaded if it could not be refreshed, or 0 once it is fresh or gone. */
+export function reportStale(source, loaded_ms) {
+  if (loaded_ms) staleSources.set(source, loaded_ms);
+  else staleSources.delete(source);
+  const oldest_ms = staleSources.size ? Math.min(...staleSources.values()) : 0;
+  if (oldest_ms !== staleSince.value) staleSince.set(oldest_ms);
+}
 
 session.subscribe(({ person }) => {
   if (owner === (person?.id ?? "")) return;
@@ -85,13 +94,13 @@ export function useData(key, { load, every_ms = 0 } = {}) {
         const data = await loadInto(key, latest.current.load ?? (() => get(key)));
         if (started !== run) return;
         setResult({ key, data });
-        if (staleSince.value && !health.value.away) staleSince.set(0);
+        reportStale(latest, 0);
       } catch (error) {
         if (started !== run) return;
         const isTemporary = error instanceof GatewayError && error.isTemporary;
         const known = isTemporary ? cache.get(key) : undefined;
-        if (known) staleSince.set(Math.min(known.at_ms, staleSince.value || known.at_ms));
-        else cache.delete(key);
+        reportStale(latest, known?.at_ms ?? 0);
+        if (!known) cache.delete(key);
         setResult({ key, data: known?.data, error });
         if (isTemporary) pause_ms = Math.max(RETRY_MS, Math.min(every_ms, 5_000));
         else if (!(error instanceof GatewayError)) reportError(error);
@@ -112,6 +121,7 @@ export function useData(key, { load, every_ms = 0 } = {}) {
       run = -1;
       clearTimeout(timer);
       unsubscribe();
+      reportStale(latest, 0);
       document.removeEventListener("visibilitychange", refreshIfVisible);
     };
   }, [key, every_ms]);

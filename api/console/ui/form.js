@@ -35,6 +35,8 @@ export class FormState {
   error = null;
   attempts = 0;
   isSaved = false;
+  /** Whether nothing was entered, restored from a draft or submitted yet. */
+  isUntouched = true;
 
   constructor(id, values, draft, render) {
     this.id = id;
@@ -65,6 +67,7 @@ export class FormState {
   /** Replace all values. */
   replace(values) {
     this.values = values;
+    this.isUntouched = false;
     this.error = null;
     this.isSaved = false;
     this.render();
@@ -106,6 +109,7 @@ export class FormState {
   /** @param {FormError | null} error */
   fail(error) {
     this.error = error;
+    this.isUntouched = false;
     this.attempts += 1;
     this.render();
   }
@@ -125,7 +129,8 @@ export function useForm(initial = {}, draftName = "") {
   useLayoutEffect(() => {
     if (!draftName) return;
     form.draft.read().then((values) => {
-      Object.assign(form, { values: values ?? form.values, isSaved: Boolean(values), isReady: true });
+      if (values) Object.assign(form, { values, isSaved: true, isUntouched: false });
+      form.isReady = true;
       form.render();
     });
   }, [form]);

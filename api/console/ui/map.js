@@ -198,13 +198,18 @@ class MapView {
 /** A vehicle as it is written on it: its fleet number, or its plate with the country. */
 export const vehicleName = (vehicle) => (vehicle ?? "").replace(/^fleet\//, "").replace("/", " ");
 
+/** Resolves to Leaflet, or to null without a connection. */
+export const loadMapLibrary = () =>
+  import("../vendor/leaflet.js").then(
+    (module) => module.default,
+    () => null,
+  );
+
 function Canvas({ settings, scene, height }) {
   const container = useRef(/** @type {HTMLElement | null} */ (null));
   const [view, setView] = useState(/** @type {MapView | null} */ (null));
   useEffect(() => {
-    const opening = import("../vendor/leaflet.js").then(
-      ({ default: L }) => container.current && new MapView(L, container.current, settings),
-    );
+    const opening = loadMapLibrary().then((L) => L && container.current && new MapView(L, container.current, settings));
     opening.then(setView);
     return () => opening.then((opened) => opened?.close());
   }, []);

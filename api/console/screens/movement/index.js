@@ -22,7 +22,7 @@ import {
   stateName,
   toneOf,
 } from "../../ui/index.js";
-import { CorridorMap, corridorOf } from "../../ui/map.js";
+import { CorridorMap, corridorOf, loadMapLibrary } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
@@ -207,7 +207,8 @@ profiles.set("escort", {
   // A decision cannot be undone once something has followed it, and only trucks report positions.
   offers: ({ record }, { kind }) =>
     kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position",
-  preload: ({ record }) => Promise.all([fetchDeclarations(record), preloadCoverage("movements", record.mrn)]),
+  preload: ({ record }) =>
+    Promise.all([fetchDeclarations(record), preloadCoverage("movements", record.mrn), loadMapLibrary()]),
   forms: FORMS,
   elsewhere: { plan: "plan" },
 });

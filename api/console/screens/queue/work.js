@@ -2,7 +2,7 @@
 // item's page in advance, so that its forms open without a connection.
 
 import { raiseAlert } from "../../core/alerts.js";
-import { getCached, recall, remember, staleSince } from "../../core/data.js";
+import { getCached, recall, remember, reportStale } from "../../core/data.js";
 import { GatewayError, get, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { Observable } from "../../core/observable.js";
@@ -124,13 +124,13 @@ class Watcher {
     } catch (error) {
       if (!(error instanceof GatewayError)) reportError(error);
       else if (run === this.#run) work.update({ error });
-      if (this.#loaded_ms && !staleSince.value) staleSince.set(this.#loaded_ms);
+      if (run === this.#run) reportStale(this, this.#loaded_ms);
     }
     if (run === this.#run) this.#timer = setTimeout(() => this.poll(), POLL_MS);
   }
 
   #publish(data) {
-    if (staleSince.value === this.#loaded_ms) staleSince.set(0);
+    reportStale(this, 0);
     this.#loaded_ms = Date.now();
     const alerts = alertsOf(data);
     const fresh = alerts.filter(({ key, isOwnDoing }) => this.#known && !this.#known.has(key) && !isOwnDoing);
@@ -181,6 +181,7 @@ session.subscribe(({ phase, caller }) => {
   const isWatched = caller && hasQueue(caller) && (phase === "active" || caller.isOfficer);
   if (watcher && (!isWatched || watcher.caller.id !== caller.id)) {
     watcher.stop();
+    reportStale(watcher, 0);
     watcher = null;
     work.set({});
     workCount.set(0);

@@ -103,6 +103,9 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
   const context = { kind, schema, view, record: view?.record, part, caller };
   const initial = { ...design.initial?.(context), [SEEN]: view && fingerprint(view.record) };
   const form = useForm(initial, [kind, view?.subject ?? "new", part].filter(Boolean).join("/"));
+  // The page may have opened from the cache, so an untouched form follows the record.
+  if (form.isUntouched) Object.assign(form.values, initial);
+  form.values[SEEN] ??= initial[SEEN];
   const [isSigned, setSigned] = useState(false);
   const fixed = { ...references(schema, context), ...design.fixed?.({ ...context, form }) };
 
