@@ -71,7 +71,7 @@ FINDING_KINDS = {
     "mass": "the mass of the goods differs from an earlier weighing",
     "quantity": "a count or volume differs from an earlier reading or from the declarations",
     "excess": "more goods than the declarations have left",
-    "tare": "the empty mass of the vehicle is unknown or impossible",
+    "tare": "the empty mass of the vehicle is unknown, impossible, or not the one on record",
     "unweighed": "the mass of the goods is not known",
     "seal_broken": "a seal in force is broken",
     "seal_missing": "a seal in force was not found",

@@ -16,11 +16,11 @@ from comity.contracts.escort.record_extension import append_bounded
 from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
 from comity.contracts.escort.v4._draft import Draft
 from comity.contracts.escort.v4._quantities import divide, tare_of
-from comity.contracts.escort.v4._readings import answer, read
+from comity.contracts.escort.v4._readings import answer, read, take_tare
 
 _OF_THE_PLAN = ("containers", "exit_post", "entry_post", "route")
 # An offer is about these, so it lapses when one of them changes.
-_OFFERED = frozenset(("vehicle", "trailer", "containers", "seals", "declarations", "manifest"))
+_OFFERED = frozenset(("vehicle", "trailer", "containers", "seals", "declarations", "manifest", "tare_g", "goods_g"))
 
 
 def manifest_of(payload: Mapping[str, Any]) -> tuple[bytes, int, int] | None:
@@ -29,7 +29,9 @@ def manifest_of(payload: Mapping[str, Any]) -> tuple[bytes, int, int] | None:
 
 
 def _particulars(draft: Draft) -> dict[str, Any]:
+    mass = draft.course.measure(c.GRAMS)
     return {
+        "goods_g": None if mass is None else mass.reference,
         "vehicle": draft.vehicle,
         "truck": draft.truck,
         "trailer": draft.course.trailer,
@@ -65,15 +67,20 @@ def restate(draft: Draft, terms: Mapping[str, Any]) -> None:
     if "limit_s" in terms:
         draft.limit_s = terms["limit_s"]
         draft.end_delay(draft.happened_ms)
+    if "tare_g" in terms:
+        take_tare(draft, terms["tare_g"])
+        _confirm_own_findings(draft)
     if "mass_g" in terms or "quantities" in terms:
         read(draft, with_identity=False)
-        answer(draft, [each for each in course.open_findings() if each.statement == draft.statement], c.CONFIRMED)
+        _confirm_own_findings(draft)
         draft.changes["loaded_mass_g"] = terms.get("mass_g", draft.record.loaded_mass_g)
-    elif "tare_g" in terms:
-        draft.set_more(tare_g=terms["tare_g"])
     changes = tuple((name, before[name], new) for name, new in _particulars(draft).items() if new != before[name])
     if changes:
         _record(draft, changes)
+
+
+def _confirm_own_findings(draft: Draft) -> None:
+    answer(draft, [each for each in draft.course.open_findings() if each.statement == draft.statement], c.CONFIRMED)
 
 
 def _frozen(value: Any) -> Any:

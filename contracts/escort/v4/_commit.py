@@ -30,6 +30,8 @@ def commit(draft: Draft) -> Movement:
     record, course, changes = draft.record, draft.course, draft.changes
     if course.findings:
         draft.set_flag(c.FINDING, bool(course.open_findings()))
+    if course.nominees and course.custody[-1].authority != draft.before.custody[-1].authority:
+        course.nominees = ()  # the side that named them no longer answers for the goods
     state = course.released_state()
     if draft.new_steps:
         _record_steps(draft, state)

@@ -17,7 +17,7 @@ from comity.contracts.escort.v3.guards import reports_for_truck
 from comity.contracts.escort.v4._amendments import end_seals, manifest_of, restate, restate_declarations, restate_seals
 from comity.contracts.escort.v4._commit import commit
 from comity.contracts.escort.v4._draft import Draft
-from comity.contracts.escort.v4._invariants import crossing_violations, missing_documents
+from comity.contracts.escort.v4._invariants import crossing_violations, missing_documents, violations
 from comity.contracts.escort.v4._quantities import divide
 from comity.contracts.escort.v4._readings import answer, answerable, find, find_reported, find_violations, read
 from comity.contracts.kernel.deadlines import ceil_s
@@ -128,6 +128,9 @@ def accept(ctx: Context, draft: Draft) -> None:
     course = draft.course
     _read_as(draft, "acceptance")
     find_violations(draft, crossing_violations(draft))
+    signed_ms = (ctx.statement.iat_s + draft.parameters.iat_skew_soft_s) * 1000
+    if course.amendments and signed_ms < course.amendments[-1].happened_ms:
+        find(draft, "reported", seen="the acceptance was signed before the movement was amended")
     if draft.event == "accept_with_differences" and c.FINDING not in course.flags:
         find(draft, "reported", seen=ctx.payload.get("note"))
     if course.flags in ((), (c.BREACH,)):
@@ -190,6 +193,7 @@ def unload(ctx: Context, draft: Draft) -> None:
         restate_seals(draft, payload.get("new_seals", ()))
         draft.limit_s, draft.undoable = draft.plan.limit_to_destination_s, False
         draft.move(m.HANDED_OVER, "partly_unloaded")
+        find_violations(draft, [each for each in violations(draft) if each.kind == "in_use"])
     elif {*course.flags} - {c.LATE}:
         draft.move(m.UNLOADED, "unloaded")
     else:

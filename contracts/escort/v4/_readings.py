@@ -19,6 +19,7 @@ from comity.contracts.kernel.container_types import typical_tare_g
 
 MAX_FINDINGS_KEPT = 200
 MAX_UNITS = 16  # in which one movement is compared
+_STATED_TARE = "tare_g"  # the subject of a finding about the tare itself
 _SEAL_STATES = {"seal_broken": m.BROKEN, "seal_missing": m.MISSING}
 
 
@@ -67,7 +68,7 @@ def read(draft: Draft, *, with_identity: bool = True) -> None:
     # After a movement is closed, its vehicle is on other journeys.
     compares = course.phase != c.CLOSED
     if compares:
-        _take_tare(draft)
+        _take_particulars(draft)
         if mass_g is not None:
             goods_g = _compare_mass(draft, mass_g)
         for each in payload.get("quantities", ()):
@@ -86,10 +87,21 @@ def read(draft: Draft, *, with_identity: bool = True) -> None:
     course.readings = c.appended(course.readings, reading, c.MAX_READINGS_KEPT)
 
 
-def _take_tare(draft: Draft) -> None:
+def take_tare(draft: Draft, tare_g: int) -> None:
+    """Take a stated tare. After the start, another tare for the same vehicle could hide a loss, so it is a finding."""
+    known_g, record = draft.more.tare_g, draft.record
+    before = (record.vehicle, draft.before.trailer, record.plan.containers)
+    is_same_vehicle = before == (draft.vehicle, draft.course.trailer, draft.plan.containers)
+    if known_g is None or draft.course.phase == c.PLANNED or not is_same_vehicle:
+        draft.set_more(tare_g=tare_g)
+    elif not draft.parameters.mass_within_tolerance(tare_g, known_g):
+        find(draft, "tare", _STATED_TARE, known_g, tare_g)
+
+
+def _take_particulars(draft: Draft) -> None:
     payload = draft.payload
     if "tare_g" in payload:
-        draft.set_more(tare_g=payload["tare_g"])
+        take_tare(draft, payload["tare_g"])
     if "container_types" in payload:
         draft.set_more(containers_g=sum(map(typical_tare_g, payload["container_types"])))
     if "not_weighed" in payload:
@@ -172,13 +184,16 @@ def take_amount(draft: Draft, unit: str, seen: int, side: str, findings_before: 
     The declarations count the loading, then each confirmed change, and finally what the receiving side weighed. After
     that, a loss is no longer theirs, but a confirmed gain shows that more has crossed.
     """
-    course, earlier = draft.course, draft.course.measure(unit)
+    course, earlier, received = draft.course, draft.course.measure(unit), side == draft.plan.destination
+    from_afar = not received and draft.has_crossed and course.phase != c.RETURNING
+    if from_afar and earlier is not None and (course.count_is_final or seen > earlier.latest):
+        return  # the departure side cannot change what was accepted
     reference = seen if earlier is None or confirmed else earlier.reference
     others = [each for each in course.measures if each.unit != unit]
     course.measures = (*others, c.Measure(unit, reference, seen, findings_before))
     if unit != c.GRAMS:
         return
-    course.weighed_by, received = side, side == draft.plan.destination
+    course.weighed_by = side
     if earlier is None or (not course.count_is_final and (confirmed or received)):
         divide(draft, seen, anew=earlier is None and not any(lot.booked_g for lot in course.lots))
         course.count_is_final |= int(received and draft.has_crossed)
@@ -194,8 +209,9 @@ def answer(draft: Draft, findings: Iterable[c.Finding], verdict: str) -> None:
         return
     course.findings = tuple(answered.get(each.number, each) for each in course.findings)
     if verdict == c.CONFIRMED:
-        for number in sorted(answered):
-            _follow(draft, answered[number])
+        # The receiving side's readings come last, because they decide what is exported.
+        for each in sorted(answered.values(), key=lambda each: (each.authority == draft.plan.destination, each.number)):
+            _follow(draft, each)
     draft.set_flag(c.FINDING, bool(course.open_findings()))
     if c.FINDING not in course.flags:
         draft.set_flag(c.DISPUTED, False)
@@ -208,14 +224,27 @@ def _follow(draft: Draft, finding: c.Finding) -> None:
     if finding.kind in _SEAL_STATES:
         state = _SEAL_STATES[finding.kind]
         draft.seals = tuple(s.now(state) if (s.id, s.state) == (finding.subject, m.INTACT) else s for s in draft.seals)
+    elif finding.subject == _STATED_TARE:
+        if finding.authority == draft.plan.destination or not draft.has_crossed:
+            draft.set_more(tare_g=finding.seen)
     elif finding.kind == "goods_missing":
         course.lots = tuple(lot._replace(place=c.MISSING) if lot.ucr == finding.subject else lot for lot in course.lots)
     elif finding.kind == "quantity" or isinstance(finding.seen, int):
         unit = c.GRAMS if isinstance(finding.seen, int) else finding.subject
-        measure = course.measure(unit)
-        if measure is None or finding.number > measure.findings_before:  # or a later reading has replaced it
+        if not _is_replaced(draft, finding, course.measure(unit)):
             seen = finding.seen if isinstance(finding.seen, int) else to_millionths(str(finding.seen))
             take_amount(draft, unit, seen, finding.authority, finding.number, confirmed=True)
+
+
+def _is_replaced(draft: Draft, finding: c.Finding, measure: c.Measure | None) -> bool:
+    """Return whether a later reading has replaced a finding's. The departure side's replaces the receiving side's only
+    after the load was amended.
+    """
+    if measure is None or finding.number > measure.findings_before:
+        return False
+    course, destination = draft.course, draft.plan.destination
+    amended = any(each.recorded_ms >= finding.recorded_ms for each in course.amendments)
+    return finding.authority != destination or course.weighed_by == destination or amended
 
 
 def answerable(draft: Draft) -> list[c.Finding]:

@@ -1,7 +1,7 @@
 """The third mechanism: an officer of each side signs the same account of what happened, and the record follows it.
 
-The first signature is kept as a proposal. It lapses after `dispute_s`, or when the custody of one of its movements
-changes. A ruling is never rejected for breaking an invariant: it records a breach, and those goods never count as
+The first signature is kept as a proposal. It lapses after `dispute_s`, or when something is decided about one of its
+movements. A ruling is never rejected for breaking an invariant: it records a breach, and those goods never count as
 exported.
 """
 
@@ -31,6 +31,7 @@ MAX_BACKDATING_MS = 90 * 86_400_000
 _NOT_TERMS = ("reason", "reason_code", "seals", "unsealed")
 _AFTER_CROSSING = ("handed_over", "arrived", "unloaded", "forwarded")
 _ENDINGS = ("cancelled", "returned", "aborted", "discharged")
+_REPORTED = ("truck_at_border", "gate_at_border", "offered", "offer_lapsed", "late", "found", "disputed", "held")
 _MILESTONES = {"delivered": m.UNLOADED, "returned": m.RETURNED, "lost": m.ABORTED}
 
 Terms = Mapping[str, Any]
@@ -63,6 +64,24 @@ def ruling_is_possible(ctx: Context) -> Outcome | None:
     return None
 
 
+def _last_decided_ms(record: Movement) -> int:
+    """Return the time from which a signature is about the movement as it is now. Reports from devices do not count."""
+    course = course_of(record)
+    # An amendment may follow a signature in the same block.
+    times = [step.recorded_ms + (step.what == "amended") for step in course.steps if step.what not in _REPORTED]
+    times += [each.recorded_ms for each in course.readings if each.event == "load"]
+    return max(course.custody[-1].recorded_ms, *times)
+
+
+@refuses(Outcome.DECISION_BEFORE_STOP)
+def signature_is_current(ctx: Context) -> Outcome | None:
+    """It was signed after the last decision about each of its movements, if it is older than `iat_skew_soft_s`."""
+    signed_ms = ctx.statement.iat_s * 1000
+    is_late = ctx.time_ms - signed_ms > ctx.parameters.iat_skew_soft_s * 1000
+    stale = is_late and any(signed_ms < _last_decided_ms(record) for record, _ in _entries(ctx))
+    return Outcome.DECISION_BEFORE_STOP if stale else None
+
+
 def _are_in_order(ctx: Context, record: Movement, entry: Terms) -> bool:
     times = [entry[name] for name in RULED_TIMES if name in entry]
     if "truck_at_border_ms" in entry and "gate_at_border_ms" in entry:  # either may report first
@@ -84,7 +103,7 @@ def _sign(draft: Draft, records: list[Movement]) -> tuple[c.Proposal, c.Proposal
     """Return both signatures if the other side has signed the same, and otherwise keep this one."""
     own, course = _proposal(draft), draft.course
     others = tuple(each for each in course.proposals if each.authority != own.authority)
-    changed_ms = max(course_of(record).custody[-1].recorded_ms for record in records)
+    changed_ms = max(map(_last_decided_ms, records))
     since_ms = max(changed_ms, draft.time_ms - draft.parameters.dispute_s * 1000)
     agreed = [each for each in others if each.terms == own.terms and each.recorded_ms >= since_ms]
     course.proposals = () if agreed else (*others, own)

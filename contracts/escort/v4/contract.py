@@ -170,6 +170,7 @@ _TABLE: dict[str, tuple[Any, ...]] = {
         _resolve,
         (_SAME, RECEIVED, ENDED, CLOSED),
         _AFTER_STOP,
+        _rulings.signature_is_current,
         guard.new_seals_fit,
         no_breach_follows,
     ),
@@ -209,7 +210,7 @@ _TABLE: dict[str, tuple[Any, ...]] = {
     "read": (_ALL, by_3.OBSERVERS, do.reading, (_SAME,), guard.lines_exist),
     "answer": (_OPEN, _EITHER, do.answer_findings, (_SAME,), *_ANSWERED),
     "amend": (_OPEN, _CUSTODIAN, do.amend, (_SAME,), *_RESTATED),
-    "consent": (_OPEN, _senders(guard.nominee, CARRIER, DECLARANT), _consent, (_SAME,)),
+    "consent": (_OPEN, _senders(guard.nominee, CARRIER, DECLARANT), _consent, (_SAME,), _rulings.signature_is_current),
     "note": (_ALL, _ANY_CUSTOMS, do.note, (_SAME,), guard.note_refers_to_what_exists),
 }
 # A terminal may report an observation from any post.
@@ -234,7 +235,7 @@ def _rows(event: str, phases: tuple[str, ...], who: Any, change: _Change, to: An
 
 
 _RULED = (DEPARTING, RECEIVED, ENDED, CLOSED)
-_RULING = (guard.reason_is_given, _rulings.ruling_is_possible)
+_RULING = (guard.reason_is_given, _rulings.ruling_is_possible, _rulings.signature_is_current)
 
 TRANSITIONS_4: Transitions = {
     **{place: row for event, entry in _TABLE.items() for place, row in _rows(event, *entry).items()},

@@ -57,7 +57,7 @@ def test_statements_that_were_signed_offline_keep_their_times(p):
     assert p.say("resume", KZ, m, {"seals": [bolt("P2")]}, age_s=320 * MINUTE) == "decision_before_stop"
     p.do("resume", KZ, m, {"seals": [bolt("P2")]}, age_s=4 * HOUR)
     p.do("offer", KZ, m, p.weighed(m, 45), age_s=3 * HOUR)
-    p.do("accept", CN, m, p.weighed(m, 45), age_s=2 * DAY)
+    p.do("accept", CN, m, p.weighed(m, 45), age_s=200 * MINUTE)
     view = p.view(m)
     offered = next(step for step in view["steps"] if step["what"] == "offered")
     assert view["custody"]["since_ms"] == offered["happened_ms"]  # one side cannot date it earlier
