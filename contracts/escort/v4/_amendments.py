@@ -20,7 +20,9 @@ from comity.contracts.escort.v4._readings import answer, read, take_tare
 
 _OF_THE_PLAN = ("containers", "exit_post", "entry_post", "route")
 # An offer is about these, so it lapses when one of them changes.
-_OFFERED = frozenset(("vehicle", "trailer", "containers", "seals", "declarations", "manifest", "tare_g", "goods_g"))
+_OFFERED = frozenset(
+    ("vehicle", "trailer", "containers", "seals", "declarations", "manifest", "tare_g", "goods_g", "shares")
+)
 
 
 def manifest_of(payload: Mapping[str, Any]) -> tuple[bytes, int, int] | None:
