@@ -81,6 +81,8 @@ class Clerks:
         load = {name: terms.get(name, []) for name in ("declarations", "containers")}
         plan = {name: value for name, value in trip.plan_payload().items() if name != "truck"}
         plan |= load | {name: terms[name] for name in _TERMS if name in terms}
+        if terms.get("empty"):
+            plan["partner"] = trip.partner.name
         await trip.customs(
             trip.home, "escort.plan", trip.mrn, plan | {"carrier": request["carrier"], "request": reference}
         )

@@ -88,8 +88,9 @@ def test_an_officer_plans_an_empty_run_of_a_vehicle_with_a_driver(corridor, comp
     officer.select_option("[name=carrier]", "kz/zhetysu-trans")
     officer.select_option("[name=receiver]", "cn/baketu-logistics")
     officer.fill("[name=limit_to_border_s]", "90")
+    officer.fill("[name=tare_g]", "14,200")
     sign(officer)
     mrn = officer.get_attribute("[data-follow]", "href").rpartition("/")[2]
     record = corridor.do(corridor.running.traffic.record(KZ, "movements", mrn))
-    assert (record["vehicle"], record["empty"], record["manned"]) == ("KZ/777ABC02", True, True)
+    assert (record["vehicle"], record["tare_g"], record["manned"]) == ("KZ/777ABC02", 14_200_000, True)
     assert (record["legs"]["limit_to_border_s"], record["exit_post"]) == (5_400, "KZ/BAKHTY@46672000,82735000")

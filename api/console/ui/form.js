@@ -64,6 +64,14 @@ export class FormState {
     this.render();
   }
 
+  /**
+   * Return this form for a field whose changes also change other values.
+   * @param {{ set: (name: string, value: any) => unknown }} handler is called instead of `set`
+   */
+  intercepted(handler) {
+    return Object.assign(Object.create(this), handler);
+  }
+
   /** Replace all values. */
   replace(values) {
     this.values = values;

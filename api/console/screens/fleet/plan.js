@@ -14,6 +14,7 @@ import {
   html,
   ListField,
   Loaded,
+  MassField,
   MinutesField,
   MomentField,
   NumberField,
@@ -94,7 +95,7 @@ function Load({ form, goods }) {
   const requested = (form.values.declarations ?? []).filter((ucr) => !goods.some((each) => each.ucr === ucr));
   const options = [...requested.map((value) => ({ value, label: value, hint: t("plan.not_ready") })), ...offered];
   // Choosing goods also fills in what their declarations say.
-  const chooser = Object.assign(Object.create(form), {
+  const chooser = form.intercepted({
     set(name, ucrs) {
       const chosen = goods.filter(({ ucr }) => ucrs?.includes(ucr));
       const containers = unique(chosen.flatMap(({ content }) => content.containers));
@@ -137,7 +138,7 @@ function Vehicle({ form, trips, children }) {
     { value: "manned", label: t("plan.manned") },
   ];
   // A vehicle that has travelled before brings its on-board computer.
-  const chooser = Object.assign(Object.create(form), {
+  const chooser = form.intercepted({
     set(name, text) {
       const known = trips.find(({ vehicle }) => vehicle === text || vehicleName(vehicle) === text.toUpperCase());
       const found = known && { truck: known.truck || undefined, driver: known.truck ? "unmanned" : "manned" };
@@ -161,7 +162,7 @@ function Route({ form, routes, posts }) {
     ...routes.map((route) => ({ value: route.mrn, label: wayOf(route), hint: t("plan.as_before") })),
     { value: NEW_ROUTE, label: t("plan.other_route") },
   ];
-  const chooser = Object.assign(Object.create(form), {
+  const chooser = form.intercepted({
     set: (_, mrn) => form.replace({ ...form.values, ...routeValues(routes.find((route) => route.mrn === mrn)) }),
   });
   const post = (name) => {
@@ -200,7 +201,7 @@ function termsOf({ load, driver, declarations, containers = [], vehicle, truck }
   return { ...goods, ...(driver === "manned" ? { manned: true } : { truck }), vehicle, containers };
 }
 
-function PlanForm({ choices: { goods, trips, routes, posts, participants, request }, isEmpty }) {
+function PlanForm({ choices: { goods, trips, routes, posts, participants, request }, isEmpty, caller }) {
   const { terms = {} } = request ?? {};
   const route = routes.find(({ exit_post }) => !terms.exit_post || exit_post === terms.exit_post);
   const requested = trimmed({ ...terms, carrier: request?.carrier });
@@ -223,10 +224,22 @@ function PlanForm({ choices: { goods, trips, routes, posts, participants, reques
       trailer,
     } = values;
     const way = { exit_post, entry_post, route: places, corridor_m, limit_to_border_s, limit_to_destination_s };
+    // Without goods, no declaration names the other side, and nothing is weighed at loading.
+    const partner = authorities().find(({ name }) => name !== caller.authority)?.name;
+    const empty = values.load === "empty" && { partner, tare_g: values.tare_g };
     return {
       kind: "escort.plan",
       subject: newMrn(),
-      payload: { ...termsOf(values), carrier, receiver, ...way, priority, trailer, request: request?.subject },
+      payload: {
+        ...termsOf(values),
+        carrier,
+        receiver,
+        ...way,
+        ...empty,
+        priority,
+        trailer,
+        request: request?.subject,
+      },
     };
   };
   const party = (name, label, roles) => {
@@ -243,6 +256,7 @@ function PlanForm({ choices: { goods, trips, routes, posts, participants, reques
     <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
       <${Load} form=${form} goods=${goods} />
       <${Vehicle} form=${form} trips=${trips}>
+        ${form.values.load === "empty" && html`<${MassField} form=${form} name="tare_g" label=${t("field.tare_g")} optional min=${1} />`}
         <div class="field-row">${party("carrier", t("role.carrier"), ["carrier"])}${party("receiver", t("receiver"), ["carrier", "declarant"])}</div>
       <//>
       <${Route} form=${form} routes=${routes} posts=${posts} />
@@ -265,7 +279,7 @@ export function Plan({ query, caller }) {
   const result = useData(withQuery("plan", { request: query.request }), { load });
   return html`
     <${Page} title=${t("movement.do.plan")} subtitle=${query.request && t("plan.from_request", { reference: query.request })} back=${{ href: href("trucks"), label: t("fleet.title.customs") }}>
-      <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${PlanForm} choices=${choices} isEmpty=${Boolean(query.empty)} />`}<//></div>
+      <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${PlanForm} choices=${choices} isEmpty=${Boolean(query.empty)} caller=${caller} />`}<//></div>
     <//>
   `;
 }

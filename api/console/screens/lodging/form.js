@@ -112,7 +112,7 @@ function Consignment({ form, kind, field, carriers }) {
 
 function Totals({ form, field }) {
   const { currency, content } = form.values;
-  const chooser = Object.assign(Object.create(form), {
+  const chooser = form.intercepted({
     set: (_, code) => code && form.replace(withCurrency(form.values, code)),
   });
   const currencies = [...new Set([...FREQUENT_CURRENCIES, currency, ...Intl.supportedValuesOf("currency")])];
