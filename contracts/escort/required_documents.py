@@ -1,7 +1,7 @@
 """Checks a movement's official documents at the start and at the handover, and writes them off truck by truck.
 
 A truck uses its documents from the start. They are assigned again at the handover, so a document that was withdrawn on
-the road can be made good by another. From then on the write-off stands, unless the goods come back.
+the road can be made good by another. From then on it only grows, unless the goods come back.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.official_documents.write_offs import DocumentUse, movement_documents, set_uses
 from comity.contracts.registry.record import load_authority
 
+_INSPECTED = frozenset(("declarations", "containers", "seals", "trailer", "vehicle"))
 _REFUSALS = (
     Outcome.MOVEMENT_DOCUMENT_MISSING,
     Outcome.MOVEMENT_DOCUMENT_NOT_IN_FORCE,
@@ -41,12 +42,29 @@ def _load_of(record: Movement) -> dict[str, int | None]:
     return {lot.ucr: lot.mass_g for lot in record.course.lots if lot.place == ABOARD or lot.booked != NOT_BOOKED}
 
 
-def movement_coverage(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Coverage]:
+def _load_changed_ms(record: Movement) -> int:
+    """Return when an amendment last changed what an inspection has seen, or 0."""
+    amendments = () if record.course is None else record.course.amendments
+    changed = (each for each in amendments if any(change[0] in _INSPECTED for change in each.changes))
+    return max((each.happened_ms for each in changed), default=0)
+
+
+def movement_coverage(
+    working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement, *, crossed: bool = False
+) -> list[Coverage]:
     """Return the coverage of a movement: of each declaration's share of the load, then of the trip."""
     plan = record.plan
     authorities = (load_authority(working, name) for name in (plan.departure, plan.destination))
     direction = Direction(plan.departure, plan.destination, tuple(each.country for each in authorities if each))
-    matcher = Matcher(working, direction, time_ms, mrn=plan.mrn, tolerance_permille=parameters.mass_tolerance_permille)
+    matcher = Matcher(
+        working,
+        direction,
+        time_ms,
+        mrn=plan.mrn,
+        tolerance_permille=parameters.mass_tolerance_permille,
+        crossed=crossed,
+        load_changed_ms=_load_changed_ms(record),
+    )
     found: list[Coverage] = []
     codes: list[str] = []
     for ucr, mass_g in _load_of(record).items():
@@ -101,7 +119,9 @@ def _write_off(working: WorkingSet, parameters: Parameters, time_ms: int, record
     """Return the movement's uses. Where documents now fall short, it keeps those that it had."""
     earlier = movement_documents(working, record.plan.mrn)
     uses: list[DocumentUse] = []
-    for coverage in movement_coverage(working, parameters, time_ms, record):
+    if record.custody.authority == record.plan.destination:
+        time_ms = record.custody.since_ms  # a ruling may date the crossing back
+    for coverage in movement_coverage(working, parameters, time_ms, record, crossed=_has_crossed(record)):
         kept = [use for use in earlier if (kind_in(use.document), use.ucr) == (coverage.kind.name, coverage.ucr)]
         uses += kept if kept and not coverage.complete else coverage.uses
     return uses
@@ -118,7 +138,8 @@ def update_documents(
     load_before, load = _load_of(before), _load_of(after)
     if was == now and crossed_before == crossed and load_before == load:
         return
-    assign = now != FREE and (was == FREE or not crossed_before or not load.keys() <= load_before.keys())
+    has_grown = any(ucr not in load_before or (load[ucr] or 0) > (load_before[ucr] or 0) for ucr in load)
+    assign = now != FREE and (was == FREE or not crossed_before or has_grown)
     mrn = after.plan.mrn
     uses = _write_off(working, parameters, time_ms, after) if assign else list(movement_documents(working, mrn))
     if now == FREE:

@@ -37,6 +37,8 @@ from comity.contracts.official_documents.requirements import Rule, requirements
 from comity.contracts.official_documents.write_offs import MAX_TRUCKS_UNDER_WAY, DocumentUse, movement_documents, totals
 
 MISSING = "missing"
+# An inspection counts only if it found nothing, and only for the load that was inspected.
+_NOT_PASSED, _OUTDATED = "inspection_not_passed", "load_changed_since"
 # Of each kind, for one declaration.
 MAX_DOCUMENTS_CONSIDERED = 128
 _CODES_SHOWN = 5
@@ -129,7 +131,8 @@ class Matcher:
 
     `mrn` is the movement whose earlier write-offs are assigned anew. `before_recognition` accepts the exporting side's
     own documents while the partner has not decided. `tolerance_permille` is by how much weighed loads may exceed a
-    document's mass in total.
+    document's mass in total. Goods that have `crossed` are written off in full even where a required document falls
+    short. `load_changed_ms` is when the truck's load, seals or vehicle last changed.
     """
 
     def __init__(
@@ -141,6 +144,8 @@ class Matcher:
         mrn: str = "",
         before_recognition: bool = False,
         tolerance_permille: int = 0,
+        crossed: bool = False,
+        load_changed_ms: int = 0,
     ) -> None:
         self._working = working
         self._direction = direction
@@ -148,6 +153,8 @@ class Matcher:
         self._mrn = mrn
         self._before_recognition = before_recognition
         self._tolerance_permille = tolerance_permille
+        self._crossed = crossed
+        self._load_changed_ms = load_changed_ms
         self._kinds = document_kinds(working)
         self._rules = requirements(working, direction.exporting, direction.importing)
         self._own = totals(working, movement_documents(working, mrn)) if mrn else Counter[str]()
@@ -224,7 +231,7 @@ class Matcher:
                     seen |= {each.subject: each for each in producers[line.producers].documents}
                 shortfall = self._cover_producers(kind, line, producers[line.producers], all_need_one, amounts)
             else:
-                shortfall = self._cover_line(kind, line, documents, amounts)
+                shortfall = self._cover_line(kind, line, documents, amounts, overdraw=needed and self._crossed)
             complete &= shortfall is None or (shortfall.cause == MISSING and not needed)
             if shortfall is not None and needed:
                 _merge(shortfalls, self._naming_the_cited(kind, goods, line, shortfall))
@@ -263,7 +270,13 @@ class Matcher:
         return next((each for each in shortfalls if each is not None), None)
 
     def _cover_line(
-        self, kind: DocumentKind, line: GoodsLine, documents: list[OfficialDocument], amounts: Counter[str]
+        self,
+        kind: DocumentKind,
+        line: GoodsLine,
+        documents: list[OfficialDocument],
+        amounts: Counter[str],
+        *,
+        overdraw: bool = False,
     ) -> Shortfall | None:
         """Add what one line uses to `amounts`, and return what it lacks."""
         codes = (line.code,) if line.code else ()
@@ -278,6 +291,9 @@ class Matcher:
             lacking = self._assign_mass(max(1, line.mass_g), in_force, amounts)
         else:
             lacking = self._assign_one(int(kind.unit == kinds.TRIPS), in_force, amounts)
+        if lacking and overdraw and kind.unit == kinds.MASS:
+            self._assign((in_force or covering)[0], lacking, amounts)
+            return None
         if not lacking:
             return None
         # The newest document that is not in force explains more than an older one that is simply used up.
@@ -288,6 +304,10 @@ class Matcher:
 
     def _standing(self, record: OfficialDocument) -> str:
         standing = record.standing(self._time_ms)
+        if standing == IN_FORCE and record.applies_to == kinds.MOVEMENT:
+            if record.details()["inspection"]["result"] != "conforms":
+                return _NOT_PASSED
+            return _OUTDATED if record.issued_ms < self._load_changed_ms else IN_FORCE
         is_own = self._before_recognition and record.authority == self._direction.exporting
         return IN_FORCE if standing == AWAITING_RECOGNITION and is_own else standing
 

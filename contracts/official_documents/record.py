@@ -81,6 +81,7 @@ class OfficialDocument(PlainRecord):
     under_way: tuple[tuple[str, int], ...] = ()  # MRN and amount
     finished: tuple[tuple[str, int], ...] = ()  # only the latest
     acknowledged: tuple[str, ...] = ()  # the authorities that know that it stopped being in force
+    history: tuple[tuple[int, str], ...] = ()  # time and standing of the latest changes, oldest first
     notes: tuple[tuple[Any, ...], ...] = ()
 
     @property
@@ -98,14 +99,33 @@ class OfficialDocument(PlainRecord):
 
     def standing(self, time_ms: int | None = None) -> str:
         """Return the status without regard to the quantity. Without a time, it follows from the decisions alone."""
+        earlier = None if time_ms is None else self._earlier_standing(time_ms)
+        if time_ms is not None and earlier is not None:
+            return earlier if earlier != IN_FORCE else self._outside_validity(time_ms) or IN_FORCE
         if self.state != VALID:
             return self.state
         if self.recognition in _STATUS_OF_RECOGNITION:
             return _STATUS_OF_RECOGNITION[self.recognition]
-        if time_ms is not None and not self.valid_from_ms <= time_ms < self.valid_until_ms:
-            return NOT_YET_VALID if time_ms < self.valid_from_ms else EXPIRED
+        if time_ms is not None and (outside := self._outside_validity(time_ms)):
+            return outside
         still_recognised = time_ms is not None and time_ms < self.recognised_until_ms
         return IN_FORCE if self.recognition == RECOGNISED or still_recognised else AWAITING_RECOGNITION
+
+    def _outside_validity(self, time_ms: int) -> str | None:
+        if time_ms < self.valid_from_ms:
+            return NOT_YET_VALID
+        return EXPIRED if time_ms >= self.valid_until_ms else None
+
+    def _earlier_standing(self, time_ms: int) -> str | None:
+        """Return the standing at a time before the last change, as a ruling on a past crossing needs it; else None.
+
+        A paper may be recorded and recognised after the truck has crossed. Then the first decision on it counts.
+        """
+        if not self.history or time_ms >= self.history[-1][0]:
+            return None
+        passed = sum(changed_ms <= time_ms for changed_ms, _ in self.history)
+        standings = (standing for _, standing in self.history[max(0, passed - 1) :])
+        return next((each for each in standings if each != AWAITING_RECOGNITION), None)
 
     def status(self, time_ms: int | None = None) -> str:
         """Return one word for whether another truck can use the document."""

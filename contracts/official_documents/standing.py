@@ -6,10 +6,13 @@ Lists depend on it. If they read the record, every truck that starts would have 
 from __future__ import annotations
 
 from collections.abc import Collection
+from dataclasses import replace
 from typing import Any, NamedTuple, cast
 
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, OfficialDocument
+
+_CHANGES_KEPT = 32
 
 
 class Standing(NamedTuple):
@@ -39,10 +42,12 @@ def load_standing(working: WorkingSet, document: str) -> Standing | None:
 
 
 def put_standing(working: WorkingSet, record: OfficialDocument, time_ms: int) -> OfficialDocument:
-    """Write the row of a document that a decision or its expiry has changed, and return the record."""
+    """Write the row of a document that a decision or its expiry has changed, and add the change to its history."""
     status = record.standing()
     until_ms = {IN_FORCE: record.valid_until_ms, AWAITING_RECOGNITION: record.recognised_until_ms}.get(status, 0)
     sides = (record.authority, record.partner)
     row = (status, *sides, record.valid_from_ms, until_ms, time_ms, record.replaced_by, " ".join(record.acknowledged))
     working.put(standing_key(record.subject), row)
-    return record
+    if record.history and record.history[-1][1] == status:
+        return record
+    return replace(record, history=(*record.history, (time_ms, status))[-_CHANGES_KEPT:])

@@ -107,6 +107,10 @@ DOCUMENT_ADVICE: dict[Outcome, tuple[str, str]] = {
         "The issuer has renewed the document since the version that was examined.",
         "Examine it again, and name its present version.",
     ),
+    Outcome.DOCUMENT_DECISION_BEFORE_STOP: (
+        "It was signed before the suspension, refusal or withdrawal that it would end.",
+        "Look at the document, and sign again if the decision still holds.",
+    ),
     Outcome.INSPECTION_NOT_WAIVABLE: (
         "The document is not a valid inspection of this movement that found nothing, or a waiver is recorded.",
         "Inspect the truck yourself. You may still recognise the result.",

@@ -72,8 +72,8 @@ _ISSUE_GUARDS = (
 _RENEW = Transition(_ISSUER, effects.renew, (VALID,), (guards.sender_may_issue, guards.validity_fits_kind))
 
 
-def _issuer_row(state: str) -> Transition:
-    return Transition(_ISSUER, effects.issuer_decides(state), (state,), (guards.sender_may_decide,))
+def _issuer_row(state: str, *conditions: Guard) -> Transition:
+    return Transition(_ISSUER, effects.issuer_decides(state), (state,), (guards.sender_may_decide, *conditions))
 
 
 def _partner_row(recognition: str, *conditions: Guard) -> Transition:
@@ -85,7 +85,7 @@ TRANSITIONS: Transitions = {
     (VALID, "renew"): _RENEW,
     (EXPIRED, "renew"): _RENEW,
     (VALID, "suspend"): _issuer_row(SUSPENDED),
-    (SUSPENDED, "resume"): _issuer_row(VALID),
+    (SUSPENDED, "resume"): _issuer_row(VALID, guards.signed_after_suspension),
     (VALID, "withdraw"): _issuer_row(WITHDRAWN),
     (SUSPENDED, "withdraw"): _issuer_row(WITHDRAWN),
     (VALID, "present"): Transition(_USERS, effects.present, (VALID,), (guards.document_fits_consignment,)),
@@ -97,7 +97,9 @@ TRANSITIONS: Transitions = {
     },
 }
 
-_RECOGNISE = _partner_row(RECOGNISED, guards.document_has_not_ended, guards.version_is_current)
+_RECOGNISE = _partner_row(
+    RECOGNISED, guards.document_has_not_ended, guards.version_is_current, guards.signed_after_last_decision
+)
 _WAIVE = Transition(
     _PARTNER, effects.partner_decides(RECOGNISED, waived=True), (RECOGNISED,), (guards.inspection_can_be_relied_on,)
 )

@@ -274,6 +274,23 @@ def version_is_current(ctx: Context) -> Outcome | None:
     return _reject(ctx, Outcome.DOCUMENT_VERSION_DIFFERS, f"version: expected {ctx.record.version}, got {version}")
 
 
+def _signed_before(ctx: Context, stopped_ms: int) -> Outcome | None:
+    signed_ms = (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000
+    return Outcome.DOCUMENT_DECISION_BEFORE_STOP if signed_ms < stopped_ms else None
+
+
+@refuses(Outcome.DOCUMENT_DECISION_BEFORE_STOP)
+def signed_after_suspension(ctx: Context) -> Outcome | None:
+    """It was signed after the suspension, so a delayed statement cannot lift a later one."""
+    return _signed_before(ctx, ctx.record.since_ms)
+
+
+@refuses(Outcome.DOCUMENT_DECISION_BEFORE_STOP)
+def signed_after_last_decision(ctx: Context) -> Outcome | None:
+    """It was signed after the partner's last decision, so a delayed statement cannot reverse a later one."""
+    return _signed_before(ctx, ctx.record.recognition_ms)
+
+
 @refuses(Outcome.INSPECTION_NOT_WAIVABLE)
 def inspection_can_be_relied_on(ctx: Context) -> Outcome | None:
     """It is a valid inspection of that movement, by that method, that found nothing; and no waiver is recorded yet."""

@@ -103,6 +103,18 @@ def test_one_side_cannot_lift_the_other_sides_suspension():
     assert OfficialDocument.decode(record.encode()) == record
 
 
+@pytest.mark.parametrize(
+    ("stop", "lift", "who"),
+    [("suspend", "resume", s.PLANTS), ("suspend_recognition", "resume_recognition", s.PARTNER)],
+)
+def test_a_delayed_decision_does_not_lift_a_later_stop(stop, lift, who):
+    ledger = s.border()
+    name = ledger.certificate()
+    ledger.must(f"document.{stop}", who, name, s.WHY)
+    assert ledger.send(f"document.{lift}", who, name, s.WHY, age_s=1_800) is O.DOCUMENT_DECISION_BEFORE_STOP
+    ledger.must(f"document.{lift}", who, name, s.WHY)
+
+
 def test_a_document_expires_at_midnight_of_its_country():
     ledger = s.border()
     last = day(ledger, 2)

@@ -166,6 +166,52 @@ def test_a_crossing_on_paper_is_written_off_when_both_sides_record_it(ledger):
     assert (ledger.document(name).used, ledger.document(name).under_way) == (25 * T, ())
 
 
+def rule_delivered(ledger, mrn, **terms):
+    ruling = {"result": "delivered", "happened_ms": ledger.now_ms, **terms, **s.WHY}
+    for officer in (s.OFFICER, s.PARTNER):
+        ledger.must("escort.rule", officer, mrn, ruling)
+    return bool(ledger.movement(mrn).course.breaches)
+
+
+@pytest.mark.parametrize("in_breach", [False, True])
+def test_all_that_is_found_to_have_crossed_is_written_off(ledger, in_breach):
+    name = ledger.certificate()
+    mrn = ledger.started(1, [ledger.released()], 10)
+    if in_breach:
+        ledger.must("document.suspend", s.PLANTS, name, s.WHY)
+    else:
+        ledger.hand_over(mrn)
+    assert rule_delivered(ledger, mrn, goods_g=70 * T) == in_breach
+    assert ledger.document(name).used == 70 * T
+
+
+@pytest.mark.parametrize(("before", "after"), [("suspend", "resume"), (None, "withdraw"), (None, None)])
+def test_a_ruling_judges_a_document_as_of_the_crossing(ledger, before, after):
+    name = ledger.certificate()
+    ledger.now_ms = ledger.document(name).valid_until_ms - 3_600_000
+    mrn = ledger.load(1, [ledger.released()])
+    if before:
+        ledger.must(f"document.{before}", s.PLANTS, name, s.WHY)
+    crossed_ms = ledger.now_ms
+    ledger.pass_time(600)
+    if after:
+        ledger.must(f"document.{after}", s.PLANTS, name, s.WHY)
+    ledger.pass_time(7_200)
+    assert rule_delivered(ledger, mrn, handed_over_ms=crossed_ms) == bool(before)
+    assert ledger.document(name).used == 25 * T
+
+
+def test_an_inspection_that_found_something_or_saw_another_load_satisfies_no_requirement():
+    ledger = s.border().require(inspection="all")
+    ucr = ledger.released()
+    failed, changed = ledger.started(1, [ucr]), ledger.started(2, [ucr])
+    ledger.issue("inspection", "1", s.OFFICER, mrn=failed, inspection={**s.SCAN, "result": "differs"})
+    ledger.issue("inspection", "2", s.OFFICER, mrn=changed, inspection=s.SCAN)
+    ledger.must("escort.amend", s.OFFICER, changed, {"seals": [{"id": "NEW", "class": "H"}], **s.WHY})
+    assert not try_to_cross(ledger, failed)
+    assert not try_to_cross(ledger, changed)
+
+
 def test_a_road_permit_cannot_be_used_twice():
     ledger = s.border().require(road_permit="all")
     ucr = ledger.released()

@@ -107,6 +107,7 @@ export const WORDS = {
   "outcome.document_has_ended": ["The document has expired, or was withdrawn or replaced.", "Документ истёк, отозван или заменён.", "Құжаттың мерзімі өткен, қайтарып алынған не ауыстырылған.", "单证已过期、撤销或换发。"],
   "outcome.document_version_differs": ["The document has changed. Read it again.", "Документ изменился. Прочитайте его снова.", "Құжат өзгерді. Қайта оқыңыз.", "单证已变更，请重新查看。"],
   "outcome.inspection_not_waivable": ["This result cannot stand in for your inspection.", "Этот результат не может заменить ваш досмотр.", "Бұл нәтиже сіздің тексеруіңізді алмастыра алмайды.", "此结果不能替代本方查验。"],
+  "outcome.document_decision_before_stop": ["This was signed before the decision that it would end. Look again, and sign anew.", "Это подписано раньше решения, которое оно отменяет. Проверьте и подпишите заново.", "Бұған ол жоятын шешімнен бұрын қол қойылған. Тексеріп, қайта қол қойыңыз.", "此签署早于其要撤销的决定。请核对后重新签署。"],
   "outcome.nothing_to_acknowledge": ["There is nothing to acknowledge.", "Принимать к сведению нечего.", "Назарға алатын ештеңе жоқ.", "没有需要确认的事项。"],
   "certificate.ucr.hint": ["Only if it is for a single declaration.", "Только если документ выдан на одну декларацию.", "Құжат бір декларацияға ғана берілсе.", "仅适用于单份报关单时填写。"]
 };
