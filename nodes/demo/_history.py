@@ -22,7 +22,7 @@ from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.config import load_validator_config
 from comity.nodes.demo.authoring.custom_stories import recognition_of
-from comity.nodes.demo.authoring.scenario import Authority, Scenario
+from comity.nodes.demo.authoring.scenario import Authority, Scenario, Truck
 from comity.nodes.demo.pictures import hash_of, picture
 from comity.nodes.demo.traffic import BROKEN, DIFFERS, TrafficGenerator, TrafficTiming, Trip
 from comity.nodes.environment import Environment
@@ -117,8 +117,7 @@ class RecordedTraffic(TrafficGenerator):
         for authority in self.scenario.authorities:
             await self._lose_a_key(authority)
         while self.now_s() < until_s - _LONGEST_TRIP_S:
-            number = int(self.now_s()) - self.FIRST_NUMBER_S
-            await Trip(self, self._random.choice(trucks), number, self._random.choice(_INCIDENTS)).take()
+            await self._new_trip(self._random.choice(trucks), self._random.choice(_INCIDENTS)).take()
             share_left = (until_s - self.now_s()) / (until_s - began_s)
             pause_s = self._random.uniform(0.2, 2.2 + 5 * share_left) * 3_600
             self._time_ms = round(min(self.now_s() + pause_s, until_s - 60) * 1000)
@@ -126,13 +125,17 @@ class RecordedTraffic(TrafficGenerator):
             await self._leave_goods(authority)
             await self._propose(authority, name)
 
+    def _new_trip(self, truck: Truck, incident: int = 0) -> Trip:
+        """Number the trip by its second, as the live traffic does, so that no number is used twice."""
+        return Trip(self, truck, int(self.now_s()) - self.FIRST_NUMBER_S, incident)
+
     async def _leave_goods(self, authority: Authority) -> None:
         """Leave two declarations that a carrier can request a trip for, and one whose recognition is suspended."""
         people = self.scenario.participants
         truck = next(each for each in self.scenario.trucks.values() if people[each.id].authority == authority.name)
-        first = int(self.now_s()) - self.FIRST_NUMBER_S + 1
-        trips = [Trip(self, truck, number, 0) for number in range(first, first + 3)]
-        for trip in trips:
+        for _ in range(3):
+            self._time_ms += 1_000
+            trip = self._new_trip(truck)
             await trip.declare()
         suspension = recognition_of(self.scenario, 1, "The certificate of origin is being checked")
         await trip.customs(trip.partner, "declaration.suspend_recognition", trip.ucr, suspension)
