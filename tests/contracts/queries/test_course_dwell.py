@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections import Counter
 
 from comity.contracts.queries._course_dwell import read_executing
+from comity.contracts.queries.audit_figures import AuditStatistics
 from comity.contracts.queries.dwell import DwellLogReader, figures
+from comity.nodes.cli.archives.audit import _measure_again
 from comity.nodes.execution.log_index import AT, PREFIX, LogIndex
 from tests.contracts.courses_support import ChainedPost, eventful_day
-from tests.contracts.crossings import BLOCK_MS
+from tests.contracts.crossings import BLOCK_MS, POLICY
 from tests.contracts.escort.v4.post_support import CN, FAR, T1
 
 
@@ -80,3 +82,11 @@ def test_a_validator_a_rebuilt_index_and_an_archive_agree_at_every_size():
     while rebuilt.catch_up():
         pass
     assert dict(store.iterate(PREFIX, PREFIX + b"\xff")) == live
+
+
+def test_an_audit_report_counts_each_interval_of_the_executed_archive_once(tmp_path):
+    post, _ = eventful_day()
+    post.book.export(tmp_path / "archive")
+    statistics = AuditStatistics()
+    _measure_again(statistics, tmp_path / "archive", POLICY, is_valid=True)
+    assert [statistics.all_times(name).count for name in ("border", "waiver", "border_not_waived")] == [5, 1, 4]
