@@ -796,6 +796,7 @@ export const DOCUMENT = [
   "under_way",
   "finished",
   "acknowledged",
+  "history",
   "notes"
 ];
 
