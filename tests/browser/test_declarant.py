@@ -20,7 +20,7 @@ GOODS = """Invoice 17
 HS code;Description;Net weight, kg;Amount, USD
 020230;Beef, frozen;12000;4000
 02O442;Mutton;about 900;1200
-990000;Offal;100;0
+770000;Offal;100;0
 """
 
 

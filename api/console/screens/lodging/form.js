@@ -20,6 +20,7 @@ import {
   MassField,
   MoneyField,
   Notice,
+  NumberField,
   Page,
   SelectField,
   SignForm,
@@ -119,6 +120,9 @@ function Totals({ form, field }) {
   const sum = money({ amount: totalValueOf(content.goods, currency), currency });
   const container = (name, at) =>
     html`<${TextField} ...${field(name, "field.container")} what="${t("field.container")} ${at + 1}" hideLabel pattern=${CONTAINER_PATTERN} />`;
+  // Totals that came with a file must be open to correction too. Their fields stay while they are being retyped.
+  const stated = useRef({ net_mass_g: false, packages: false }).current;
+  for (const name of Object.keys(stated)) stated[name] ||= name in content;
   const gross = field("content.gross_mass_g", "gross_mass");
   const checkGross = (grams) => (grams < netMassOf(content.goods) && t("lodge.gross_too_small")) || gross.check();
   return html`
@@ -129,6 +133,8 @@ function Totals({ form, field }) {
           <${MoneyField} ...${field("content.value.amount", "lodge.invoice_total")} optional currency=${content.value?.currency ?? currency} hint=${t("lodge.items_together", { what: sum })} />
           <${SelectField} form=${chooser} name="currency" label=${t("field.currency")} options=${currencies.map((value) => ({ value, label: value }))} />
         </div>
+        ${stated.net_mass_g && html`<${MassField} ...${field("content.net_mass_g", "field.net_mass_g")} optional min=${1} />`}
+        ${stated.packages && html`<${NumberField} ...${field("content.packages", "field.packages")} optional />`}
         <${ListField} form=${form} name="content.containers" label=${t("movement.containers")} optional newItem=${() => undefined} addLabel=${t("lodge.add_container")}>${container}<//>
       </div>
     <//>
