@@ -5,12 +5,15 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from hashlib import sha256
 from typing import Any
 from urllib.parse import quote
 
 from comity.api.attachments.documents import Document, seal_document
-from comity.api.attachments.kinds import DOCUMENT
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE
+from comity.api.attachments.sealing import seal_content
 from comity.api.client.http import Client, TokenSigner
+from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.official_documents.ids import document_id
 from tests.browser.corridor import CN, KZ, Corridor
 from tests.contracts.declaration.v3.samples import lodging, wheat
@@ -40,21 +43,26 @@ def record_of(corridor: Corridor, collection: str, subject: str) -> dict[str, An
     return corridor.do(corridor.running.traffic.record(KZ, collection, subject))
 
 
-def lodge_wheat(corridor: Corridor, ucr: str, *files: Document, accepted: bool = True) -> str:
-    """Lodge a declaration of wheat with attached files. Once accepted, it waits for release and for recognition."""
+def lodge_wheat(corridor: Corridor, ucr: str, invoice: Document | None = None) -> str:
+    """Have a declaration of wheat accepted, so that it waits for release and for recognition.
+
+    With an invoice, its commercial fields are sealed too.
+    """
     content = {name: value for name, value in wheat().items() if name != "original"}
+    if invoice is not None:
+        with client_of(corridor, DECLARANT) as client:
+            published = client.envelope_keys()["authorities"]
+            keys = {each["authority"]: bytes.fromhex(each["keys"][-1]["public"]) for each in published}
+            file = seal_document(ucr, invoice, keys)
+            content["documents"][0]["sha256"] = sha256(invoice.data).digest()
+            content["attachments"] = [file.sha256]
+            sealed = seal_content(ucr, content, default_sealed_fields(content), keys)
+            client.put_attachment(DOCUMENT.media_type, file.raw)
+            client.put_attachment(ENVELOPE.media_type, sealed.envelope.encode())
+        content = sealed.content
     say(corridor, DECLARANT, "declaration.lodge", ucr, lodging(content))
-    with client_of(corridor, DECLARANT) as client:
-        published = client.envelope_keys()["authorities"]
-        keys = {each["authority"]: bytes.fromhex(each["keys"][-1]["public"]) for each in published}
-        sealed = [seal_document(ucr, file, keys) for file in files]
-        for each in sealed:
-            client.put_attachment(DOCUMENT.media_type, each.raw)
-    if sealed:
-        say(corridor, DECLARANT, "declaration.attach", ucr, {"attachments": [each.sha256 for each in sealed]})
-    if accepted:
-        say(corridor, f"{KZ}/officer", "declaration.register", ucr, {})
-        say(corridor, f"{KZ}/officer", "declaration.accept", ucr, {"number": f"57608/011125/{corridor.serial():07}"})
+    say(corridor, f"{KZ}/officer", "declaration.register", ucr, {})
+    say(corridor, f"{KZ}/officer", "declaration.accept", ucr, {"number": f"57608/011125/{corridor.serial():07}"})
     return ucr
 
 

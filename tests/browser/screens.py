@@ -99,7 +99,7 @@ def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[
     ]
 
 
-def _steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
     """Signing in, a form's errors, the review and the result."""
     trip = corridor.sealed_and_broken()
     page = computers.open(corridor.running.console(KZ) + address("sign", "escort.abort", trip.mrn))
@@ -128,17 +128,24 @@ def _steps_without_an_address(computers: Computers, corridor: Corridor) -> Itera
     page.close()
 
 
+def screens_of(
+    computers: Computers, corridor: Corridor, role: str, link: dict[str, str], addresses: dict[str, str]
+) -> Iterator[tuple[str, Page]]:
+    """Show each of a role's screens, and yield its name and page."""
+    page = computers.enter(corridor, role, KZ, link)
+    for name, each in addresses.items():
+        go(page, each)
+        yield name, page
+    page.close()
+
+
 def every_screen(computers: Computers, corridor: Corridor, pattern: str = "") -> Iterator[tuple[str, Page]]:
-    """Show each screen whose name matches, and yield its name and page."""
+    """Show the screens of all roles whose names match."""
     wanted = re.compile(pattern).search
     for role, link, addresses in screens_by_role(corridor):
-        if names := list(filter(wanted, addresses)):
-            page = computers.enter(corridor, role, KZ, link)
-            for name in names:
-                go(page, addresses[name])
-                yield name, page
-            page.close()
-    yield from ((name, page) for name, page in _steps_without_an_address(computers, corridor) if wanted(name))
+        if chosen := {name: each for name, each in addresses.items() if wanted(name)}:
+            yield from screens_of(computers, corridor, role, link, chosen)
+    yield from ((name, page) for name, page in steps_without_an_address(computers, corridor) if wanted(name))
 
 
 def save_pictures(folder: Path, languages: str = ",".join(LANGUAGES), pattern: str = "") -> None:

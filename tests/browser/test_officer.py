@@ -75,12 +75,13 @@ def test_an_officer_is_alerted_and_decides_beside_the_evidence(computers, corrid
     sign(kz)
     assert corridor.record(disputed)["state"] == "handed_over"
 
-    # A declaration is recognised with its goods, value and invoice on the same page.
+    # A declaration is recognised with its goods, sealed value and invoice on the same page.
     name, script = "<img src=x onerror=alert(1)> счёт.html", b"<script>document.title = 'ran'</script>"
     ucr = scenes.lodge_wheat(corridor, f"KZ26-WHEAT-{corridor.serial()}", Document(name, "text/html", script))
     open_action(cn, ucr, "declaration.recognise")
     expect(cn.locator("#goods")).to_contain_text(wheat()["goods"][0]["description"])
-    expect(cn.locator("#total-value")).to_contain_text("USD")
+    expect(cn.locator("#total-value")).to_have_text("7,200.50\u00a0USD")
+    assert record_of(corridor, "declarations", ucr)["content"]["value"] is None, "it is sealed"
     with cn.expect_download() as saved:
         cn.locator(".documents li", has_text=name).locator("[data-open]").click()
     assert saved.value.path().read_bytes() == script

@@ -19,6 +19,8 @@ async function fetchContent({ ucr, content }, caller) {
   let refusal = null;
   if (content.envelope_sha256 && mayOpen(caller)) {
     const opened = await get(`${declarationPath(ucr)}/content`).catch((error) => {
+      // The other side's envelope may still be on its way.
+      if (error.code === "attachment_not_copied") throw error;
       refusal = ifRefused(error)(error);
     });
     if (opened) return { content: { ...content, ...opened.content }, isOpened: true };
@@ -37,7 +39,7 @@ export function useContent(record, caller) {
   const { envelope_sha256: envelope, goods_list: list } = record.content;
   const key = envelope || list ? `content/${record.ucr}/${record.version}/${envelope}/${list?.sha256}` : null;
   const load = () => cached(`${key}/once`, () => fetchContent(record, caller), Infinity);
-  const { data, error } = useData(key, { load });
+  const { data, error } = useData(key, { load, every_ms: RETRY_MS });
   return data ?? { content: record.content, refusal: error };
 }
 
