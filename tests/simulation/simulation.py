@@ -69,6 +69,8 @@ CHANGING = 0.4
 # With `lines`: the part in which a slow line joins the parties, and the part of those that have a season of the line.
 SLOW_LINES = 0.35
 LINE_SEASONS = 0.3
+# A megabyte of declarations. An authority sends about this many in a run, since each costs real time.
+BURST = 40
 
 
 @dataclass
@@ -198,8 +200,8 @@ class Simulation:
             self.silent = False
 
     def _burst(self, authority: str) -> None:
-        if authority in self.bulk:
-            self.bulk[authority].burst(40 if self.steady else self.world.rng.choice((2, 6)))
+        if authority in self.bulk and len(self.bulk[authority].errands) < BURST:
+            self.bulk[authority].burst(BURST if self.steady else self.world.rng.choice((2, 6)))
 
     def _started(self, node: Node) -> None:
         self.oracle.started(node)
