@@ -97,10 +97,10 @@ class RunningNetwork:
             return False
         return reply.status_code == 200
 
-    async def until_ready(self, names: Iterable[str]) -> None:
+    async def until_ready(self, names: Iterable[str], timeout_s: float = READY_TIMEOUT_S) -> None:
         """Wait until the named nodes are ready. Raises CheckFailed if one exits or the wait times out."""
         waiting = list(names)
-        deadline_s = time.monotonic() + READY_TIMEOUT_S
+        deadline_s = time.monotonic() + timeout_s
         while waiting:
             self.processes.check_running(waiting)
             answers = await asyncio.gather(*(self._ready(name) for name in waiting))
@@ -108,7 +108,7 @@ class RunningNetwork:
             self._refresh()
             if waiting and time.monotonic() > deadline_s:
                 tails = "\n".join(f"{name}: {self.processes[name].log_tail()}" for name in waiting)
-                raise CheckFailed(f"not ready after {READY_TIMEOUT_S:.0f} s: {', '.join(waiting)}\n{tails}")
+                raise CheckFailed(f"not ready after {timeout_s:.0f} s: {', '.join(waiting)}\n{tails}")
             if waiting:
                 await asyncio.sleep(READY_POLL_S)
 

@@ -35,7 +35,7 @@ from comity.nodes.demo._history import DAY_S, RecordedTraffic
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.dashboard import Dashboard
-from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
 from comity.nodes.demo.pictures import copy_from, picture, upload_photo
 from comity.nodes.demo.script_player import COSE_ALGORITHMS
 from comity.nodes.demo.steps import CheckFailed
@@ -115,7 +115,8 @@ async def demonstration(
         board = Dashboard(title="comity up")
         running = await ending.enter_async_context(RunningNetwork(network, root / "logs", board, lambda: None))
         running.processes.start()
-        await running.until_ready(running.processes.processes)
+        # A validator is not ready until it has executed the history.
+        await running.until_ready(running.processes.processes, _HISTORY_TIMEOUT_S if history else READY_TIMEOUT_S)
         clients, copies = {}, []
         for authority in network.authorities:
             officer = f"{authority.name}/officer"

@@ -2,7 +2,7 @@
 
 import { concat, hex } from "../../core/bytes.js";
 import { saveBlob, toCsv } from "../../core/files.js";
-import { decimal, ownCountry } from "../../core/format.js";
+import { dateTime, decimal, ownCountry } from "../../core/format.js";
 import { GatewayError, get, query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { sign as signNow } from "../../core/outbox.js";
@@ -190,7 +190,12 @@ function Rows({ rows }) {
     { title: t("enrol.row"), type: "number", value: ({ row }) => row },
     { title: t("keys.roles"), value: ({ payload }) => rolesOf(payload) },
     { title: t("keys.thumbprint"), value: ({ kid }) => kid && thumbprint(kid) },
-    { title: t("keys.ends"), type: "time", value: ({ payload }) => payload.valid_until_ms },
+    {
+      title: t("keys.ends"),
+      type: "time",
+      value: ({ payload }) => payload.valid_until_ms,
+      cell: ({ payload }) => dateTime(payload.valid_until_ms) || t("keys.never"),
+    },
     {
       title: t("declaration.status"),
       value: (row) => [t(`enrol.status.${row.status}`), ...faults(row).flat(), row.failure].filter(Boolean).join(". "),

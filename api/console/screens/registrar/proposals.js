@@ -178,7 +178,7 @@ function Decision({ event, proposal, onClose }) {
       <${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline maxLength=${TEXT_CHARS} />
     <//>
   `;
-  return html`<${Dialog} wide=${event === "approve"} title=${t(`governance.do.${event}`)} onClose=${onClose}>${event === "approve" ? approval : withReason}<//>`;
+  return html`<${Dialog} title=${t(`governance.do.${event}`)} onClose=${onClose}>${event === "approve" ? approval : withReason}<//>`;
 }
 
 function ProposalPage({ view: { record: proposal, possible }, caller }) {
