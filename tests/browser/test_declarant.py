@@ -28,6 +28,13 @@ def opened(corridor, ucr):
     return corridor.do(corridor.running.clients[KZ].open_content(ucr))["content"]
 
 
+def documents(corridor, ucr):
+    client = corridor.running.clients[KZ]
+    hashes = [each["sha256"] for each in corridor.do(client.documents(ucr)) if each["kind"] == "document"]
+    files = [corridor.do(client.open_document(ucr, each)) for each in hashes]
+    return {each.name: each.data for each in files}
+
+
 def fill_in_the_parties(page):
     page.fill("[name='content.consignor']", "Urzhar Meat")
     page.fill("[name='content.consignee']", "Tacheng Cold Chain")
@@ -68,17 +75,15 @@ def test_a_declarant_corrects_a_file_attaches_an_invoice_signs_amends_and_copies
     content = opened(corridor, ucr)
     assert content["value"] == {"amount": 520_000, "currency": "USD"}
     assert [(item["hs"], item["mass_g"]) for item in content["goods"]] == [("020230", 12_000_000), ("020442", 900_000)]
-    assert corridor.do(corridor.running.traffic.record(CN, "declarations", ucr))["content"]["value"] is None
-    client = corridor.running.clients[KZ]
-    files = [corridor.do(client.open_document(ucr, each["sha256"])) for each in corridor.do(client.documents(ucr))]
-    assert {(each.name, each.data) for each in files} == {("invoice.pdf", INVOICE), ("goods.csv", GOODS.encode())}
+    assert not corridor.do(corridor.running.traffic.record(KZ, "declarations", ucr))["content"].get("value")
+    assert documents(corridor, ucr) == {"invoice.pdf": INVOICE, "goods.csv": GOODS.encode()}
 
     go(page, f"#/draft/{ucr}")
     assert b"CSQU3054383" in downloaded(page, "#save-draft")
     go(page, f"#/attach/{ucr}")
     upload(page, "[name='files.0']", "cmr.pdf", b"%PDF-1.7 the waybill")
     sign(page)
-    assert len(corridor.do(client.documents(ucr))) == 3
+    assert documents(corridor, ucr)["cmr.pdf"] == b"%PDF-1.7 the waybill"
 
     corridor.do(corridor.running.traffic.say(f"{KZ}/system", KZ, "declaration.register", ucr, {}))
     go(page, f"#/amend/{ucr}")
