@@ -19,7 +19,15 @@ from comity.contracts.escort.v4._commit import commit
 from comity.contracts.escort.v4._draft import Draft
 from comity.contracts.escort.v4._invariants import crossing_violations, missing_documents, violations
 from comity.contracts.escort.v4._quantities import divide
-from comity.contracts.escort.v4._readings import answer, answerable, find, find_reported, find_violations, read
+from comity.contracts.escort.v4._readings import (
+    answer,
+    answerable,
+    contradicts_receiving_side,
+    find,
+    find_reported,
+    find_violations,
+    read,
+)
 from comity.contracts.kernel.deadlines import ceil_s
 from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, DeadlineContext
 from comity.contracts.kernel.notes import add_note
@@ -131,6 +139,8 @@ def accept(ctx: Context, draft: Draft) -> None:
     signed_ms = (ctx.statement.iat_s + draft.parameters.iat_skew_soft_s) * 1000
     if course.amendments and signed_ms < course.amendments[-1].happened_ms:
         find(draft, "reported", seen="the acceptance was signed before the movement was amended")
+    if c.FINDING not in course.flags and contradicts_receiving_side(draft):
+        find(draft, "unweighed", seen="the mass was restated after this side weighed it; weigh the load again")
     if draft.event == "accept_with_differences" and c.FINDING not in course.flags:
         find(draft, "reported", seen=ctx.payload.get("note"))
     if course.flags in ((), (c.BREACH,)):

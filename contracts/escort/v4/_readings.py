@@ -165,6 +165,19 @@ def _compare_mass(draft: Draft, mass_g: int) -> int:
     return goods_g
 
 
+def contradicts_receiving_side(draft: Draft) -> bool:
+    """Return whether the mass on record is the departure side's, and differs from what the receiving side weighed."""
+    course, destination = draft.course, draft.plan.destination
+    measure = course.measure(c.GRAMS)
+    if measure is None or course.weighed_by == destination:
+        return False
+    misread = {each.statement for each in course.findings if each.verdict == c.MISREAD and isinstance(each.seen, int)}
+    for reading in reversed(course.readings):
+        if reading.authority == destination and reading.goods_g is not None and reading.statement not in misread:
+            return not agrees(draft, c.GRAMS, reading.goods_g, measure.latest, (reading.mass_g or 0) - reading.goods_g)
+    return False
+
+
 def _compare_quantity(draft: Draft, unit: str, seen: int) -> None:
     expected = _differs_from(draft, unit, seen)
     declared = declared_amount(draft, unit) if draft.course.measure(unit) is None else None

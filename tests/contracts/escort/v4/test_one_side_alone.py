@@ -81,3 +81,17 @@ def test_goods_do_not_go_on_to_a_second_place_with_a_truck_or_seal_of_another_mo
     p.trip(p.declare(), "started", truck=T1, seals=[bolt("S9")])
     part = p.weighed(m, 45, as_declared=True, declarations=[first], new_seals=[bolt("S9")])
     assert (p.say("unload", CN, m, part), p.open(m)) == ("held", ["in_use", "in_use"])
+
+
+@pytest.mark.parametrize(("verdict", "state"), [("confirmed", "disputed"), ("misread", "handed_over")])
+def test_a_mass_that_was_restated_against_the_receiving_sides_weighing_must_be_weighed_again(p, verdict, state):
+    m = p.trip(p.declare(30), "offered")
+    p.do("accept", FAR, m, p.weighed(m, 35))
+    p.answer(CN, m, verdict)
+    p.do("amend", KZ, m, {"mass_g": 45 * T, **WHY})
+    p.do("offer", GATE, m, p.weighed(m, 45))
+    assert p.say("accept", FAR, m, p.weighed(m, 45, not_weighed="weighed before") | {"mass_g": None}) == state
+    if state == "disputed":
+        assert p.open(m) == ["unweighed"]
+        p.answer(CN, m)
+        assert p.say("accept", FAR, m, p.weighed(m, 45)) == "handed_over"
