@@ -29,7 +29,7 @@ from comity.nodes.cli import require_extras
     "--history",
     "history_days",
     type=click.IntRange(0, 90),
-    default=21,
+    default=14,
     show_default=True,
     help="Days of simulated traffic with which a new network begins.",
 )

@@ -45,7 +45,6 @@ _MINUTES: Final = {
     "escort.incident": (2, 6),
     "escort.resume": (15, 40),
     "escort.arrive": (6, 14),
-    "escort.unload": (5, 20),
 }
 # The history ends so long before the present that its last trip has ended too.
 _LONGEST_TRIP_S: Final = 4 * 3_600

@@ -16,7 +16,7 @@ from tests.browser.console_support import Computers, browsing
 from tests.browser.corridor import Corridor
 
 PICTURE = Path(__file__).parents[2] / "docs" / "console.png"
-HISTORY_DAYS = 21
+HISTORY_DAYS = 14
 POINTS = 40
 # How far each truck has come, in points of its route, and what happens to it there.
 SCENE = ((0, ""), (4, ""), (9, "seal"), (14, ""), (20, "dispute"), (17, ""), (27, ""), (7, ""), (12, ""))

@@ -10,7 +10,7 @@ import { CorridorMap, vehicleName } from "../../ui/map.js";
 import { STAGES, troubleText, useFleet } from "../fleet/trips.js";
 import { postsOf, sum, TrafficChart, tonnes, useDwell, useMedianWait, useTraffic, WaitChart } from "./figures.js";
 
-const CHART_DAYS = 21;
+const CHART_DAYS = 14;
 const REFRESH_MS = 15_000;
 const TROUBLE_ROWS = 3;
 const board = (show) => query(href("trucks"), { show });

@@ -12,7 +12,7 @@ export const WORDS = {
   "figures.wait": ["Time at the border, median", "Время на границе, медиана", "Шекарадағы уақыт, медиана", "口岸停留时间（中位数）"],
   "figures.tonnes": ["Tonnes a day", "Тонн в сутки", "Тәулігіне тонна", "每日货运吨数"],
   "figures.former": ["Before the corridor: {time}", "До коридора: {time}", "Дәлізге дейін: {time}", "通道开通前：{time}"],
-  "figures.shorter": ["{n}% below the former {time}", "−{n}% к прежним {time}", "Бұрынғы {time}: −{n}%", "较过去{time}缩短{n}%"],
+  "figures.shorter": ["−{n}% from {time}", "−{n}% к прежним {time}", "Бұрынғы {time}: −{n}%", "较过去{time}缩短{n}%"],
   "figures.longer": ["{n}% above the former {time}", "+{n}% к прежним {time}", "Бұрынғы {time}: +{n}%", "较过去{time}延长{n}%"],
   "figures.side.departure": ["Outbound", "Выезд", "Шығу", "出境"],
   "figures.side.destination": ["Inbound", "Въезд", "Кіру", "入境"],
