@@ -13,7 +13,7 @@ export const WORDS = {
   "figures.tonnes": ["Tonnes a day", "Тонн в сутки", "Тәулігіне тонна", "每日货运吨数"],
   "figures.former": ["Before the corridor: {time}", "До коридора: {time}", "Дәлізге дейін: {time}", "通道开通前：{time}"],
   "figures.shorter": ["−{n}% from {time}", "−{n}% к прежним {time}", "Бұрынғы {time}: −{n}%", "较过去{time}缩短{n}%"],
-  "figures.longer": ["{n}% above the former {time}", "+{n}% к прежним {time}", "Бұрынғы {time}: +{n}%", "较过去{time}延长{n}%"],
+  "figures.longer": ["+{n}% from {time}", "+{n}% к прежним {time}", "Бұрынғы {time}: +{n}%", "较过去{time}延长{n}%"],
   "figures.side.departure": ["Outbound", "Выезд", "Шығу", "出境"],
   "figures.side.destination": ["Inbound", "Въезд", "Кіру", "入境"],
   "figures.empty": ["No truck crossed in this period", "За этот период машины не проходили", "Бұл кезеңде көлік өтпеген", "该时段没有车辆过境"],
