@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -21,6 +21,7 @@ from comity.api.connect._planning import Plan, Planner
 from comity.api.connect._records import Intent, Records
 from comity.api.connect._signing import Signed, Signer
 from comity.api.connect._timing import OWN_FAULTS, is_early
+from comity.api.connect._turns import Turns
 from comity.api.formats.codes import CodeTables
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.advice import advice_of
@@ -93,6 +94,7 @@ class Decider:
         self._catch_up = catch_up
         # For each record: our statement that the validators have taken and the follower has yet to see, and until when.
         self._in_flight: dict[str, tuple[Intent, float]] = {}
+        self._turns = Turns()
 
     def close(self) -> None:
         """Nothing stays open."""
@@ -106,12 +108,14 @@ class Decider:
         }
         ready = self._inbox.ready(_BATCH_MESSAGES)
         batch: dict[str, _Outgoing] = {}
+        consulted = self._judge.records.consulted
         for message in ready:
+            consulted.clear()
             try:
                 with for_one_message(message.name):
                     self._prepare(message, batch)
             except (BadMessageError, NotYetError) as error:
-                self._put_aside(message, error)
+                self._put_aside(message, error, consulted)
         if batch:
             self._submit(list(batch.values()))
         return bool(ready)
@@ -120,10 +124,17 @@ class Decider:
         source = self._inputs.get(message.input)
         if source is None:
             raise BadMessageError(f"the configuration no longer has the input {message.input}")
-        plan = self._judge.plan(source, message.name, self._inbox.body(message), message.digest)
+        try:
+            plan = self._judge.plan(source, message.name, self._inbox.body(message), message.digest)
+        except BadMessageError:
+            self._check_turn(message, batch)
+            raise
         intent = plan.next
-        if intent is not None and (intent.key in batch or intent.key in self._in_flight):
-            raise NotTakenError(f"waits until the last statement about {intent.key} is final", intent.key)
+        if intent is not None:
+            self._judge.records.consulted.add(intent.key)
+        if plan.done:
+            self._forget_final(plan.done)
+        self._check_turn(message, batch)
         signed = None if intent is None else self._judge.sign(intent)
         if intent is None or signed is None:
             self._finish(message, plan.done)
@@ -139,7 +150,27 @@ class Decider:
             raise _refusal(error, intent) from error
         batch[intent.key] = _Outgoing(message, intent, signed)
 
+    def _check_turn(self, message: Received, batch: Collection[str]) -> None:
+        """Raise NotTakenError if the plan rests on a record that is about to change: it may then come out otherwise."""
+        for key in sorted(self._judge.records.consulted):
+            if key in batch or key in self._in_flight:
+                raise NotTakenError(f"waits until the last statement about {key} is final", key)
+            if self._turns.is_behind(message.seq, key):
+                raise NotTakenError(f"waits for an earlier message about {key}", key)
+
+    def _forget_final(self, ctis: Collection[bytes]) -> None:
+        """Stop waiting for statements that the follower has seen since this step began."""
+        records = self._judge.records
+        for key in list(self._in_flight):
+            if records.cti(self._in_flight[key][0]) in ctis:
+                del self._in_flight[key]
+
+    def _end_turn(self, message: Received) -> None:
+        for key in self._turns.leave(message.seq):
+            self._inbox.wake(key)
+
     def _finish(self, message: Received, done: list[bytes]) -> None:
+        self._end_turn(message)
         if done:
             self._inbox.add_ctis(message, done)
         self._inbox.settle(message, DONE)
@@ -158,11 +189,16 @@ class Decider:
             elif outcome is Outcome.NOTHING_CHANGES:
                 self._finish(each.message, [])
             elif outcome is not None:
-                self._put_aside(each.message, self._judge.rejection(each.intent, outcome, result.detail))
+                rejection = self._judge.rejection(each.intent, outcome, result.detail)
+                self._put_aside(each.message, rejection, [each.intent.key])
             else:
-                self._put_aside(each.message, _refusal(result, each.intent))
+                self._put_aside(each.message, _refusal(result, each.intent), [each.intent.key])
 
-    def _put_aside(self, message: Received, error: Exception) -> None:
+    def _put_aside(self, message: Received, error: Exception, keys: Collection[str]) -> None:
+        if isinstance(error, NotTakenError):
+            self._turns.keep(message.seq, keys)
+        else:
+            self._end_turn(message)
         if isinstance(error, NotYetError) and error.may_wait(message.attempts, message.received_s, self._patience_s):
             self._inbox.park(message, backoff_s(message.attempts, _LONGEST_RETRY_S), str(error), error.awaited)
             return

@@ -43,8 +43,11 @@ class Records:
         self._is_complete = is_complete
         self.me = me
         self.authority = me.authority
+        # The keys that `get` was asked for. The decider clears it, to learn what a plan rests on.
+        self.consulted: set[str] = set()
 
     def get(self, key: str) -> Any:
+        self.consulted.add(key)
         raw = self._store.get(key)
         return None if raw is None else read_record(key.partition("/")[0], raw)[1]
 
