@@ -4,13 +4,15 @@ A backup has the layout of the folder. Every file is verified when it is copied,
 erasures, openings) are consistent snapshots. A run can be interrupted at any time.
 
 Guarantees: a file leaves the backup only if the gateway has recorded its deletion, so erasures reach the backup and
-accidents do not. If the gateway's folder has lost files or deletions, the backup keeps its own databases.
+accidents do not. If the gateway's folder has lost files or deletions, or is a new one, the backup keeps its own
+databases.
 """
 
 from __future__ import annotations
 
 import os
 import re
+import secrets
 import sqlite3
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
@@ -26,6 +28,8 @@ Progress = Callable[[int, int], None]
 
 # Written last, so that an interrupted first backup is never restored as if it were whole.
 _COMPLETE = "backup-complete"
+# The same random text in a folder and in its backups. A folder that was started anew lacks it.
+_IDENTITY = "backup-identity"
 _BACKUP_LOCK = "backup-lock"
 _GATEWAY_LOCK = "lock"
 _SQLITE_HEADER = b"SQLite format 3\0"
@@ -62,12 +66,40 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
             _back_up_prefix(folder, backup, prefix, report)
             progress(number + 1, len(_PREFIXES))
         if not report.lost:
-            report.databases = _copy_databases(folder, backup)
+            _claim(folder, backup)
+            report.databases = _copy_databases(_databases(folder), backup)
             replace_file(backup / _COMPLETE, b"", PRIVATE_FILE_MODE)
     return report
 
 
+def _identity(root: Path) -> bytes:
+    try:
+        return (root / _IDENTITY).read_bytes()
+    except FileNotFoundError:
+        return b""
+
+
+def _claim(folder: Path, backup: Path) -> None:
+    """Bind a new backup to the folder. Raises Misuse if it is another folder's, whose holds would be replaced."""
+    if not _identity(backup):
+        identity = _identity(folder) or f"{secrets.token_hex(16)}\n".encode()
+        for root in (folder, backup):
+            replace_file(root / _IDENTITY, identity, PRIVATE_FILE_MODE)
+    elif _identity(folder) != _identity(backup):
+        raise Misuse(
+            f"{folder}: is not the folder whose holds and erasures are in {backup}: stop the gateway, move the folder "
+            "away and run comity backup restore, or back up to a new folder"
+        )
+
+
+def _remove_unfinished(root: Path, prefix: str) -> None:
+    """Remove what a killed run was writing. It has no name by which an erasure could find it."""
+    for path in (root / prefix).glob(".*.part"):
+        path.unlink()
+
+
 def _back_up_prefix(folder: Path, backup: Path, prefix: str, report: CopyReport) -> None:
+    _remove_unfinished(backup, prefix)
     saved, present = _names(backup, prefix), _names(folder, prefix)
     # Read after the listing: the gateway records a deletion before it removes the file.
     deleted = _deleted(folder, prefix)
@@ -82,7 +114,8 @@ def _back_up_prefix(folder: Path, backup: Path, prefix: str, report: CopyReport)
 
 
 def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
-    """Restore a stopped gateway's `folder`: all of it if it is empty, otherwise only the files that it lacks.
+    """Restore a stopped gateway's `folder`: all of it if it is empty, otherwise only the files and databases
+    that it lacks.
 
     Files that the folder records as deleted are not restored. Raises Misuse or OSError.
     """
@@ -93,20 +126,26 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         _locked(folder, _GATEWAY_LOCK, "stop the gateway first"),
         _locked(backup, _BACKUP_LOCK, "another backup or restore is using it"),
     ):
-        if not (folder / INDEX).exists():
-            report.databases = _copy_databases(backup, folder)
-        elif any(_deleted(backup, prefix) - _deleted(folder, prefix) for prefix in _PREFIXES) or _is_unused(folder):
+        if _databases(folder) and not _continues(folder, backup):
             raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
+        replace_file(folder / _IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
+        # A database that has survived is newer than the backup's.
+        lacking = [path for path in _databases(backup) if not _is_database(folder / path.name)]
+        report.databases = _copy_databases(lacking, folder)
         for number, prefix in enumerate(_PREFIXES):
+            _remove_unfinished(folder, prefix)
             for name in sorted(_names(backup, prefix) - _names(folder, prefix) - _deleted(folder, prefix)):
                 _copy_file(backup, folder, name, report)
             progress(number + 1, len(_PREFIXES))
     return report
 
 
-def _is_unused(folder: Path) -> bool:
-    with _database(folder / INDEX) as index:
-        return all(index.execute(f"SELECT 1 FROM {table}").fetchone() is None for table in ("files", "deleted"))
+def _continues(folder: Path, backup: Path) -> bool:
+    """Return whether the folder is the one that was backed up, and its index, if it has one, lacks no deletion."""
+    if _identity(folder) != _identity(backup):
+        return False
+    has_index = (folder / INDEX).exists()
+    return not has_index or all(_deleted(backup, prefix) <= _deleted(folder, prefix) for prefix in _PREFIXES)
 
 
 def _has_content(folder: Path) -> bool:
@@ -175,9 +214,12 @@ def _is_database(path: Path) -> bool:
         return file.read(len(_SQLITE_HEADER)) == _SQLITE_HEADER
 
 
-def _copy_databases(source: Path, target: Path) -> int:
-    """Snapshot every database of `source`. The index comes last: its presence marks a restore as past this step."""
-    paths = sorted(filter(_is_database, source.iterdir()), key=lambda path: (path.name == INDEX, path.name))
+def _databases(root: Path) -> list[Path]:
+    return sorted(filter(_is_database, root.iterdir()), key=lambda path: (path.name == INDEX, path.name))
+
+
+def _copy_databases(paths: list[Path], target: Path) -> int:
+    """Snapshot databases into `target`, and return their number."""
     for path in paths:
         partial = target / f".{path.name}.part"
         partial.unlink(missing_ok=True)
@@ -185,6 +227,9 @@ def _copy_databases(source: Path, target: Path) -> int:
         with _database(path) as original, _database(partial) as copy:
             original.backup(copy)
         sync(partial)
+        # SQLite would apply the journal of the database that was here before.
+        for suffix in ("-wal", "-shm", "-journal"):
+            (target / f"{path.name}{suffix}").unlink(missing_ok=True)
         partial.replace(target / path.name)
     sync(target)
     return len(paths)

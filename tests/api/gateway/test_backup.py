@@ -136,3 +136,43 @@ def test_another_folder_is_not_used_as_a_backup(folder, tmp_path):
     for other in (tmp_path, folder / "inside"):
         with pytest.raises(Misuse):
             back_up(folder, other, quiet)
+
+
+def holds_in(folder):
+    with closing(sqlite3.connect(folder / "holds")) as holds:
+        return [reason for (reason,) in holds.execute("SELECT * FROM holds")]
+
+
+def test_a_new_folder_that_copying_has_filled_again_does_not_replace_the_backups_holds(folder, backup):
+    shutil.rmtree(folder)
+    with opened(folder) as store, closing(sqlite3.connect(folder / "holds")) as holds:
+        holds.execute("CREATE TABLE holds (reason)")
+        for digest, data in PHOTOS.items():
+            store.put(digest, PHOTO, "kz/gate", data)
+    with pytest.raises(Misuse, match="not the folder"):
+        back_up(folder, backup, quiet)
+    with pytest.raises(Misuse, match="move it away"):
+        restore(backup, folder, quiet)
+    assert holds_in(backup) == ["a court order"]
+    shutil.rmtree(folder)
+    restore(backup, folder, quiet)
+    assert back_up(folder, backup, quiet).databases == 2
+
+
+def test_a_restore_returns_the_lost_databases_and_keeps_the_newer_ones(folder, backup):
+    with closing(sqlite3.connect(folder / "holds")) as holds, holds:
+        holds.execute("INSERT INTO holds VALUES ('a later order')")
+    (folder / "index.sqlite").unlink()
+    restore(backup, folder, quiet)
+    assert holds_in(folder) == ["a court order", "a later order"]
+    (folder / "holds").unlink()
+    restore(backup, folder, quiet)
+    assert holds_in(folder) == ["a court order"]
+
+
+def test_an_erasure_removes_the_unfinished_copy_of_a_killed_run(folder, backup):
+    path_of(backup, FIRST).rename(path_of(backup, FIRST).with_name(".0123456789abcdef.part"))
+    with opened(folder) as store:
+        store.delete(FIRST)
+    back_up(folder, backup, quiet)
+    assert not any(PHOTOS[FIRST] in path.read_bytes() for path in backup.rglob("*") if path.is_file())
