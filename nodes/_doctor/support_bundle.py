@@ -13,7 +13,7 @@ import re
 import subprocess
 import zipfile
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from importlib.metadata import distributions
 from pathlib import Path
 from typing import Any
@@ -25,6 +25,8 @@ LOG_LINES = 20_000
 WITHHELD = "(withheld)"
 JOURNAL_TIMEOUT_S = 60
 
+# A message may shorten the value that it quotes. Shorter words, such as "node.key", are no secrets.
+_QUOTED_CHARS = 16
 _SETTINGS = frozenset(
     {"name", "authority", "country", "origin", "leader", "log_level", "data", "directory", "unlisted", "ca_sha256"}
     | {"address", "peers", "gateways", "http", "grpc", "metrics", "trusted_proxies", "cors_origins"}
@@ -49,11 +51,35 @@ def _filtered(value: Any, key: str, allowed: frozenset[str]) -> Any:
     return value if is_number or (key in allowed and isinstance(value, str)) else WITHHELD
 
 
-def _configuration(path: Path) -> Any:
+def _settings(path: Path) -> Any:
     try:
-        return _filtered(TomlText(path.read_bytes()).values, "", _SETTINGS)
+        return TomlText(path.read_bytes()).values
     except (OSError, UnparsableInput):
         return None
+
+
+def _texts(value: Any, key: str = "") -> Iterator[str]:
+    """Yield the texts of a configuration that are withheld."""
+    if isinstance(value, dict):
+        for name, each in value.items():
+            yield from _texts(each, name)
+    elif isinstance(value, list):
+        for each in value:
+            yield from _texts(each, key)
+    elif isinstance(value, str) and key not in _SETTINGS:
+        yield value
+
+
+def _filtered_report(report: Mapping[str, Any], settings: Any) -> dict[str, Any]:
+    """Withhold the details that quote a withheld setting, such as a key that was pasted in place of its file's name."""
+    beginnings = {word[:_QUOTED_CHARS] for text in _texts(settings) for word in text.split()}
+    secret = {each for each in beginnings if len(each) == _QUOTED_CHARS}
+    findings = []
+    for finding in report["findings"]:
+        is_unreadable = settings is None and finding["check"] == "configuration"
+        may_quote = finding["verdict"] == "failed" and any(each in finding["detail"] for each in secret)
+        findings.append({**finding, "detail": WITHHELD} if is_unreadable or may_quote else finding)
+    return {**report, "findings": findings}
 
 
 def filtered_log(lines: Iterable[str]) -> str:
@@ -98,7 +124,12 @@ def _versions() -> dict[str, Any]:
 
 def support_archive(config_path: Path, report: Mapping[str, Any], pages: Mapping[str, str], log: str) -> bytes:
     """Return a ZIP archive. `log` comes from `filtered_log`."""
-    documents = {"report": report, "versions": _versions(), "configuration": _configuration(config_path)}
+    settings = _settings(config_path)
+    documents = {
+        "report": _filtered_report(report, settings),
+        "versions": _versions(),
+        "configuration": _filtered(settings, "", _SETTINGS),
+    }
     files = {f"{name}.json": json.dumps(value, indent=2, ensure_ascii=False) for name, value in documents.items()}
     buffer = io.BytesIO()
     with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED) as archive:

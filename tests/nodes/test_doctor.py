@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import re
 import socket
 import zipfile
 
@@ -130,3 +131,15 @@ def test_a_machine_is_judged_by_what_a_validator_needs():
     assert [machine._judge_sync(*each).verdict for each in syncs] == ["ok", "warning", "failed", "failed"]
     assert [machine._judge_space(gb * 10**9, 10**11).verdict for gb in (50, 5, 1)] == ["ok", "warning", "failed"]
     assert [machine.check_open_files(n).verdict for n in (65_536, 8192, 1024)] == ["ok", "warning", "failed"]
+
+
+@pytest.mark.parametrize("setting", ["cosigner", "certificate_key"])
+def test_a_secret_pasted_into_the_configuration_is_not_quoted_in_the_support_archive(network, tmp_path, setting):
+    config, secret = network.validators[0].config, "PRIVATE+KEY+Zq9" + "x7" * 40
+    text, changed = re.subn(rf'(?m)^{setting} = ".*"', f'{setting} = "{secret}"', config.read_text(), count=1)
+    assert changed
+    config.write_text(text)
+    (tmp_path / "log").write_text("")
+    assert faults(config, "--bundle", tmp_path / "b.zip", "--log", tmp_path / "log")
+    with zipfile.ZipFile(tmp_path / "b.zip") as archive:
+        assert not any(b"Zq9" in archive.read(name) for name in archive.namelist())
