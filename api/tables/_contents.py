@@ -52,6 +52,10 @@ class GivenFiles:
         return self._paths[sha256].read_bytes() if sha256 in self._paths else None
 
     def withdrawn(self, database: TablesDatabase) -> Iterator[list[bytes]]:
+        # A given file may be one that a gateway has erased, so its deletions must all be read again.
+        if self._paths:
+            with database.transaction():
+                database.set(last_deletion="null")
         query = (
             "SELECT envelope FROM _contents WHERE has_envelope UNION SELECT goods_list FROM _contents WHERE has_list"
         )
@@ -116,15 +120,17 @@ def complete_contents(
     again after `retry_s`. Return the number of versions that still lack a file, or have one that cannot be read.
     """
     writer = _ContentWriter(database, files, keys)
-    for hashes in files.withdrawn(database):
-        for digest in hashes:
-            writer.rewrite("envelope = :digest OR goods_list = :digest", digest=digest)
     key_set = hashlib.sha256(b"".join(sorted(key.public for key in keys))).hexdigest() if keys else ""
     if key_set != database.setting("keys", ""):
+        with database.transaction():
+            database.set(keys="changing")  # equals no set of keys, so an interrupted change is repeated
         writer.rewrite("has_envelope")
         with database.transaction():
             database.sql.execute("UPDATE _contents SET pending = 1, tried_s = 0 WHERE NOT has_envelope")
             database.set(keys=key_set)
+    for hashes in files.withdrawn(database):
+        for digest in hashes:
+            writer.rewrite("envelope = :digest OR goods_list = :digest", digest=digest)
     writer.rewrite("pending AND tried_s <= :due_s", due_s=int(time.time()) - retry_s)
     if database.setting("needs_scrub") and database.scrub():
         with database.transaction():

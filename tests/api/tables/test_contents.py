@@ -97,3 +97,30 @@ def test_given_files_count_only_while_they_are_given(database, items, tmp_path):
     for given, consignee in (({}, None), (paths, SECRET_NAME), ({}, None), (paths, SECRET_NAME)):
         complete_contents(database, GivenFiles(given), KEY)
         assert seen(database)[1] == consignee
+
+
+def test_values_from_a_given_copy_of_an_erased_file_leave_at_the_next_update(database, gateway, items, tmp_path):
+    paths = {digest: tmp_path / digest.hex() for digest in lodged(items)[1]}
+    for digest, path in paths.items():
+        path.write_bytes(lodged(items)[1][digest])
+    complete_contents(database, GivenFiles(paths), KEY)
+    for digest in paths:
+        gateway.store.delete(digest)
+    for files in (GatewayFiles(gateway), GivenFiles(paths)):
+        complete_contents(database, files, ())
+    complete_contents(database, GivenFiles(paths), KEY)
+    assert seen(database)[1] == SECRET_NAME
+    complete_contents(database, GatewayFiles(gateway), KEY)
+    assert seen(database)[:2] == ("erased", None)
+
+
+def test_values_that_an_interrupted_run_opened_leave_without_the_key(database, gateway, items, tmp_path):
+    class Interrupted(GatewayFiles):
+        def withdrawn(self, database):
+            yield list(lodged(items)[1])
+            raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        complete_contents(database, Interrupted(gateway), KEY)
+    complete_contents(database, GatewayFiles(gateway), ())
+    assert not on_disk(database)
