@@ -13,6 +13,7 @@ these reports. `docs/model/Comity.tla` specifies this as `Countable`. The condit
 from __future__ import annotations
 
 from comity.consensus._host import ReadHost
+from comity.consensus.errors import NotReadable
 from comity.consensus.messages import Message, MessageType
 
 
@@ -48,9 +49,12 @@ class StoredReports:
             self._stored[message.sender] = max(message.index, self._stored.get(message.sender, 0))
 
     def committed_index(self, leader: str) -> int:
-        """Return the highest index that the reports show to be committed, or 0."""
+        """Return the highest index that the reports show to be committed, or 0 if they show nothing new."""
         raft, stored = self._raft, self._stored
         if leader not in stored:
             return 0
         index = min(raft.membership.committed_index(stored), stored[leader], stored.get(raft.id, 0))
-        return index if raft.log.matches(index, raft.term) else 0
+        try:
+            return index if index > raft.log.committed and raft.log.matches(index, raft.term) else 0
+        except NotReadable:
+            return 0  # The leader's notice will follow.

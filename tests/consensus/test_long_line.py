@@ -14,7 +14,9 @@ from comity.consensus import (
     Membership,
     Message,
     MessageType,
+    NotReadable,
 )
+from comity.consensus.log import Log
 from tests.consensus.group import Group
 
 VOTERS = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
@@ -104,3 +106,19 @@ def test_a_probe_carries_no_block_and_a_window_limits_what_follows(group: Group)
         return sum(len(message.entries) for message in sent)
 
     assert [entries_sent() for _ in range(3)] == [0, 3, 3]
+
+
+def test_a_follower_that_cannot_read_a_reported_entry_waits_for_the_leader(
+    group: Group, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    group.nodes["k1"].propose(b"block")
+    spread(group, reported_by("k2", "c2"))
+    reports = group.nodes["c1"]._raft.reports
+    reports.on_report(Message(MessageType.STORED, "c1", "c2", 1, index=2))
+    assert reports.committed_index("k1") == 2
+
+    def unreadable(*_: object) -> int:
+        raise NotReadable("too many open files")
+
+    monkeypatch.setattr(Log, "term", unreadable)
+    assert reports.committed_index("k1") == 0
