@@ -34,6 +34,7 @@ PATIENCE_S = 3.0
 # After a failure, how long the follower refuses references that were already under way, and the leader sends none.
 _REFUSE_S = 5.0
 _SEND_WHOLE_S = 15.0
+_DIGEST_BYTES = 32
 _HELD_MAX_APPENDS = 256
 _HELD_MAX_BYTES = 32 * 1024 * 1024
 # A peer with this much waiting for it gets no more entries on request.
@@ -110,12 +111,19 @@ class ReferenceSender:
         if now_s >= self._whole_until_s.get(follower, 0.0):
             self._whole_until_s[follower] = now_s + _SEND_WHOLE_S
             self._node.report_unreachable(follower)
+            self.forget(follower)
 
     def forget(self, follower: str | None = None) -> None:
         """Forget what was sent to a follower that was disconnected, or to all when the leadership changes."""
         for name in [*self._sent_whole, *self.sources] if follower is None else [follower]:
             self._sent_whole.pop(name, None)
             self.sources.pop(name, None)
+
+
+@dataclass(slots=True)
+class _Held:
+    raft: peer_pb2.RaftMessage
+    size_bytes: int = 0
 
 
 class ReferenceResolver:
@@ -126,7 +134,7 @@ class ReferenceResolver:
         self._step = step
         self._clock = clock
         self._leader = ""
-        self._held: collections.deque[tuple[peer_pb2.RaftMessage, int]] = collections.deque()
+        self._held: collections.deque[_Held] = collections.deque()
         self._held_bytes = 0
         self._progress_s = 0.0
         self._refuse_until_s = 0.0
@@ -155,35 +163,40 @@ class ReferenceResolver:
     def _hold(self, raft: peer_pb2.RaftMessage) -> None:
         if not self._held:
             self._progress_s = self._clock.monotonic_s()
-        size = raft.ByteSize()
-        self._held.append((raft, size))
-        self._held_bytes += size
+        self._held.append(_Held(raft))
+        self._charge(self._held[-1], raft.ByteSize())
+
+    def _charge(self, held: _Held, size_bytes: int) -> None:
+        held.size_bytes += size_bytes
+        self._held_bytes += size_bytes
         if len(self._held) > _HELD_MAX_APPENDS or self._held_bytes > _HELD_MAX_BYTES:
             self._give_up("too many appends are waiting")
 
     def receive(self, sender: str, relayed: peer_pb2.RelayedEntries) -> None:
         wanted = (sender, relayed.sha256)
-        waiting = (raft for raft, _ in self._held if (raft.reference.source, raft.reference.sha256) == wanted)
-        raft = next(waiting, None)
-        if raft is None:
+        waiting = (each for each in self._held if (each.raft.reference.source, each.raft.reference.sha256) == wanted)
+        held = next(waiting, None)
+        if held is None:
             return
         if _digest(relayed.entries) != relayed.sha256:
             self._give_up(f"{sender} does not have the entries")
             return
-        raft.ClearField("reference")
-        raft.entries.extend(relayed.entries)
-        while self._held and not self._held[0][0].HasField("reference"):
-            complete, size = self._held.popleft()
-            self._held_bytes -= size
+        held.raft.ClearField("reference")
+        held.raft.entries.extend(relayed.entries)
+        if held is not self._held[0]:
+            self._charge(held, relayed.ByteSize())
+        while self._held and not self._held[0].raft.HasField("reference"):
+            complete = self._held.popleft()
+            self._held_bytes -= complete.size_bytes
             self._progress_s = self._clock.monotonic_s()
-            self._step(self._leader, complete)
+            self._step(self._leader, complete.raft)
 
     def tick(self) -> None:
         if self._held and self._clock.monotonic_s() - self._progress_s > PATIENCE_S:
             self._give_up(f"nothing came for {PATIENCE_S:.0f} s")
 
     def disconnected(self, peer: str) -> None:
-        if any(raft.reference.source == peer for raft, _ in self._held):
+        if any(each.raft.reference.source == peer for each in self._held):
             self._give_up(f"{peer} was disconnected")
 
     def _give_up(self, why: str) -> None:
@@ -213,7 +226,11 @@ class EntrySource:
         self._clock = clock
         self._waiting: dict[str, list[_Request]] = {}
 
-    def request(self, peer: str, reference: peer_pb2.EntryReference) -> None:
+    def request(self, peer: str, asked: peer_pb2.EntryReference) -> None:
+        # A copy, because the peer's own message would keep its whole envelope in memory, whatever its size.
+        reference = peer_pb2.EntryReference(
+            first=asked.first, last=asked.last, last_term=asked.last_term, sha256=asked.sha256[:_DIGEST_BYTES]
+        )
         if not self._answer(peer, reference):
             waiting = self._waiting.setdefault(peer, [])
             waiting.append(_Request(reference, self._clock.monotonic_s() + _SEND_WHOLE_S))
