@@ -323,7 +323,10 @@ class StatementQueue:
     def connected(self, peer: str) -> None:
         """Forward again what an earlier connection to the leader may have lost."""
         if peer == self._ordering.leader:
+            # Start afresh, or the lost statements would queue behind later ones that have not left yet.
+            self._to_forward.clear()
             for pending in self._pending.values():
+                pending.queued = False
                 self._route(pending)
 
     def _drop(self, raw: bytes, pending: _PendingStatement) -> None:

@@ -134,6 +134,7 @@ class Link:
         self._in_flight: collections.deque[tuple[float, int]] = collections.deque()
         self._in_flight_bytes = 0
         self._acknowledged_frames = 0
+        self._last_bulk_frame = 0
         self._round_ends_at_frame = 1
         self._partial = [bytearray() for _ in Lane]
         self._received_frames = 0
@@ -151,8 +152,8 @@ class Link:
 
     @property
     def idle(self) -> bool:
-        """Whether nothing of any size is waiting or under way."""
-        return not len(self) and self._in_flight_bytes < _ACKNOWLEDGE_BYTES
+        """Whether nothing is waiting, and only urgent messages are under way."""
+        return not len(self) and self._acknowledged_frames >= self._last_bulk_frame
 
     def status(self, party: str) -> LinkStatus:
         window, backlog_bytes = self.window, self._lanes[Lane.LOG].size_bytes
@@ -181,7 +182,8 @@ class Link:
             return None
         frame = peer_pb2.Frame()
         size = self._lanes[Lane.URGENT].move_to(frame, _LARGEST_FRAME_BYTES)
-        size += self._add_bulk(frame, now_s)
+        bulk_bytes = self._add_bulk(frame, now_s)
+        size += bulk_bytes
         if not frame.chunks and not self._frame_due:
             return None
         if len(self._in_flight) >= _UNACKNOWLEDGED_MAX_FRAMES:
@@ -191,6 +193,8 @@ class Link:
         self._frame_due, self._unacknowledged_bytes = False, 0
         self._in_flight.append((now_s, size))
         self._in_flight_bytes += size
+        if bulk_bytes:
+            self._last_bulk_frame = self._acknowledged_frames + len(self._in_flight)
         return frame
 
     def _add_bulk(self, frame: peer_pb2.Frame, now_s: float) -> int:

@@ -326,3 +326,13 @@ async def test_a_peer_that_forwards_unchecked_statements_is_reported() -> None:
     desk.proposals.executed(b"c", Rejected(Outcome.DECLARATION_UNKNOWN, None), 1)  # that is for execution to know
     desk.proposals.executed(b"d", UnparsableStatement(Malformed("bad_statement", "ours")), 1)
     assert desk.garbage == ["cn-gacc-1", "cn-gacc-1"]
+
+
+async def test_on_a_new_connection_lost_statements_go_before_those_that_were_still_waiting() -> None:
+    desk = Desk("cn-gacc-1")
+    desk.submit(b"first")
+    await asyncio.sleep(0)
+    desk.submit(b"second")
+    desk.proposals.connected("cn-gacc-1")
+    await asyncio.sleep(0)
+    assert [raws for _, raws, _ in desk.sent] == [[b"first"], [b"first", b"second"]]

@@ -144,3 +144,16 @@ def test_on_one_site_a_busy_peer_does_not_shrink_the_window_but_a_slow_line_does
         sizes.append(window.size_bytes)
     assert sizes[0] > 500_000
     assert sizes[1] < 12_000
+
+
+def test_a_link_is_idle_only_when_nothing_under_way_could_be_overtaken() -> None:
+    """An idle stream may be left for another one, on which later statements could arrive first."""
+    near, far = connected(0.2)
+    near.put(peer_pb2.Envelope(proposals={"statements": [b"small"]}))
+    carry(near, far, 1, 0.1)
+    assert not near.idle
+    far.keep_alive()
+    carry(far, near, 1.1, 0.1)
+    near.put(HEARTBEAT)
+    carry(near, far, 1.2, 0.1)
+    assert near.idle
