@@ -76,6 +76,7 @@ export function Payload({ value, parent = "" }) {
   };
   const items = Object.entries(value)
     .filter(([, each]) => each !== null && each !== undefined && each !== "")
+    .sort(([one], [other]) => Number(one === "reason") - Number(other === "reason"))
     .map(([name, each]) => [label(name), html`<${Value} name=${name} value=${each} parent=${parent} />`]);
   return html`<${Facts} items=${items} />`;
 }
