@@ -6,7 +6,7 @@ position of the log, and a crash loses nothing. Only the rows that have changed 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
@@ -46,7 +46,7 @@ class PostgresCopy:
         """Try everything that the first update needs, and leave no trace."""
         with self._connected() as connection, connection.transaction(force_rollback=True):
             if not _is_ours(connection, self._schema):
-                _prepare(connection, self._schema, "")
+                _prepare(connection, self._schema, "", {})
 
     @contextmanager
     def _connected(self) -> Iterator[Connection]:
@@ -77,9 +77,9 @@ def _copy(database: TablesDatabase, connection: Connection, schema: str) -> int:
     with database.transaction(write=False), connection.transaction():
         connection.execute("SELECT pg_advisory_xact_lock(hashtext(%s))", (f"comity {schema}",))
         instance = database.setting("instance")
-        done = _prepare(connection, schema, instance)
         reached = {table.name: database.last_change(table) for table in TABLES.values()}
         reached |= {"entries": database.position.size, "removals": database.setting("removals", 0)}
+        done = _prepare(connection, schema, instance, reached)
         for table in TABLES.values():
             if reached[table.name] > done.get(table.name, 0):
                 sent += _send(connection, schema, table, database.changes(table, done.get(table.name, 0)))
@@ -98,14 +98,14 @@ def _is_ours(connection: Connection, schema: str) -> bool:
     return connection.execute("SELECT to_regclass(%s) IS NOT NULL", (name,)).fetchone() == (True,)
 
 
-def _prepare(connection: Connection, schema: str, instance: str) -> dict[str, int]:
-    """Return the copy's progress. A copy that is new, or was made from another file, is set up to be filled again."""
+def _prepare(connection: Connection, schema: str, instance: str, reached: Mapping[str, int]) -> dict[str, int]:
+    """Return the copy's progress. One that is new, of another file or ahead of this one is emptied, to be refilled."""
     progress = sql.Identifier(schema, _PROGRESS)
     is_ours = _is_ours(connection, schema)
     if is_ours:
         rows = connection.execute(sql.SQL("SELECT name, source, reached FROM {}").format(progress)).fetchall()
-        if rows and all(source == instance for _, source, _ in rows):
-            return {name: reached for name, _, reached in rows}
+        if rows and all(source == instance and at <= reached.get(name, 0) for name, source, at in rows):
+            return {name: at for name, _, at in rows}
         connection.execute(sql.SQL("DELETE FROM {}").format(progress))
     else:
         # Looked up first: even IF NOT EXISTS needs the right to create schemas.

@@ -1,6 +1,7 @@
 """PostgreSQL has the same rows as the SQLite file, through outages, erasures and the loss of that file."""
 
 import datetime
+import shutil
 from contextlib import closing
 from decimal import Decimal
 
@@ -94,6 +95,18 @@ def test_a_new_sqlite_file_fills_the_copy_again_and_keeps_the_analysts_view(serv
             copy.update(database)
             assert_same_rows(server, database)
     assert query(server, "SELECT * FROM mine") == [(1,)]
+
+
+def test_an_older_copy_of_the_sqlite_file_does_not_leave_rows_out(server, tmp_path):
+    entries = entries_of(played())
+    with built(tmp_path, entries[:100]):
+        pass
+    shutil.copy(tmp_path / "tables.sqlite", tmp_path / "older.sqlite")
+    with closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        for name, size in (("tables.sqlite", len(entries)), ("older.sqlite", len(entries) // 2)):
+            with built(tmp_path, entries[:size], name) as database:
+                copy.update(database)
+                assert_same_rows(server, database)
 
 
 def test_a_table_of_somebody_else_is_not_touched(server, tmp_path):
