@@ -19,7 +19,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import random
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 import grpc
@@ -51,6 +51,8 @@ from comity.nodes.transport._link import QUEUE_MAX_BYTES as QUEUE_MAX_BYTES
 from comity.nodes.transport._link import QUEUE_MAX_ENVELOPES as QUEUE_MAX_ENVELOPES
 from comity.nodes.transport._link import Link, LinkBroken, LinkStatus
 from comity.nodes.transport._probe import ProbeService
+from comity.nodes.transport._stream_runner import TURN_S as TURN_S
+from comity.nodes.transport._stream_runner import StreamRunner
 from comity.nodes.transport._streams import BATCH_MAX_BYTES as BATCH_MAX_BYTES
 from comity.nodes.transport._streams import CHECK_S, Peer, PeerStatus, PlainQueue, Stream
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_expiry_ms
@@ -60,8 +62,6 @@ BACKOFF_FIRST_S = 0.05
 BACKOFF_LAST_S = 2.0
 # How long to wait for an unknown node to present its membership changes.
 INTRODUCTION_S = 1.0
-# How long one peer's batch is processed before yielding to the event loop.
-TURN_S = 0.01
 # A connected peer that has sent nothing for this long is reported as unreachable.
 SILENCE_S = 5.0
 # A connection task that has received its cancellation exits within this time.
@@ -69,9 +69,6 @@ CANCELLED_WITHIN_S = 1.0
 
 _NOT_DIALLED = "it has not connected, and this validator does not dial other parties (line.dial)"
 _ONE_WAY = "we reach it, but it does not connect to us: its release needs both directions, so upgrade it or let it in"
-
-# Writes a frame or plain envelopes to a stream, and returns their size.
-_Write = Callable[[peer_pb2.Frame | None, Sequence[peer_pb2.Envelope]], Awaitable[int]]
 
 
 class _Refusal(Exception):
@@ -109,8 +106,6 @@ class PeerTransport:
         self._network = network
         self._deliver = deliver
         self._greeting = Greeting(config.name, network, announcement or own_announcement(), on_announced)
-        self._on_connected = on_connected
-        self._on_unreachable = on_unreachable
         self._serve_fetch = serve_fetch
         self._membership = membership or MembershipExchange()
         self._jitter = jitter or random.Random()
@@ -122,9 +117,10 @@ class PeerTransport:
         self._server: grpc.aio.Server | None = None
         self._outgoing: dict[str, Peer] = {}
         self._tunnel = FetchTunnel(self.send, serve_fetch, self._jitter.getrandbits(48))
+        self._runner = StreamRunner(
+            deliver, self._tunnel, self._clock, on_connected=on_connected, on_unreachable=on_unreachable
+        )
         self._checking: asyncio.Task[None] | None = None
-        self._stopping = False
-        self._last_received_s: dict[str, float] = {}
         self._cas = {authority.name: authority.ca_certificate.read_bytes() for authority in config.authorities}
         self._directory = PeerDirectory({}, self._cas)
         self.certificate_ends: dict[str, int] = {}
@@ -211,7 +207,7 @@ class PeerTransport:
             self._connect(outgoing)
 
     async def stop(self) -> None:
-        self._stopping = True
+        self._runner.stopping = True
         running = [self._checking, *(peer.task for peer in self._outgoing.values()), *self._leaving]
         tasks = [task for task in running if task is not None]
         while tasks:
@@ -248,7 +244,7 @@ class PeerTransport:
         peer = self._outgoing.get(name)
         if peer is None or peer.active is None:
             return False
-        return self._clock.monotonic_s() - self._last_received_s.get(name, 0.0) < SILENCE_S
+        return self._clock.monotonic_s() - self._runner.last_received_s.get(name, 0.0) < SILENCE_S
 
     def unreachable(self) -> Mapping[str, str]:
         """Return, by peer name, why we cannot exchange messages with it. The reasons are safe to show publicly."""
@@ -400,80 +396,13 @@ class PeerTransport:
                 if reason:
                     raise PeerAuthenticationFailed(reason)
                 peer.received_bytes += welcome.ByteSize()
-                await self._take_frame(peer, stream, welcome.frame)
+                await self._runner.take_frame(peer, stream, welcome.frame)
             raise ConnectionError(f"the peer closed the stream: {await status_of(call)}")
 
         stream = peer.dialled = Stream(queue)
-        await self._operate(peer, stream, write, read)
+        await self._runner.run(peer, stream, write, read)
 
     # --- both directions ------------------------------------------------------------------------------------------
-
-    async def _operate(self, peer: Peer, stream: Stream, write: _Write, read: Callable[[], Awaitable[None]]) -> None:
-        """Send and receive on a greeted stream until either fails or the stream is closed, and raise the reason."""
-        tasks = [asyncio.ensure_future(read()), asyncio.ensure_future(self._pump(peer, stream, write))]
-        try:
-            self._choose_stream(peer)
-            endings: list[asyncio.Future[Any]] = [*tasks, stream.closed]
-            await asyncio.wait(endings, return_when=asyncio.FIRST_COMPLETED)
-            if stream.closed.done():
-                raise LinkBroken(stream.closed.result())
-            next(task for task in tasks if task.done()).result()
-        finally:
-            for task in tasks:
-                task.cancel()
-                task.add_done_callback(_ignore_outcome)
-            self._remove_stream(peer, stream)
-
-    def _choose_stream(self, peer: Peer) -> None:
-        if peer.active is None and peer.streams() and not self._stopping:
-            peer.active, peer.connected_s = peer.streams()[0], self._clock.monotonic_s()
-            self._log.info("peer_connected", peer=peer.entry.name)
-            self._on_connected(peer.entry.name)
-
-    def _remove_stream(self, peer: Peer, stream: Stream) -> None:
-        if peer.dialled is stream:
-            peer.dialled = None
-        if peer.accepted is stream:
-            peer.accepted = None
-        self._tunnel.disconnected(peer.entry.name)
-        if peer.active is stream:
-            peer.active = None
-            self._log.info("peer_disconnected", peer=peer.entry.name)
-            try:
-                self._on_unreachable(peer.entry.name)
-            finally:
-                self._choose_stream(peer)
-
-    async def _pump(self, peer: Peer, stream: Stream, write: _Write) -> None:
-        queue = stream.queue
-        while True:
-            stream.wake.clear()
-            frame = queue.next_frame(self._clock.monotonic_s()) if isinstance(queue, Link) else None
-            envelopes = queue.take() if isinstance(queue, PlainQueue) else []
-            if frame is None and not envelopes:
-                await stream.wake.wait()
-                continue
-            stream.checks_since_sent = 0
-            size = await write(frame, envelopes)
-            peer.sent_bytes += size
-
-    async def _take_frame(self, peer: Peer, stream: Stream, frame: peer_pb2.Frame) -> None:
-        link = stream.queue
-        if isinstance(link, Link):
-            stream.checks_since_received = 0
-            link.receive(frame, self._clock.monotonic_s())
-            await self._deliver_all(peer.entry.name, map(link.assemble, frame.chunks))
-            stream.wake.set()
-
-    async def _deliver_all(self, name: str, envelopes: Iterable[peer_pb2.Envelope | None]) -> None:
-        self._last_received_s[name] = began_s = self._clock.monotonic_s()
-        for envelope in envelopes:
-            if envelope is not None and not self._tunnel.take(name, envelope):
-                self._deliver(name, envelope)
-            if self._clock.monotonic_s() - began_s > TURN_S:
-                # A dishonest peer can fit millions of tiny envelopes into one batch.
-                await asyncio.sleep(0)
-                began_s = self._clock.monotonic_s()
 
     async def _check_streams(self) -> None:
         while True:
@@ -595,13 +524,13 @@ class PeerTransport:
         self._member(name).returned.set()
         if first.HasField("signed"):
             self._deliver(name, peer_pb2.Envelope(cosignatures=first.signed))
-        await self._deliver_all(name, first.envelopes)
+        await self._runner.deliver_all(name, first.envelopes)
         peer = self._member(name)
         peer.calls_us = True
         if not framed:
             async for batch in batches:
                 self._member(name).calls_us = True
-                await self._deliver_all(name, batch.envelopes)
+                await self._runner.deliver_all(name, batch.envelopes)
             return
 
         async def write(frame: peer_pb2.Frame | None, _: Sequence[peer_pb2.Envelope]) -> int:
@@ -611,16 +540,10 @@ class PeerTransport:
 
         async def read() -> None:
             async for batch in batches:
-                await self._take_frame(peer, stream, batch.frame)
+                await self._runner.take_frame(peer, stream, batch.frame)
 
         stream = peer.accepted = Stream(Link(self._clock.monotonic_s()))
-        await self._operate(peer, stream, write, read)
-
-
-def _ignore_outcome(task: asyncio.Future[None]) -> None:
-    """Retrieve the error of a task whose stream has already ended for another reason."""
-    if not task.cancelled():
-        task.exception()
+        await self._runner.run(peer, stream, write, read)
 
 
 class _Servicer(peer_pb2_grpc.PeerServicer):

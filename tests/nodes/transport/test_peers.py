@@ -26,6 +26,7 @@ from comity.nodes.proto import peer_pb2, peer_pb2_grpc
 from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, UNANNOUNCED, ProtocolVersions, VersionRange
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.transport import certificates
+from comity.nodes.transport._stream_runner import StreamRunner
 from comity.nodes.transport.peers import QUEUE_MAX_BYTES, MembershipExchange, PeerTransport
 from tests.nodes.network import AUTHORITIES, ORIGIN, Client, until
 
@@ -264,7 +265,7 @@ async def test_a_large_batch_from_a_peer_does_not_starve_the_event_loop(network:
             time.sleep(0.001)
             heard_in.append(turns)
 
-        made.transports["kz-kgd-1"]._deliver = slow
+        made.transports["kz-kgd-1"]._runner._deliver = slow
         certificate, key = node_files(network, "validators/cn-gacc-1")
         async with caller(network, certificate, key, "kz-kgd-1") as stub:
             call = stub.Exchange()
@@ -437,14 +438,14 @@ async def test_however_a_stream_ends_the_peer_is_connected_again(
     network: Network, ending: BaseException, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     endings = [ending, ending]
-    pump = PeerTransport._pump
+    pump = StreamRunner._pump
 
-    async def ends_twice(self: PeerTransport, *arguments: Any) -> None:
+    async def ends_twice(self: StreamRunner, *arguments: Any) -> None:
         if endings:
             raise endings.pop()
         await pump(self, *arguments)
 
-    monkeypatch.setattr(PeerTransport, "_pump", ends_twice)
+    monkeypatch.setattr(StreamRunner, "_pump", ends_twice)
     async with ends(network, "kz-kgd-1", "cn-gacc-1") as made:
 
         async def through() -> bool:
@@ -463,7 +464,7 @@ async def test_a_failing_disconnect_callback_does_not_prevent_reconnection(netwo
             told.append(peer)
             raise OSError(errno.ENOSPC, "No space left on device")
 
-        made.transports["kz-kgd-1"]._on_unreachable = fail
+        made.transports["kz-kgd-1"]._runner._on_unreachable = fail
 
         async def connected() -> bool:
             return bool(made.transports["kz-kgd-1"].connected())
