@@ -1,0 +1,31 @@
+"""A network with the contracts of release 0.2.0 takes up today's by the proposals that the changelog names."""
+
+from comity.contracts.catalogue import default_versions
+from comity.contracts.execute import contract_key
+from comity.ledger.cbor import decode
+from tests.contracts import courses_support
+from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, KZ_REGISTRAR
+
+RELEASED = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
+PROPOSALS = (("declaration", "governance"), ("registry", "escort", "document", "trip"))
+
+
+def test_a_truck_under_way_finishes_and_documents_work_afterwards(monkeypatch):
+    monkeypatch.setattr(courses_support, "default_versions", lambda: RELEASED)
+    post, newest = courses_support.ChainedPost(escort=3), default_versions()
+    mrn = post.trip(post.declare(), "at_border")
+    for number, names in enumerate(PROPOSALS):
+        changes = [
+            {"contract": {"name": name, "from": RELEASED.get(name, 0), "to": newest[name], "release": "0.3.0"}}
+            for name in names
+        ]
+        post.do("governance.propose", KZ_REGISTRAR, f"kz-kgd/{number}", {"title": "upgrade", "changes": changes})
+        post.do("governance.approve", CN_REGISTRAR, f"kz-kgd/{number}", {"proposal": post.last.id})
+        while post.state.get("governed/approved") is not None:
+            post.book.block([], step_ms=1)
+    assert {name: decode(post.state.get(contract_key(name)))[0] for name in newest} == newest
+
+    scan = post.issue("inspection", "SCAN-1", mrn=mrn, inspection={"method": "scan", "result": "conforms"})
+    post.do("document.waive", CN, scan, {"mrn": mrn, "method": "scan"})
+    post.cross(mrn, 45)
+    assert post.view(mrn)["custody"]["authority"] == "cn-gacc"
