@@ -40,6 +40,7 @@ BINDABLE_ROLES = (
     "truck",
     "eseal",
     "auditor",
+    "agency",
 )
 
 

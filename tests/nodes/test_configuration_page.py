@@ -49,6 +49,11 @@ authority = "cn-gacc"
 url = "https://gateway.example"
 [limits]
 page_items = 3
+[map]
+[[map.places]]
+code = "KZBAH"
+latitude = 46.6
+longitude = 82.7
 [reference]
 unlisted = "report"
 [tracing]
@@ -116,7 +121,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
             "gateway.toml",
             GATEWAY,
             {"listen", "keys", "validators", "public_tls", "limits", "attachments", "reference", "tracing"}
-            | {"attachments.copy", "attachments.copy.sources"},
+            | {"attachments.copy", "attachments.copy.sources", "map", "map.places"},
         ),
     ],
 )

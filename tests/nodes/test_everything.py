@@ -67,7 +67,7 @@ def test_the_report_counts_what_was_used_and_names_what_was_not(played: tuple[Sc
     )
     empty = TransitionCoverage({}).as_report()
     assert empty["contracts"]["escort"]["used"] == 0
-    assert "escort: offered --(time passes)--> at_border" in empty["contracts"]["escort"]["not_used"]
+    assert "escort: offered --(time passes)--> departing" in empty["contracts"]["escort"]["not_used"]
 
 
 def test_replaying_the_log_reports_the_same_rows(played: tuple[Scenario, Script, Playing]) -> None:

@@ -14,7 +14,8 @@ from comity.nodes.metrics import Metrics
 
 DOCS = Path(__file__).parents[2] / "docs"
 # Part of a longer name in a sentence about several.
-PREFIXES = {"comity_catch_up_"}
+PREFIXES = {"comity_catch_up_", "comity_connect_"}
+NOT_METRICS = {"comity_progress"}  # a table in PostgreSQL
 
 
 def exposed() -> set[str]:
@@ -26,7 +27,7 @@ def exposed() -> set[str]:
 @pytest.mark.parametrize("page", sorted(DOCS.glob("*.md")), ids=lambda page: page.stem)
 def test_every_metric_that_a_page_names_is_one_that_a_validator_or_a_gateway_has(page: Path) -> None:
     named = set(re.findall(r"`((?:comity|process)_[a-z0-9_]+)`", page.read_text()))
-    assert named - exposed() - PREFIXES == set()
+    assert named - exposed() - PREFIXES - NOT_METRICS == set()
 
 
 def test_the_operator_pages_say_what_to_monitor() -> None:

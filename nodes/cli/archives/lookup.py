@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.contracts.catalogue import contract_of
+from comity.contracts.catalogue import CONTRACTS
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
@@ -153,8 +153,9 @@ def _within(
 
 
 def _is_in_final_state(each: dict[str, Any]) -> bool:
-    contract = contract_of(each["contract"])
-    return contract is not None and any(each["state"] in machine.ends for machine in contract.machines)
+    # Every version counts: a movement shows the states of `escort` 3, while the machine of version 4 has phases.
+    versions = (contract for (name, _), contract in CONTRACTS.items() if name == each["contract"])
+    return any(each["state"] in machine.ends for contract in versions for machine in contract.machines)
 
 
 def _ms(day: datetime.datetime) -> int:

@@ -221,8 +221,9 @@ async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
         (tmp_path / "lane" / "passage.json").write_bytes(waiting.encode())
         async with lane(file, link, monkeypatch) as said:
             await asyncio.to_thread(publish, client, PLATE)
-            await until(lambda: (alerts.get("2") or {}).get("why") == "barrier" and "2: weighbridge" in alerts, said)
-    assert alerts["2"]["detail"].endswith(f"refused the message to {BARRIER}: Not authorized")
+            refusal = f"refused the message to {BARRIER}: Not authorized"
+            await until(lambda: refusal in str(alerts.get("2")) and "2: weighbridge" in alerts, said)
+            assert alerts["2"]["why"] == "barrier"
     assert (alerts["2: weighbridge"]["why"], alerts["2: weighbridge"]["device"]) == ("device_fault", "weighbridge")
     assert not any("opened after" in text for text in said.troubles)
 

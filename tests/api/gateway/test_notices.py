@@ -78,7 +78,9 @@ async def test_gateways_that_share_a_folder_show_and_clear_the_same_notices(star
     one.asking.ask(PERSON, KEYS[0], ("auditor",), None, "a")
     two.attended.tell(TERMINAL, "2", {"since_ms": 5, "why": "incomplete"})
     assert [each.key for each in two.asking.waiting()] == [KEYS[0]]
-    assert one.attended.rows() == [{"terminal": TERMINAL, "lane": "2", "since_ms": 5, "why": "incomplete"}]
+    assert one.attended.rows() == [
+        {"terminal": TERMINAL, "lane": "2", "since_ms": 5, "why": "incomplete", "device": ""}
+    ]
     assert (alone.asking.waiting(), alone.attended.rows()) == ([], [])
     two.asking.settle(KEYS[0].kid)
     one.attended.settle(TERMINAL, "2")

@@ -16,7 +16,7 @@ from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
 from comity.api.runtime.proxies import is_loopback, open_url
-from comity.nodes.transport.peers import _CHANNEL_OPTIONS
+from comity.nodes.transport._grpc_calls import _CHANNEL_OPTIONS
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
 

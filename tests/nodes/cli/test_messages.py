@@ -101,7 +101,7 @@ def test_the_status_shows_which_validator_has_a_problem(
     client = SimpleNamespace(status=lambda: document)
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     lines = run("status", "--gateway", "http://gateway.x.invalid").output.splitlines()
-    assert [line for line in lines if line.startswith("    ")] == told[1:]
+    assert [line for line in lines if line.startswith("    ") and "round trip" not in line] == told[1:]
     if told:
         assert lines[lines.index(told[0]) + 1] == told[1]
 

@@ -41,7 +41,9 @@ def test_each_gateway_gets_its_own_authoritys_key_and_copies_from_all_others(tmp
         config = load_gateway_config(gateway.config)
         assert [key.public for key in config.envelope_keys] == [payloads[f"{gateway.authority}/registrar"]["key"]]
         assert payloads[config.copying.participant] == {"key": config.copying.key.public.cose_key, "roles": ["auditor"]}
-        others = {(each.authority, f"http://{each.http_address}", None) for each in made.gateways if each != gateway}
+        others = {
+            (each.authority, f"http://{each.http_address}", None, False) for each in made.gateways if each != gateway
+        }
         assert set(config.copying.sources) == others
         for name in ("envelope.key", "copier.key"):
             assert gateway.config.with_name(name).stat().st_mode & 0o077 == 0
@@ -71,7 +73,7 @@ def test_one_command_makes_an_existing_gateway_copy(tmp_path):
     path = network(tmp_path).gateways[0].config
     done = run("attachment", "copy-from", SOURCE, "--config", path)
     copying = load_gateway_config(path).copying
-    assert copying.sources == (("cn-gacc", "https://gateway.example:8443", None),)
+    assert copying.sources == (("cn-gacc", "https://gateway.example:8443", None, False),)
     assert (done.exit_code, copying.key.public.kid.hex() in done.output) == (0, True)
     before = files_in(path.parent)
     again = run("attachment", "copy-from", SOURCE, "--config", path)

@@ -69,8 +69,8 @@ def test_a_flipped_bit_in_any_kind_of_record_is_found_and_named(filled: dict[str
 
 
 # What may be missing without a contradiction: notes are asked for again, names only serve lists, versions are heard
-# again, and who has no promise yet writes one.
-DISPENSABLE = (store_keys.NOTE, b"record/", b"index/", b"node/", b"p", b"s")
+# again, results only add a state to events, and who has no promise yet writes one.
+DISPENSABLE = (store_keys.NOTE, b"record/", b"index/", b"results/", b"node/", b"p", b"s")
 
 
 @pytest.mark.parametrize("name", ["ledger", "order"])

@@ -72,7 +72,10 @@ def test_the_gateways_are_set_up_to_copy_from_the_other_side(exchanged: Path) ->
     assert (unknown.exit_code, "not an authority of this network" in unknown.output) == (2, True)
     made = agree(exchanged, "kz-kgd", *heard, "--copy-from", "cn-gacc=https://gateway.example")
     config = load_gateway_config(exchanged / "kz-kgd/gateways/kz-kgd-gateway-1/gateway.toml")
-    assert (config.copying.sources, config.envelope_keys) == ((("cn-gacc", "https://gateway.example", None),), ())
+    assert (config.copying.sources, config.envelope_keys) == (
+        (("cn-gacc", "https://gateway.example", None, False),),
+        (),
+    )
     assert config.copying.key.public.kid.hex() in made.output
 
 
