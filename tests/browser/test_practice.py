@@ -34,7 +34,7 @@ def test_programs_can_be_tried_with_a_truck_of_the_demonstration(
     names = dict(re.findall(r"(?m)^\| `(\S+)` \| `?(.*?)`? \|$", sections[PRACTICE]))
     names[DOCUMENTED_GATEWAY] = corridor.running.console(KZ).removesuffix("/console/")
     names[DOCUMENTED_GRPC] = corridor.running.running.grpc_address(KZ)
-    trip = next(trip for trip in iter(corridor.trip, None) if trip.truck.id == names[TRUCK])
+    trip = corridor.trip(truck=names[TRUCK])
     corridor.on_the_road(trip)
     monkeypatch.chdir(tmp_path)
     Path("practice").symlink_to(corridor.folder)

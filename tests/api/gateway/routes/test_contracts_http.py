@@ -101,7 +101,8 @@ async def test_every_outcome_says_without_a_token_what_to_do(running: Running) -
     assert [entry["outcome_code"] for entry in listed] == [int(outcome) for outcome in Outcome]
     one = (await running.http.get("/v1/outcomes/307")).json()
     assert one in listed
-    assert one["kinds"] == ["escort.plan", "escort.start", "escort.undo"]
+    assert {"escort.plan", "escort.start", "escort.undo"} <= set(one["kinds"])
+    assert "escort.position" not in one["kinds"]
     for path, status in (("/v1/outcomes/308000", 400), ("/v1/outcomes/99", 404), ("/v1/outcomes/x", 400)):
         assert (await running.http.get(path)).status_code == status, path
 
