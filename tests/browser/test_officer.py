@@ -116,6 +116,7 @@ def test_a_reading_becomes_a_finding_which_is_answered_and_both_sides_rule(compu
     corridor.on_the_road(trip)
     kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
     go(kz, address("sign", "escort.read", trip.mrn))
+    kz.wait_for_selector("input[value=intact]")
     for intact in kz.locator("input[value=intact]").all():
         intact.check()
     kz.fill("[name=mass_g]", str(trip.mass_g // 1000 - 900))
@@ -171,6 +172,7 @@ def test_an_officer_acting_for_a_gate_signs_only_the_readings_and_mass_entered(c
     expect(page.locator(".error-summary li")).to_have_text(
         [f"Not filled in: {each}" for each in (*(f"Seal {seal}" for seal in seals), "Mass")]
     )
+    page.wait_for_selector("input[value=intact]")
     for intact in page.locator("input[value=intact]").all():
         intact.check()
     kg = trip.mass_g // 1000

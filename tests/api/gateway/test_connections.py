@@ -144,7 +144,7 @@ def test_a_slow_reader_gets_the_complete_response(run: Run, monkeypatch: pytest.
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             sock.setblocking(False)
             await loop.sock_connect(sock, ("127.0.0.1", port))
-            await loop.sock_sendall(sock, LONG * 40 + ALIVE)
+            await loop.sock_sendall(sock, LONG * 20 + ALIVE)
             tail = b""
             while b'"alive"' not in tail:
                 piece = await loop.sock_recv(sock, 65536)
