@@ -24,10 +24,12 @@ def is_listed(node_id, entries):
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects
 def pytest_collection_modifyitems(items):
-    slow, quarantined = read_list("slow.txt"), read_list("quarantine.txt")
+    slow, extended, quarantined = map(read_list, ("slow.txt", "extended.txt", "quarantine.txt"))
     for item in items:
         if item.get_closest_marker("processes") or is_listed(item.nodeid, slow):
             item.add_marker(pytest.mark.slow)
+        if is_listed(item.nodeid, extended):
+            item.add_marker(pytest.mark.extended)
         if is_listed(item.nodeid, quarantined):
             item.add_marker(pytest.mark.flaky(reruns=1))
     # Tests on real processes mostly wait, and a long one that starts last leaves a core idle.

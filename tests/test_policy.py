@@ -10,7 +10,7 @@ import pytest
 from tests.policy import TESTS, is_listed, read_list
 
 
-@pytest.mark.parametrize("name", ["slow.txt", "quarantine.txt"])
+@pytest.mark.parametrize("name", ["slow.txt", "extended.txt", "quarantine.txt"])
 def test_every_listed_test_exists(name):
     for entry in read_list(name):
         path, *names = entry.split("::")
