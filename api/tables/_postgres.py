@@ -22,6 +22,8 @@ Connection = psycopg.Connection[tuple[Any, ...]]
 # Times are UTC. With a zone, the result of a query would depend on the session.
 _TYPES = {Kind.TEXT: "text", Kind.INTEGER: "bigint", Kind.TIME: "timestamp(3)"}
 _PROGRESS = "comity_progress"
+# The removals that a VACUUM has followed. It cannot be part of their transaction, so it has progress of its own.
+_VACUUMED = "vacuumed"
 _CONNECT_TIMEOUT_S = 10
 
 
@@ -79,18 +81,31 @@ def _copy(database: TablesDatabase, connection: Connection, schema: str) -> int:
         instance = database.setting("instance")
         reached = {table.name: database.last_change(table) for table in TABLES.values()}
         reached |= {"entries": database.position.size, "removals": database.setting("removals", 0)}
-        done = _prepare(connection, schema, instance, reached)
+        done = _prepare(connection, schema, instance, reached | {_VACUUMED: reached["removals"]})
         for table in TABLES.values():
             if reached[table.name] > done.get(table.name, 0):
                 sent += _send(connection, schema, table, database.changes(table, done.get(table.name, 0)))
         upsert = sql.SQL("INSERT INTO {} VALUES (%s, %s, %s) ON CONFLICT (name) DO UPDATE SET reached = %s")
         moved = [(name, instance, at, at) for name, at in reached.items() if at != done.get(name)]
         connection.cursor().executemany(upsert.format(progress), moved)
-    if reached["removals"] > done.get("removals", 0):
-        # Frees the old versions of the rows, which still hold the erased values.
-        tables = sql.SQL(", ").join(sql.Identifier(schema, name) for name in ("versions", "goods"))
-        connection.execute(sql.SQL("VACUUM {}").format(tables))
+    if reached["removals"] > done.get(_VACUUMED, 0) and _vacuum(connection, schema):
+        connection.execute(upsert.format(progress), (_VACUUMED, instance, reached["removals"], reached["removals"]))
     return sent
+
+
+def _vacuum(connection: Connection, schema: str) -> bool:
+    """Free the old versions of rows, which hold erased values. Return False while a transaction may still read them."""
+    # The row `removals` was written by the transaction of the last erasure.
+    older_transactions = sql.SQL(
+        "SELECT 1 FROM pg_stat_activity AS other, {} AS progress "
+        "WHERE progress.name = 'removals' AND other.datname = current_database() AND other.pid != pg_backend_pid() "
+        "AND greatest(age(other.backend_xmin), age(other.backend_xid)) >= age(progress.xmin)"
+    )
+    if connection.execute(older_transactions.format(sql.Identifier(schema, _PROGRESS))).fetchone():
+        return False
+    tables = sql.SQL(", ").join(sql.Identifier(schema, name) for name in ("versions", "goods"))
+    connection.execute(sql.SQL("VACUUM {}").format(tables))
+    return True
 
 
 def _is_ours(connection: Connection, schema: str) -> bool:

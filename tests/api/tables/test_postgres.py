@@ -8,6 +8,7 @@ from decimal import Decimal
 import psycopg
 import pytest
 
+from comity.api.tables import _postgres
 from comity.api.tables._builder import update_tables
 from comity.api.tables._database import quoted
 from comity.api.tables._postgres import PostgresCopy
@@ -84,6 +85,39 @@ def test_an_erasure_reaches_the_database(server, tmp_path):
             client.store.delete(digest)
         updater.step(checkpoint)
         assert query(server, what) == [(None, 0)]
+
+
+@pytest.mark.parametrize("obstacle", ["crash", "reader"])
+def test_an_erasure_is_vacuumed_after_a_crash_or_a_long_query(server, tmp_path, monkeypatch, obstacle):
+    entries, files = lodged(3)
+    source, checkpoint = archive(tmp_path / "archive", entries)
+    target = TablesTarget(tmp_path / "tables.sqlite", server.address, SCHEMA, [KEYS["kz-kgd"]])
+    query(server, 'CREATE SCHEMA "an ""odd"" name; --"; CREATE EXTENSION pageinspect')
+    row_versions = "SELECT count(t_data) FROM heap_page_items(get_raw_page('versions', 0))"
+
+    def crash(*_):
+        raise OSError("killed")
+
+    with closing(StoreClient(tmp_path / "files", source)) as client:
+        client.upload(files)
+        with closing(TablesUpdater(target, client)) as updater, psycopg.connect(server.address) as analyst:
+            updater.step(checkpoint)
+            for digest in files:
+                client.store.delete(digest)
+            if obstacle == "reader":
+                analyst.isolation_level = psycopg.IsolationLevel.REPEATABLE_READ
+                analyst.execute("SELECT 1")
+                updater.step(checkpoint)
+            else:
+                with monkeypatch.context() as patch, pytest.raises(OSError, match="killed"):  # noqa: PT012
+                    patch.setattr(_postgres, "_vacuum", crash)
+                    updater.step(checkpoint)
+            assert query(server, row_versions) == [(2,)]
+        with closing(TablesUpdater(target, client)) as updater:
+            updater.step(checkpoint)
+            assert query(server, row_versions) == [(1,)]
+            monkeypatch.setattr(_postgres, "_vacuum", crash)
+            updater.step(checkpoint)  # once is enough
 
 
 def test_a_new_sqlite_file_fills_the_copy_again_and_keeps_the_analysts_view(server, tmp_path):
