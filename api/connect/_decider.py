@@ -205,7 +205,7 @@ class Decider:
         waited = f"it has waited for {self._patience_s / 3600:g} hours: " if isinstance(error, NotYetError) else ""
         name = f"{message.digest.hex()[:8]}-{plain_file_name(message.name)[-120:]}"
         self._dead_letters.put(message.input, name, self._inbox.body(message), f"{waited}{error}")
-        self._inbox.settle(message, DEAD, str(error))
+        self._inbox.settle(message, DEAD)
 
 
 def _outcome(result: Receipt | ProblemError) -> Outcome | None:

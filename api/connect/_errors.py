@@ -1,10 +1,14 @@
-"""What can go wrong with one message. Any other exception concerns a whole part of the connector, which backs off."""
+"""What can go wrong with one message. Any other exception concerns a whole part of the connector, which backs off.
+
+A reason may quote the message, and so its sealed fields. It is kept only beside the message, and is never logged.
+"""
 
 from __future__ import annotations
 
 import logging
 import sqlite3
 import time
+import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -67,8 +71,14 @@ def for_one_message(name: str) -> Iterator[None]:
     except (ClientError, Untrue) as error:
         raise NotYetError(f"the gateway's answer does not verify: {error}") from error
     except Exception as error:
-        _log.exception("cannot handle %s", name)
+        _log.error("cannot handle %s: %s", name, origin_of(error))
         raise BadMessageError(f"the connector failed on it: {type(error).__name__}: {error}") from error
+
+
+def origin_of(error: BaseException) -> str:
+    """Return the type and the stack of an unexpected error for the log, without its text, which may quote anything."""
+    frames = reversed(traceback.extract_tb(error.__traceback__))
+    return f"{type(error).__name__} at " + ", from ".join(f"{each.filename}:{each.lineno}" for each in frames)
 
 
 def backoff_s(attempts: int, longest_s: float) -> float:

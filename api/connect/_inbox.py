@@ -79,14 +79,14 @@ class Inbox:
             "UPDATE inbox SET ctis = ? WHERE seq = ?", b"".join(dict.fromkeys((*known, *ctis))), message.seq
         )
 
-    def settle(self, message: Received, status: str, reason: str = "") -> None:
-        """Delete the body. Of the message's statements, keep those that reached the log."""
+    def settle(self, message: Received, status: str) -> None:
+        """Delete the body, and the reason that may quote it. Of its statements, keep those that reached the log."""
         store = self._store
         with store.transaction():
             ctis = split_ctis(store.value("SELECT ctis FROM inbox WHERE seq = ?", message.seq))
             final = b"".join(cti for cti in ctis if store.value("SELECT 1 FROM signed WHERE cti = ?", cti))
             store.run(
-                "UPDATE inbox SET status = ?, reason = ?, ctis = ?, body = NULL WHERE seq = ?",
-                *(status, reason.encode(errors="replace").decode(), final, message.seq),
+                "UPDATE inbox SET status = ?, reason = '', ctis = ?, body = NULL WHERE seq = ?",
+                *(status, final, message.seq),
             )
             store.count(f"{status}/{message.input}")

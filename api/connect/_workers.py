@@ -12,17 +12,18 @@ from functools import partial
 from typing import Protocol
 
 from comity.api.client.errors import ClientError
-from comity.api.connect._errors import NotTakenError, backoff_s
+from comity.api.connect._errors import NotTakenError, backoff_s, origin_of
 from comity.api.connect._review import Progress, replay
 from comity.api.connect._session import Session
 from comity.api.connect._store import Store
+from comity.api.formats.errors import MissingExtraError
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.token import KeyUnavailable
 
 _LONGEST_PAUSE_S = 30.0
 _NOTE_EVERY_S = 10.0
 _CATCH_UP_S = 10.0
-_EXPECTED = (OSError, sqlite3.Error, ClientError, LedgerError, NotTakenError, KeyUnavailable)
+_EXPECTED = (OSError, sqlite3.Error, ClientError, LedgerError, KeyUnavailable, MissingExtraError)
 
 _log = logging.getLogger(__name__)
 
@@ -80,9 +81,14 @@ class Worker(threading.Thread):
             self._wake.wait(self._poll_s)
 
     def _fail(self, error: Exception) -> None:
-        trouble = str(error) or type(error).__name__
+        if isinstance(error, NotTakenError):  # a receiver's answer may repeat the message
+            trouble = "messages are not taken, and `comity connect status` shows why"
+        elif isinstance(error, _EXPECTED):
+            trouble = str(error) or type(error).__name__
+        else:
+            trouble = origin_of(error)
         if trouble != self.trouble:
-            _log.error("%s: %s; trying again", self.name, trouble, exc_info=not isinstance(error, _EXPECTED))
+            _log.error("%s: %s; trying again", self.name, trouble)
         self.trouble = trouble
         self.failures += 1
 

@@ -8,6 +8,7 @@ import pytest
 from comity.api.client.errors import ProblemError
 from comity.api.client.responses import Receipt
 from comity.api.connect._decider import Decider
+from comity.api.connect._errors import BadMessageError
 from comity.api.connect._inbox import Inbox
 from comity.api.connect._planning import Plan
 from comity.api.connect._records import Intent, Records
@@ -75,3 +76,15 @@ def test_a_message_that_the_gateway_did_not_take_is_overtaken_only_by_those_abou
 def test_a_message_is_not_found_needless_while_an_earlier_one_is_about_to_change_its_record(desk):
     desk.receive("accept A", "release A accept")
     assert desk.finish() == ["accept", "release"]
+
+
+def test_only_the_dead_letter_keeps_a_reason_that_quotes_the_message(desk, tmp_path, caplog):
+    def refuse(*_):
+        raise BadMessageError("value: expected a number, got '48,250 USD'")
+
+    desk.plan = refuse
+    desk.receive("lodge A")
+    (note,) = (tmp_path / "dead/in").glob("*.reason.json")
+    assert "48,250" in note.read_text()
+    assert note.name in caplog.text
+    assert "48,250" not in caplog.text + str(desk.store.rows("SELECT * FROM inbox"))

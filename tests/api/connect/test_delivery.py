@@ -2,6 +2,7 @@
 
 import itertools
 import subprocess
+import threading
 import time
 from contextlib import closing, suppress
 
@@ -18,8 +19,9 @@ from comity.api.connect._outbox import Outbox
 from comity.api.connect._rendering import Message
 from comity.api.connect._store import Store
 from comity.api.connect._webhooks import WebhookListener, WebhookSender
+from comity.api.connect._workers import Worker
 from tests.api.connect.receiver_support import SECRET, receiver
-from tests.api.connect.world_support import free_port
+from tests.api.connect.world_support import free_port, until
 
 DAY_S = 86_400
 
@@ -203,3 +205,27 @@ def test_only_a_status_about_the_message_itself_gives_it_up():
                 with pytest.raises(error):
                     sender.send(message)
     assert taken[0][0]["ce-subject"] == "%E5%A1%94%E5%9F%8E%201%25"
+
+
+@pytest.mark.parametrize("kind", [BadMessageError, NotTakenError, KeyError])
+@pytest.mark.parametrize("stage", ["render", "send"])
+def test_the_log_never_quotes_a_message(store, caplog, kind, stage):
+    error, stopping = kind("the price 48250 is wrong"), threading.Event()
+    sender, renderer = ListSender(), PlainRenderer({"a1": error} if stage == "render" else {})
+    sender.failure = lambda _: error
+    sender.close = lambda: None
+    queue(store, "a1")
+    worker = Worker("out", delivery(store, sender, renderer), store, stopping, 0.01, lambda: None)
+    worker.start()
+    until(lambda: caplog.records, "a line in the log")
+    stopping.set()
+    worker.join()
+    assert "48250" not in caplog.text
+    if kind is BadMessageError:
+        reason = store.path.parent / "dead/out/a1.reason.json"
+        assert str(reason) in caplog.text
+        assert "48250" in reason.read_text()
+    elif kind is NotTakenError:
+        assert "48250" in store.value("SELECT reason FROM outbox")  # for `status`
+    else:
+        assert "KeyError at " in caplog.text
