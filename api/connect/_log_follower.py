@@ -36,11 +36,11 @@ class LogFollower:
         start = LogPosition(self._store.meta("position", 0), self._store.meta("frontier", b""))
         for blocks, position in verified_blocks(self._source, checkpoint, start, until=until):
             batch = Batch(self._store, self._participant)
-            for statements, record in blocks:
-                if isinstance(record, Genesis):
-                    batch.changes.update(genesis_state(record))
+            for block in blocks:
+                if isinstance(block.record, Genesis):
+                    batch.changes.update(genesis_state(block.record))
                 else:
-                    _execute(batch, record, statements)
+                    _execute(batch, block.record, block.statements())
             batch.commit(self._sink, position=position.size, frontier=position.frontier)
             yield position.size
 

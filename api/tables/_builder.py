@@ -98,7 +98,7 @@ class _Batch:
                 self._records["registry", registrar.id] = registrar, source
             self._apply(changes)
         else:
-            self._execute_statements(block.statements, record)
+            self._execute_statements(block.statements(), record)
 
     def _execute_statements(self, statements: list[Statement], record: BlockRecord) -> None:
         execution = TracedExecution(self, record.time_ms, record.height)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 import json
 import time
+from array import array
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
@@ -146,7 +147,9 @@ class _ContentWriter:
 
     def rewrite(self, condition: str, **values: object) -> None:
         sql = self._database.sql
-        for (rowid,) in sql.execute(f"SELECT rowid FROM _contents WHERE {condition}", values).fetchall():
+        found = sql.execute(f"SELECT rowid FROM _contents WHERE {condition}", values)
+        # Read before any row is written, and packed: a first run finds every sealed declaration of the log.
+        for rowid in array("q", (rowid for (rowid,) in found)):
             query = "SELECT content, facts, has_envelope, has_list FROM _contents WHERE rowid = ?"
             encoded, facts, *had = sql.execute(query, (rowid,)).fetchone()
             self._rewrite_one(rowid, cbor.decode(encoded), json.loads(facts), had)

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import lru_cache
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from comity.ledger.archive.export import TileSource
 from comity.ledger.archive.trust import is_prefix
 from comity.ledger.errors import Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash
-from comity.ledger.statement import Statement
+from comity.ledger.statement import STATEMENT_START, Statement, parse_statement
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 from comity.ledger.tlog.tiles import ENTRIES, decode_entry_bundle, entries_path, tile_width
@@ -33,8 +33,12 @@ class LogPosition(NamedTuple):
 class Block(NamedTuple):
     """A block's statements, and the record that ends it. The genesis record is a block without statements."""
 
-    statements: list[Statement]
+    entries: list[bytes]
     record: BlockRecord | Genesis
+
+    def statements(self) -> list[Statement]:
+        """Parse the statements. They then take many times the memory, so a batch is parsed block by block."""
+        return [parse_statement(raw) for raw in self.entries]
 
 
 class _CachedTiles:
@@ -61,7 +65,7 @@ def verified_blocks(
     if tree.size == checkpoint.size:
         _require_prefix(tiles, tree, checkpoint)
     end = checkpoint.size if until is None else min(until, checkpoint.size)
-    statements: list[Statement] = []
+    statements: list[bytes] = []
     while tree.size < end:
         before = tree.copy()
         entries = _read(source, tree.size, min(end, (tree.size // TILE_WIDTH + bundles) * TILE_WIDTH), checkpoint.size)
@@ -70,11 +74,11 @@ def verified_blocks(
             tree.append(leaf)
         _require_prefix(tiles, tree, checkpoint)
         blocks = []
-        for entry in map(parse_entry, entries):
-            if isinstance(entry, Statement):
-                statements.append(entry)
+        for raw in entries:
+            if raw.startswith(STATEMENT_START):
+                statements.append(raw)
             else:
-                blocks.append(Block(statements, entry))
+                blocks.append(Block(statements, cast(BlockRecord | Genesis, parse_entry(raw))))
                 statements = []
         if blocks:
             for leaf in leaves[: len(leaves) - len(statements)]:

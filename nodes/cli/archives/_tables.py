@@ -15,6 +15,7 @@ import click
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.kinds import ENVELOPE, GOODS
+from comity.api.runtime._rare_collections import rare_collections
 from comity.api.tables._builder import update_tables
 from comity.api.tables._contents import FileSource, GivenFiles, complete_contents
 from comity.api.tables._database import TablesDatabase
@@ -59,7 +60,7 @@ def write_tables(archive: Path, checkpoint: Checkpoint, request: TableRequest) -
     if request.folder.resolve().is_relative_to(archive.resolve()):
         raise Misuse(f"{request.folder}: expected a folder outside the archive, whose audit allows no other files")
     request.database.parent.mkdir(parents=True, exist_ok=True)
-    with closing(TablesDatabase(request.database)) as database:
+    with rare_collections(), closing(TablesDatabase(request.database)) as database:
         if database.position.size > checkpoint.size:
             raise Misuse(f"{request.database}: was built from more entries than {archive} has: name another folder")
         with progress_bar("entries") as progress:

@@ -7,7 +7,6 @@ Only a payload that is ready is signed. Prices and personal details are never si
 
 from __future__ import annotations
 
-import gc
 import hashlib
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -18,6 +17,7 @@ import click
 
 from comity.api.formats.importing import ImportOptions, format_names
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity.api.runtime._rare_collections import rare_collections
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.parsing.json_text import parse_json_text
@@ -43,7 +43,6 @@ PAYLOAD_SUFFIX = _import_run.PAYLOAD_SUFFIX
 REPORT_SUFFIX = _import_run.REPORT_SUFFIX
 GOODS_SUFFIX = _import_run.GOODS_SUFFIX
 _DETECT = "auto"
-_OBJECTS_BETWEEN_COLLECTIONS = 200_000
 
 _path = click.Path(path_type=Path, dir_okay=False)
 _folder = click.Path(path_type=Path, file_okay=False)
@@ -186,7 +185,7 @@ def import_(**values: Any) -> None:
     """
     arguments = _Arguments(**values)
     _check_usage(arguments)
-    _collect_garbage_rarely()
+    click.get_current_context().with_resource(rare_collections())
     if arguments.mapping_out is not None:
         read = ReadOptions(columns=_mapping(arguments.mapping_path), sheet=arguments.sheet)
         write_mapping(arguments.goods or arguments.files, read, arguments.mapping_out)
@@ -218,13 +217,6 @@ def import_(**values: Any) -> None:
         each["ready"] and each.get("state", "final") in ("committed", "final", ALREADY_LODGED) for each in reports
     )
     raise SystemExit(0 if good else EXIT_UNAVAILABLE if unanswered else EXIT_FAILED)
-
-
-def _collect_garbage_rarely() -> None:
-    """Make garbage collection rarer. A large file creates many live objects, and scanning them took 1/8 of the time."""
-    usual = gc.get_threshold()
-    click.get_current_context().call_on_close(lambda: gc.set_threshold(*usual))
-    gc.set_threshold(_OBJECTS_BETWEEN_COLLECTIONS)
 
 
 def _check_usage(arguments: _Arguments) -> None:
