@@ -56,10 +56,10 @@ class Delivery:
     def step(self) -> bool:
         """Deliver a batch, and return whether there was one. Raises if the receiver or the gateway is down."""
         target = self._target
-        if isinstance(target, FolderWriter):
-            self._publish_staged(target)
-        else:
+        if not isinstance(target, FolderWriter):
             target.keep_alive()
+        elif self._may_have_staged:  # only after a start or a failure: finding them reads the whole queue
+            self._publish(target, self._outbox.staged())
         ready = self._outbox.ready(_BATCH_MESSAGES)
         sent: list[tuple[int, str]] = []
         waiting: set[str] = set()
@@ -115,13 +115,11 @@ class Delivery:
                 else:
                     self._outbox.settle(seq)
         if isinstance(target, FolderWriter):
-            self._publish_staged(target)
+            self._publish(target, sent)
 
-    def _publish_staged(self, folder: FolderWriter) -> None:
+    def _publish(self, folder: FolderWriter, staged: list[tuple[int, str]]) -> None:
         """Name the files that are recorded as staged. One that is gone was named before, and may be consumed."""
-        if not self._may_have_staged:
-            return
-        if staged := self._outbox.staged():
+        if staged:
             for _, name in staged:
                 folder.publish(name)
             folder.sync()
