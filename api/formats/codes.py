@@ -91,13 +91,28 @@ def built_in_tables() -> dict[str, Path]:
 
 
 def _load(name: str, path: Path) -> CodeTable:
+    rows = _read_rows(path)
+    built_in = built_in_tables().get(name, path)
+    if path != built_in and not _padded_widths(rows):
+        # A spreadsheet has saved 035 as 35, which a national system would refuse in a draft.
+        width = min(_padded_widths(_read_rows(built_in)), default=0)
+        rows = [row | {"code": row["code"].zfill(width)} if row["code"].isdigit() else row for row in rows]
+    names = {row["code"]: row["name"] for row in rows if row.get("name")}
+    return CodeTable(name, ((row["code"], row["standard"], row.get("only", "")) for row in rows), names)
+
+
+def _padded_widths(rows: Iterable[Mapping[str, str]]) -> set[int]:
+    """Return the lengths of the numeric codes that have leading zeros."""
+    codes = (row["code"] for row in rows)
+    return {len(code) for code in codes if code.isdigit() and code.startswith("0") and code != "0"}
+
+
+def _read_rows(path: Path) -> list[dict[str, str]]:
     try:
         with path.open("rb") as file:
             data = file.read(MAX_TABLE_BYTES + 1)
         if len(data) > MAX_TABLE_BYTES:
             raise UnparsableInput(f"expected at most {MAX_TABLE_BYTES} bytes")
-        rows = [row for _, row in parse_csv_table(data, _COLUMNS, _REQUIRED_COLUMNS) if row["code"] and row["standard"]]
+        return [row for _, row in parse_csv_table(data, _COLUMNS, _REQUIRED_COLUMNS) if row["code"] and row["standard"]]
     except (OSError, UnparsableInput) as error:
         raise FormatError("bad_table", str(error), found=f"code table {path}") from error
-    names = {row["code"]: row["name"] for row in rows if row.get("name")}
-    return CodeTable(name, ((row["code"], row["standard"], row.get("only", "")) for row in rows), names)

@@ -1,8 +1,11 @@
 """Code tables, and how an operator replaces one."""
 
+import csv
+import re
+
 import pytest
 
-from comity.api.formats.codes import CodeTable, CodeTables
+from comity.api.formats.codes import CodeTable, CodeTables, built_in_tables
 from comity.api.formats.errors import FormatError
 
 
@@ -29,3 +32,12 @@ def test_a_row_can_be_limited_to_reading_or_writing():
     assert [table.to_standard(each) for each in ("00", "29", "06")] == ["", "BX", "BG"]
     with pytest.raises(FormatError, match="expected read, write or nothing"):
         CodeTable("packages", [("00", "VR", "both")])
+
+
+@pytest.mark.parametrize("name", sorted(built_in_tables()))
+def test_a_table_whose_leading_zeros_a_spreadsheet_dropped_writes_the_same_codes(tmp_path, name):
+    text = built_in_tables()[name].read_text(encoding="utf-8")
+    (tmp_path / f"{name}.csv").write_text(re.sub(r"(?m)^0+(?=\d+,)", "", text), encoding="utf-8")
+    saved, original = CodeTables(tmp_path).get(name), CodeTables().get(name)
+    for row in csv.DictReader(text.splitlines()):
+        assert saved.to_national(row["standard"]) == original.to_national(row["standard"])
