@@ -14,6 +14,7 @@ from comity.api.connect import _events as events
 from comity.api.connect._config import (
     CERTIFICATE_FILE,
     CLOUDEVENTS,
+    FIELD_NAMES,
     SIDES,
     Amqp,
     CodeStep,
@@ -40,6 +41,7 @@ _LEAST_SECRET_BYTES = 24  # as Standard Webhooks asks
 _NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,39}")
 # An input signs these only if its `kinds` name them.
 _RESERVED_CONTRACTS = ("registry", "governance")
+_NO_SUCH_FIELD = "no statement has such a field: docs/contracts.md lists them"
 
 
 def load_connector_config(path: str | Path) -> ConnectorConfig:
@@ -255,6 +257,8 @@ def _input(name: str, table: _Table, taken: set[str | Path]) -> Input:
     paths = _optional_table(table, "paths", _Table.text)
     if paths and ("code" not in paths or paths.keys() & {"kind", "payload"}):
         raise table.fault("paths", "expected the path of code, and none of kind or payload")
+    for unknown in sorted(paths.keys() - FIELD_NAMES - {"id", "code", "subject", "reference"}):
+        raise table.fault("paths", f"{unknown}: {_NO_SUCH_FIELD}")
     source = Input(
         name,
         transport,
@@ -279,8 +283,8 @@ def _optional_table(table: _Table, key: str, read: Any) -> dict[str, Any]:
 
 
 def _default(table: _Table, name: str) -> Any:
-    if not any(each.name == name for schema in SCHEMAS.values() for each in schema.fields):
-        raise table.fault(name, "no statement has such a field: docs/contracts.md lists them")
+    if name not in FIELD_NAMES:
+        raise table.fault(name, _NO_SUCH_FIELD)
     return _payload_value(table._take(name, str | int | list | dict, "a value of a payload"))
 
 

@@ -7,11 +7,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from comity.contracts.payloads import SCHEMAS
 from comity.ledger.keys.loader import KeyLocation
 
 CLOUDEVENTS = "cloudevents"
 CERTIFICATE_FILE = "crossing"
 SIDES = ("home", "partner")
+# The fields of all statements' payloads.
+FIELD_NAMES = frozenset(each.name for schema in SCHEMAS.values() for each in schema.fields)
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Any, cast
 
 from comity.api._payload_json import payload_from_json
-from comity.api.connect._config import Input
+from comity.api.connect._config import FIELD_NAMES, Input
 from comity.api.connect._errors import BadMessageError
 from comity.api.formats import decmessage, registry, xml
 from comity.api.formats.codes import CodeTables
@@ -23,6 +24,7 @@ from comity.ledger.parsing.text import UnparsableInput, decode_text
 
 MAX_DECISION_BYTES = 1024 * 1024
 _MEMBERS = ("id", "kind", "code", "subject", "reference", "payload")
+_PREFIX = re.compile(r"[^/@:]+:")
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,15 +119,25 @@ def _json_decision(source: Input, data: bytes) -> Decision:
         raise BadMessageError("expected one JSON object, got a list: send each decision as a message of its own")
     if source.paths and (code := source.paths.get("code")) and _json_value(document, code) is not None:
         return _mapped_decision(source, {name: _json_value(document, path) for name, path in source.paths.items()})
+    document = _without_nulls(document)
     if unknown := sorted(document.keys() - set(_MEMBERS)):
         raise BadMessageError(f"expected only the members {', '.join(_MEMBERS)}, got {unknown[0]!r:.60}")
     values = payload_from_json(document.pop("payload", {}), "payload")
     if not isinstance(values, dict):
         raise BadMessageError("payload: expected an object")
-    decision = Decision(**{name: _text(name, value) for name, value in document.items()}, values=values)
+    decision = Decision(**{name: _text(name, value) for name, value in document.items()})
     if bool(decision.kind) == bool(decision.code):
         raise BadMessageError("expected either kind, such as declaration.release, or code")
-    return decision
+    values = _without_nulls(values)
+    if decision.code and (unknown := sorted(values.keys() - FIELD_NAMES)):
+        # A code takes only the fields of its statements, so a misspelt one would give way to a default.
+        raise BadMessageError(f"payload: no statement has the field {unknown[0]!r:.60}")
+    return replace(decision, values=values)
+
+
+def _without_nulls(members: dict[str, Any]) -> dict[str, Any]:
+    """Many serialisers write null for a member that was not set."""
+    return {name: value for name, value in members.items() if value is not None}
 
 
 def _text(name: str, value: Any) -> str:
@@ -143,9 +155,12 @@ def _mapped_decision(source: Input, found: Mapping[str, Any]) -> Decision:
 
 
 def _xml_value(root: xml.Element, path: str) -> str | None:
-    """Return the text at a path below the root, such as `Head/Code` or `Head/@code`."""
-    steps, _, attribute = path.partition("@")
-    elements = root.find_all(steps.strip("/")) if steps.strip("/") else [root]
+    """Return the text at a path such as `Head/Code`, `Head/@code` or `/Root/ns:Head/Code`. Prefixes are ignored."""
+    steps, _, attribute = _PREFIX.sub("", path).partition("@")
+    names = [name for name in steps.split("/") if name]
+    if path.startswith("/") and names[:1] == [root.name]:
+        del names[0]
+    elements = root.find_all("/".join(names)) if names else [root]
     if len(elements) > 1:
         raise BadMessageError(f"{path}: expected one value, got {len(elements)}: send one decision in each message")
     if not elements:
@@ -154,6 +169,6 @@ def _xml_value(root: xml.Element, path: str) -> str | None:
 
 
 def _json_value(document: Any, path: str) -> Any:
-    for name in path.split("/"):
+    for name in path.strip("/").split("/"):
         document = document.get(name) if isinstance(document, dict) else None
     return document

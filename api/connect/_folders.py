@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 import re
 import secrets
@@ -11,7 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from comity.api.connect._config import Folder
-from comity.api.connect._dead_letters import REASON_SUFFIX, DeadLetters
+from comity.api.connect._dead_letters import REASON_SUFFIX, DeadLetters, plain_file_name
 from comity.api.connect._documents import is_incomplete
 from comity.api.formats.interface import MAX_FILE_BYTES
 from comity.ledger.atomic_files import sync
@@ -22,6 +23,8 @@ _UNFINISHED_SUFFIXES = (".part", ".partial", ".tmp", ".filepart", ".crdownload",
 _TAKEN = re.compile(r"\.[0-9a-f]{8}\.taken-(.*)", re.DOTALL)
 _TAKEN_NAME_BYTES = 200
 _FILES_PER_STEP = 200
+
+_log = logging.getLogger(__name__)
 
 
 class FolderWriter:
@@ -118,6 +121,8 @@ class FolderReader:
         if path not in self._incomplete and self._is_incomplete(path):
             self._incomplete.add(path)
             self._seen[path] = self._seen[path][0], now_s + self._folder.incomplete_s
+            note = "%s: %s is unfinished or malformed: it is taken once it is whole, or unchanged for %g s"
+            _log.info(note, self._name, plain_file_name(path.name), self._folder.incomplete_s)
             return
         # Renamed first, so that a new file of the same name is never the one that is deleted.
         short_name = os.fsencode(path.name)[-_TAKEN_NAME_BYTES:].decode(errors="ignore")

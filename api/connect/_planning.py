@@ -189,11 +189,15 @@ def _states(intent: Intent, record: Any) -> set[str]:
 
 def _typed(described: Field, value: Any) -> Any:
     """Convert a value from a national message, where everything may be text, to the type of its field."""
+    expected = described.type.json_schema.get("type")
+    if expected == "string" and type(value) is int:
+        value = str(value)
     if not isinstance(value, str):
         return value
+    # The ledger takes no control character but the line feed, and a tab must not stop a decision.
+    value = "\n".join(line.strip() for line in value.replace("\t", " ").splitlines()).strip("\x00 \n")
     if described.type.element is not None:
         return [value]
-    expected = described.type.json_schema.get("type")
     if expected == "integer" and value.isascii() and value.isdigit() and len(value) < 20:
         return int(value)
     if expected == "boolean":

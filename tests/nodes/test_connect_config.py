@@ -47,6 +47,7 @@ def load(folder, text):
         (IN + 'codes = { C = { kind = "declaration.control", control = "x" } }', "documentary"),
         (IN + 'codes = { C = { kind = "declaration.control", sort = "scan" } }', "got sort"),
         (IN + 'paths = { number = "No" }', "path of code"),
+        (IN + 'paths = { code = "Code", resaon = "Text" }', "resaon: no statement has such a field"),
         (IN + 'defaults = { legal_base = "x" }', "no statement has such a field"),
         (IN + 'declarants = { "1" = "Agro Ltd" }', "declarants"),
     ],

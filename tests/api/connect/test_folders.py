@@ -56,9 +56,11 @@ def test_a_file_that_pauses_half_way_is_taken_when_it_is_whole(watched):
     assert list(watched.path.iterdir()) == []
 
 
-def test_a_file_that_is_never_finished_is_taken_in_the_end(watched):
+def test_a_file_that_is_never_finished_is_taken_in_the_end(watched, caplog):
+    caplog.set_level("INFO")
     (watched.path / "cut.xml").write_bytes(MESSAGES[0][:50])
     assert watched.after(2) == []
+    assert "cut.xml is unfinished or malformed" in caplog.text
     assert watched.after(601) == [("cut.xml", MESSAGES[0][:50])]
 
 
