@@ -499,7 +499,7 @@ class ValidatorComponents(ABC):
                     pass  # execution reports this if the block is ever committed
                 else:
                     grows_by += len(block.statements)
-                    self.proposals.block_seen(block.time_ms)
+                    self.proposals.block_seen(block.time_ms, block.statements)
                     self.checks.expect(block.statements)
             self.promises.appended(entry.index, grows_by)
 

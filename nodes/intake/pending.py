@@ -1,8 +1,9 @@
 """Queues statements until they are executed: a follower forwards them to the leader, and the leader builds blocks.
 
-A statement stays queued until this validator has executed it. After a change of leader, a new connection or a timeout,
-it is forwarded again, so it may appear in the Raft log twice; execution applies it once. The sender gets a response
-within a limited time: the result, or that nothing can be committed now and which authority is missing.
+A statement stays queued until this validator has executed it. After a change of leader it is forwarded again, and also
+after a new connection or a timeout unless it has come back in a block. So it may appear in the Raft log twice;
+execution applies it once. The sender gets a response within a limited time: the result, or that nothing can be
+committed now and which authority is missing.
 
 The leader proposes at most one block per `block_interval_ms`, with at most `blocks_in_flight` blocks not yet executed.
 While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. So under load,
@@ -39,8 +40,9 @@ from comity.nodes.transport._link import LinkStatus
 HOUSEKEEPING_S = 0.2
 # A statement that was forwarded and not executed after this is forwarded again.
 FORWARD_AGAIN_S = 1.0
-# Over a long line, while blocks are being executed, it is far more likely to be waiting at the leader than lost.
-_FORWARD_AGAIN_DISTANT_S = 10.0
+# The same for one that is far more likely to be waiting than lost: it has come back in a block, or blocks are being
+# executed over a long line.
+_FORWARD_AGAIN_LATE_S = 10.0
 # How often statements that wait for the line look for room.
 _ROOM_POLL_S = 0.02
 MOVING_TIMEOUT_FACTOR = 3
@@ -69,7 +71,18 @@ Waiter = Callable[[object], None]
 class _PendingStatement:
     """A queued statement, and the callers that wait for its result."""
 
-    __slots__ = ("answered", "forwarded_s", "origin", "proposed", "queued", "raw", "since", "submitted_s", "waiters")
+    __slots__ = (
+        "answered",
+        "appended",
+        "forwarded_s",
+        "origin",
+        "proposed",
+        "queued",
+        "raw",
+        "since",
+        "submitted_s",
+        "waiters",
+    )
 
     def __init__(self, raw: bytes, origin: str, since: int, now_s: float) -> None:
         self.raw = raw
@@ -80,6 +93,8 @@ class _PendingStatement:
         self.submitted_s = now_s
         self.forwarded_s = 0.0
         self.proposed = False
+        # Whether it is in our Raft log, in a block from the current leader.
+        self.appended = False
         # Whether it waits to be forwarded.
         self.queued = False
         self.answered = False
@@ -297,9 +312,13 @@ class StatementQueue:
             self._in_flight -= 1
         self._wake.set()
 
-    def block_seen(self, time_ms: int) -> None:
-        """Note the time of an appended block, so that our own blocks do not go back in time if we become leader."""
+    def block_seen(self, time_ms: int, statements: Iterable[bytes] = ()) -> None:
+        """Note an appended block: its statements have reached the leader, and our own blocks must not be dated before
+        it if we become leader.
+        """
         self._last_time_ms = max(self._last_time_ms, min(time_ms, self._clock.now_ms()))
+        for pending in filter(None, map(self._pending.get, statements)):
+            pending.appended = True
 
     def leadership_changed(self) -> None:
         """Reset the proposals in flight, and send all pending statements to the new leader."""
@@ -309,7 +328,7 @@ class StatementQueue:
         self._unproposed.clear()
         self._to_forward.clear()
         for raw, pending in list(self._pending.items()):
-            pending.proposed = pending.queued = False
+            pending.proposed = pending.appended = pending.queued = False
             if pending.origin and not self._ordering.leading:
                 # Its own validator keeps it and forwards it to the new leader.
                 if pending.waiters:
@@ -327,7 +346,8 @@ class StatementQueue:
             self._to_forward.clear()
             for pending in self._pending.values():
                 pending.queued = False
-                self._route(pending)
+                if not pending.appended:
+                    self._route(pending)
 
     def _drop(self, raw: bytes, pending: _PendingStatement) -> None:
         del self._pending[raw]
@@ -367,6 +387,8 @@ class StatementQueue:
             # While blocks are being committed, waiting is cheaper than having the sender resend.
             timeout_s *= MOVING_TIMEOUT_FACTOR
         again_s = self._forward_again_s(now_s)
+        # An appended statement is never executed here if a snapshot replaces its block.
+        again_if_appended_s = max(again_s, _FORWARD_AGAIN_LATE_S)
         for raw, pending in list(self._pending.items()):
             age_s = now_s - pending.submitted_s
             if age_s < min(FORWARD_AGAIN_S, timeout_s) and not pending.forwarded_s:
@@ -376,9 +398,10 @@ class StatementQueue:
                 waiters, pending.waiters = pending.waiters, []
                 for waiter in waiters:
                     waiter(self._unavailable())
+            is_lost = now_s - pending.forwarded_s > (again_if_appended_s if pending.appended else again_s)
             if age_s > timeout_s + KEEP_S and not pending.proposed:
                 self._drop(raw, pending)
-            elif not self._ordering.leading and not pending.origin and now_s - pending.forwarded_s > again_s:
+            elif not self._ordering.leading and not pending.origin and is_lost:
                 self._route(pending)
 
     def _forward_again_s(self, now_s: float) -> float:
@@ -389,7 +412,7 @@ class StatementQueue:
         if not self._round_trip_s():
             return FORWARD_AGAIN_S
         expected_s = FORWARD_AGAIN_S + 4 * self._round_trip_s()
-        return expected_s if now_s - self._executed_s > expected_s else _FORWARD_AGAIN_DISTANT_S
+        return expected_s if now_s - self._executed_s > expected_s else _FORWARD_AGAIN_LATE_S
 
     # --- leading -----------------------------------------------------------------------------------------------------
 

@@ -185,6 +185,40 @@ async def test_what_the_old_leader_lost_is_forwarded_again_after_a_while(monkeyp
     assert {tuple(raws) for _, raws, _ in desk.sent} == {(b"one",)}
 
 
+async def test_a_statement_that_came_back_in_a_block_is_forwarded_again_only_to_a_new_leader(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("comity.nodes.intake.pending.FORWARD_AGAIN_S", 0.1)
+    monkeypatch.setattr("comity.nodes.intake.pending._FORWARD_AGAIN_LATE_S", 3600)
+    desk = Desk("cn-gacc-1")
+    desk.submit(b"appended", b"lost")
+    await desk.run(0.01)
+    desk.proposals.block_seen(NOW_MS, [b"of another validator", b"appended"])
+    desk.sent.clear()
+    await desk.run(0.3)
+    desk.proposals.connected("cn-gacc-1")
+    await desk.run(0.01)
+    assert {tuple(raws) for _, raws, _ in desk.sent} == {(b"lost",)}
+    desk.order.leader = "cn-gacc-2"
+    desk.proposals.leadership_changed()
+    await desk.run(0.01)
+    assert desk.sent[-1] == ("cn-gacc-2", [b"appended", b"lost"], 0)
+
+
+async def test_a_statement_whose_block_is_never_executed_here_is_forwarded_again_in_the_end(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("comity.nodes.intake.pending.FORWARD_AGAIN_S", 0.05)
+    monkeypatch.setattr("comity.nodes.intake.pending._FORWARD_AGAIN_LATE_S", 0.1)
+    desk = Desk("cn-gacc-1")
+    desk.submit(b"one")
+    await desk.run(0.01)
+    desk.proposals.block_seen(NOW_MS, [b"one"])
+    desk.sent.clear()
+    await desk.run(0.3)
+    assert desk.sent[0] == ("cn-gacc-1", [b"one"], 0)
+
+
 async def test_senders_learn_in_time_which_authority_is_missing() -> None:
     desk = Desk(None, IMPATIENT)
     desk.missing = ("cn-gacc",)
