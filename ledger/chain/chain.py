@@ -17,7 +17,7 @@ Every block ends with its block record, so the log's last entry is always a bloc
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from comity.ledger import cbor
@@ -54,7 +54,7 @@ from comity.ledger.merkle import (
 )
 from comity.ledger.state.statemap import StateMap, StateUpdate
 from comity.ledger.statement import Statement
-from comity.ledger.store.interface import Store
+from comity.ledger.store.interface import Store, get_many
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis, parse_entry
 from comity.ledger.tlog.tiles import ENTRIES, encode_entry_bundle, parse_tile_path, tile_width
@@ -442,6 +442,11 @@ class Chain:
     def find_cti(self, iss: str, cti: bytes) -> int | None:
         """Return the entry index of this issuer's statement with this ``cti``, or None."""
         return self._find(cti_key(iss, cti))
+
+    def used_ctis(self, statements: Iterable[Statement]) -> set[tuple[str, bytes]]:
+        """Return the issuer and ``cti`` of each of these statements for which `find_cti` finds an entry."""
+        pairs = {cti_key(each.iss, each.cti): (each.iss, each.cti) for each in statements}
+        return {pairs[key] for key in get_many(self._store, pairs)}
 
     def block_of(self, index: int) -> BlockRecord:
         """Return the record of the block that entry ``index`` (a statement or the record itself) is in."""

@@ -28,12 +28,12 @@ converts a store back.
 from __future__ import annotations
 
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from threading import Lock
 from typing import Final, Protocol
 
 from comity.ledger.errors import Misuse, UnknownDurableState
-from comity.ledger.store.interface import Batch, Store, flush
+from comity.ledger.store.interface import Batch, Store, flush, get_many
 
 CHECKSUM_BYTES: Final = 4
 FORMAT_KEY: Final = b"\x00"
@@ -97,6 +97,9 @@ class _CheckedReads:
         if zlib.crc32(value, zlib.crc32(key, len(key))).to_bytes(4, "big") != record[-CHECKSUM_BYTES:]:
             raise self._damaged(key, record)
         return value
+
+    def get_many(self, keys: Iterable[bytes]) -> dict[bytes, bytes]:
+        return dict(self._steps(iter(get_many(self._inner, keys).items())))
 
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
         # Not a generator: the cursor opens now, so it sees the store as of this call.

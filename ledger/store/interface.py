@@ -12,7 +12,7 @@ derived state. `Misuse`: the store is closed, or a key or batch is too large.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from threading import Lock
 from typing import Protocol
 
@@ -73,6 +73,15 @@ def flush(store: Store) -> None:
     method = getattr(store, "flush", None)
     if method is not None:
         method()
+
+
+def get_many(store: Store, keys: Iterable[bytes]) -> dict[bytes, bytes]:
+    """Return the values of those keys that have one. On disk, this is much faster than a `get` for each."""
+    method = getattr(store, "get_many", None)
+    if method is not None:
+        found: dict[bytes, bytes] = method(keys)
+        return found
+    return {key: value for key in keys if (value := store.get(key)) is not None}
 
 
 class MemoryStore:

@@ -27,7 +27,7 @@ import contextlib
 import errno
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from threading import Lock
 
@@ -139,6 +139,22 @@ class LevelDBStore:
             raise self._closed() from error
         except plyvel.Error as error:
             raise self._unreadable(error) from error
+
+    def get_many(self, keys: Iterable[bytes]) -> dict[bytes, bytes]:
+        """Return the values of those keys that have one, from one cursor that visits them in order."""
+        self._check_usable()
+        found = {}
+        try:
+            with contextlib.closing(self._database.raw_iterator(verify_checksums=True)) as cursor:
+                for key in sorted(keys):
+                    cursor.seek(key)
+                    if cursor.valid() and cursor.key() == key:
+                        found[key] = cursor.value()
+        except (plyvel.IteratorInvalidError, RuntimeError) as error:
+            raise self._closed() from error
+        except plyvel.Error as error:
+            raise self._unreadable(error) from error
+        return found
 
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
         if self._failed is not None:

@@ -358,52 +358,56 @@ class BlockProcessor:
 
     def _execute_statements(self, block: Block, most: int, execution: BlockExecution) -> _BlockResults:
         """Execute a block's statements, accepting at most `most`. Return the accepted ones, and the result of each."""
+        parsed = [self._parse(raw) for raw in block.statements]
+        used_ctis = self._chain.used_ctis(each for each in parsed if isinstance(each, Statement))
         accepted: list[Statement] = []
         placed: dict[bytes, int] = {}
-        ctis: set[tuple[str, bytes]] = set()
-        found = [
-            (raw, self._execute_statement(raw, execution, accepted, placed, ctis, most)) for raw in block.statements
+        results = [
+            self._execute_statement(each, execution, accepted, placed, used_ctis, most)
+            if isinstance(each, Statement)
+            else each
+            for each in parsed
         ]
-        return accepted, found
+        return accepted, list(zip(block.statements, results, strict=True))
+
+    def _parse(self, raw: bytes) -> Statement | UnparsableStatement:
+        try:
+            return self._checks.statement(raw)
+        except Malformed as error:
+            return UnparsableStatement(error)
 
     def _execute_statement(
         self,
-        raw: bytes,
+        statement: Statement,
         execution: BlockExecution,
         accepted: list[Statement],
         placed: dict[bytes, int],
-        ctis: set[tuple[str, bytes]],
+        used_ctis: set[tuple[str, bytes]],
         most: int,
     ) -> Result | int:
         """Execute one statement. An int result is twice its position among the accepted ones, plus 1 for a
         duplicate.
         """
-        chain = self._chain
-        try:
-            statement = self._checks.statement(raw)
-        except Malformed as error:
-            return UnparsableStatement(error)
-        position = placed.get(statement.id)
+        statement_id, cti = statement.id, (statement.iss, statement.cti)
+        position = placed.get(statement_id)
         if position is not None:
             return 2 * position + 1
-        # Every statement in the log has its `cti` indexed, so if that is absent, the id need not be looked up.
-        if chain.find_cti(statement.iss, statement.cti) is not None:
-            known = chain.find(statement.id)
+        # Every statement in the log has its `cti` indexed, so if that is unused, the id need not be looked up.
+        if cti in used_ctis:
+            known = self._chain.find(statement_id)
             if known is None:
                 return Rejected(Outcome.CTI_REUSED, None)
-            record = chain.block_of(known)
+            record = self._chain.block_of(known)
             return Accepted(known, record.height, record.time_ms, True)
-        if (statement.iss, statement.cti) in ctis:
-            return Rejected(Outcome.CTI_REUSED, None)
         if len(accepted) >= most:
             return Rejected(Outcome.STATE_LIMIT_REACHED, "its block would write too much at once: send it again")
         outcome = execution.execute(statement, self._checks.check)
         if outcome is not Outcome.ACCEPTED:
             return Rejected(outcome, execution.detail)
-        placed[statement.id] = len(accepted)
-        ctis.add((statement.iss, statement.cti))
+        position = placed[statement_id] = len(accepted)
+        used_ctis.add(cti)
         accepted.append(statement)
-        return 2 * placed[statement.id]
+        return 2 * position
 
     def _shall_sign(self, height: int, time_ms: int, behind: int) -> bool:
         if not self._may_cosign() or self.key_trouble is not None:

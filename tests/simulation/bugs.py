@@ -496,7 +496,7 @@ def executes_without_a_look_at_signatures() -> list[Patch]:
 def takes_a_cti_twice() -> list[Patch]:
     """One `cti` is taken twice."""
 
-    return [(Chain, "find_cti", lambda self, iss, cti: None)]
+    return [(Chain, "used_ctis", lambda self, statements: set())]
 
 
 @_bug(20, "block time never goes back", liar="wrong_time", shape=PAIR)
@@ -540,19 +540,19 @@ def takes_the_time_from_its_own_clock() -> list[Patch]:
 def applies_twice_after_a_restart() -> list[Patch]:
     """A block is applied again after a restart."""
 
-    append_block, check_block, find_cti = Chain.append_block, Chain._check_block, Chain.find_cti
+    append_block, check_block, used_ctis = Chain.append_block, Chain._check_block, Chain.used_ctis
 
     def wrong(self: Chain, applied: int, *rest: Any) -> Any:
         self._appended = True  # type: ignore[attr-defined]
         return append_block(self, applied - 1, *rest)
 
-    def forgets(self: Chain, iss: str, cti: bytes) -> int | None:
-        return find_cti(self, iss, cti) if hasattr(self, "_appended") else None
+    def forgets(self: Chain, statements: Any) -> set[tuple[str, bytes]]:
+        return used_ctis(self, statements) if hasattr(self, "_appended") else set()
 
     def lets_pass(self: Chain, head: Any, applied: int, *rest: Any) -> None:
         check_block(self, head, applied + 1, *rest)
 
-    return [(Chain, "append_block", wrong), (Chain, "_check_block", lets_pass), (Chain, "find_cti", forgets)]
+    return [(Chain, "append_block", wrong), (Chain, "_check_block", lets_pass), (Chain, "used_ctis", forgets)]
 
 
 @_bug(30, "nothing acknowledged is lost")

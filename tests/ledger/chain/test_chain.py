@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import threading
 from collections.abc import Iterator
 from hashlib import sha256
@@ -94,6 +95,7 @@ def test_a_block_consists_of_its_statements_and_a_block_record(store: Store) -> 
     assert chain.find(enrol.id) == 1
     assert chain.find_cti(enrol.iss, enrol.cti) == 1
     assert chain.find_cti("someone/else", enrol.cti) is None
+    assert chain.used_ctis([enrol, dataclasses.replace(enrol, iss="someone/else")]) == {(enrol.iss, enrol.cti)}
     assert chain.subject_entries("c1") == [2, 4]
     assert chain.subject_entries("c1", after=2) == [4]
     assert chain.subject_entries("c1", limit=1) == [2]

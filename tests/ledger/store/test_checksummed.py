@@ -102,6 +102,8 @@ def test_damage_is_reported_with_the_callers_description_of_the_record() -> None
     disk.write({b"e\x07": b"y" + (disk.get(b"e\x07") or b"")[1:]})
     with pytest.raises(DamagedRecord, match=r"the ledger in d: entry 7 is damaged: its checksum should be \w+, got"):
         store.get(b"e\x07")
+    with pytest.raises(DamagedRecord, match="entry 7 is damaged"):
+        store.get_many([b"e\x06", b"e\x07"])
 
 
 # --- stores of the format before -------------------------------------------------------------------------------------

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.errors import Misuse
-from comity.ledger.store.interface import MAX_KEY_BYTES, MemoryStore, Store
+from comity.ledger.store.interface import MAX_KEY_BYTES, MemoryStore, Store, get_many
 from comity.ledger.store.leveldb import LevelDBStore
 
 
@@ -33,6 +33,17 @@ def test_a_missing_key_has_no_value_and_a_deleted_one_is_missing(store: Store) -
     assert store.get(b"k") == b""
     store.write({b"k": None, b"never there": None})
     assert store.get(b"k") is None
+
+
+def test_many_keys_are_read_like_single_ones(store: Store) -> None:
+    store.write({b"a": b"1", b"ab": b"", b"c": b"3", b"d": b"4"})
+    store.write({b"c": None})
+    keys = [b"z", b"d", b"c", b"b", b"ab", b"a", b"a", b""]
+    assert get_many(store, keys) == {b"a": b"1", b"ab": b"", b"d": b"4"}
+    assert get_many(store, []) == {}
+    store.close()
+    with pytest.raises(Misuse):
+        get_many(store, keys)
 
 
 def test_an_iteration_sees_the_store_as_it_was_when_it_began(store: Store) -> None:

@@ -54,7 +54,10 @@ def test_looking_up_new_keys_triggers_no_compaction(tmp_path: Path, through: str
 
 
 @pytest.mark.parametrize("fault", ["gone", "damaged"])
-def test_an_older_value_does_not_show_through_a_table_that_cannot_be_read(tmp_path: Path, fault: str) -> None:
+@pytest.mark.parametrize("keys", [[b"a"], [b"0", b"a", b"z"]])
+def test_an_older_value_does_not_show_through_a_table_that_cannot_be_read(
+    tmp_path: Path, fault: str, keys: list[bytes]
+) -> None:
     store = LevelDBStore(tmp_path)
     for value in (b"older", b"newer"):
         store.write({b"a": value})
@@ -68,4 +71,6 @@ def test_an_older_value_does_not_show_through_a_table_that_cannot_be_read(tmp_pa
         newer.write_bytes(newer.read_bytes().replace(b"newer", b"never"))
     with pytest.raises(UnknownDurableState):
         store.get(b"a")
+    with pytest.raises(UnknownDurableState):
+        store.get_many(keys)
     store.close()
