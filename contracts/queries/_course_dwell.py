@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from operator import attrgetter
 from typing import Any, NamedTuple, cast
 
 from comity.contracts.escort.changeover import course_of
@@ -62,72 +63,81 @@ _SPANS = {
 }
 
 
-def _intervals(steps: Iterable[Step]) -> Iterator[tuple[str, int, Step]]:
-    """Yield each interval with the time at which it began, and the step that ended it."""
+# For each kind of step, the spans that it begins, ends or abandons.
+_SPANS_OF = {
+    what: [(name, span) for name, span in _SPANS.items() if what in (*span.begins, *span.ends, *span.abandons)]
+    for each in _SPANS.values()
+    for what in (*each.begins, *each.ends, *each.abandons)
+}
+_happened_ms = attrgetter("happened_ms")
+# The fields of a `Measurement` without its MRN. Tuples are much cheaper to build and compare.
+_Interval = tuple[str, str, str, int, int]
+
+
+def _spans(steps: Iterable[Step]) -> Iterator[tuple[str, int, Step]]:
+    """Yield the name of each interval with the time at which it began, and the step that ended it."""
     began: dict[str, int] = {}
     reported: dict[str, int] = {}
-    for step in sorted(steps, key=lambda each: each.happened_ms):
-        if step.what == "rerouted":
+    for step in sorted(steps, key=_happened_ms):
+        what = step.what
+        if what == "rerouted":
             reported.clear()
-        elif step.what in (_TRUCK, _GATE):
-            reported[step.what] = step.happened_ms
+        elif what in (_TRUCK, _GATE):
+            reported[what] = step.happened_ms
             # There was no queue if the gate reported first, or if it alone reports for a vehicle without a computer.
-            if len(reported) == 2 or (step.state == AT_BORDER and step.event == "reach_border" and step.what == _GATE):
+            if len(reported) == 2 or (step.state == AT_BORDER and step.event == "reach_border" and what == _GATE):
                 yield "queue", reported.get(_TRUCK, step.happened_ms), step
-        for name, span in _SPANS.items():
-            if step.what in span.ends and name in began:
+        for name, span in _SPANS_OF[what]:
+            if what in span.ends and name in began:
                 yield name, began.pop(name), step
-            if step.what in span.abandons:
+            if what in span.abandons:
                 began.pop(name, None)
-            if step.what in span.begins and (span.restarts or name not in began):
+            if what in span.begins and (span.restarts or name not in began):
                 began[name] = step.happened_ms
 
 
 def _post_at(record: Movement, course: Course, side: str, recorded_ms: int) -> str:
     """Return the post of one side as it was planned at a block time."""
     name = "exit_post" if side == DEPARTURE else "entry_post"
-    later = (each for each in course.amendments if each.recorded_ms > recorded_ms)
-    former = (old for each in later for changed, old, _ in each.changes if changed == name)
-    return post_code(next(former, getattr(record.plan, name)))
+    for amendment in course.amendments:
+        for changed, old, _ in amendment.changes:
+            if changed == name and amendment.recorded_ms > recorded_ms:
+                return post_code(old)
+    return post_code(getattr(record.plan, name))
 
 
-def measurements(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequence[int] = ()) -> list[Measurement]:
+def _intervals(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequence[int] = ()) -> list[_Interval]:
     """Return the intervals within a movement's first steps, as of a block time."""
     course = course_of(record)
-    steps = [step for step in course.steps[:step_count] if not 0 < step.void <= time_ms]
-    spans = [(name, began_ms, step.happened_ms, step.recorded_ms) for name, began_ms, step in _intervals(steps)]
+    steps = [step for step in course.steps[:step_count] if step.what in _SPANS_OF and not 0 < step.void <= time_ms]
+    spans = [(name, began_ms, step.happened_ms, step.recorded_ms) for name, began_ms, step in _spans(steps)]
     compared = BORDER_WAIVED if waivers_ms else BORDER_NOT_WAIVED
     spans += [(compared, *each[1:]) for each in spans if each[0] == "border"]
-    reached_ms = [step.happened_ms for step in steps if step.what in (_TRUCK, _GATE)]
-    spans += [("waiver", min([each, *reached_ms]), each, each) for each in waivers_ms]
+    if waivers_ms:
+        reached_ms = [step.happened_ms for step in steps if step.what in (_TRUCK, _GATE)]
+        spans += [("waiver", min([each, *reached_ms]), each, each) for each in waivers_ms]
     return [
-        Measurement(
-            _post_at(record, course, side, recorded_ms), side, name, ended_ms, ended_ms - began_ms, record.plan.mrn
-        )
+        (_post_at(record, course, side, recorded_ms), side, name, ended_ms, ended_ms - began_ms)
         for name, began_ms, ended_ms, recorded_ms in spans
         for side in INTERVALS[name].sides
     ]
 
 
 @dataclass(slots=True)
-class Counted:
+class IntervalTally:
     """What has been counted for one movement: each interval with the log entry that completed it."""
 
     step_count: int = 0
     waivers_ms: list[int] = field(default_factory=list)
-    intervals: list[tuple[Measurement, int]] = field(default_factory=list)
+    intervals: list[tuple[_Interval, int]] = field(default_factory=list)
 
     def encode(self) -> bytes:
-        rows = [(each.post, each.side, each.interval, each.ended_ms, each.took_ms, at) for each, at in self.intervals]
-        return cbor.encode((self.step_count, self.waivers_ms, rows))
+        return cbor.encode((self.step_count, self.waivers_ms, [(*each, entry) for each, entry in self.intervals]))
 
     @classmethod
-    def decode(cls, raw: bytes, mrn: str) -> Counted:
+    def decode(cls, raw: bytes) -> IntervalTally:
         step_count, waivers_ms, rows = cast(Any, cbor.decode(raw))
-        intervals = [
-            (Measurement(post, side, name, ended_ms, took_ms, mrn), entry)
-            for post, side, name, ended_ms, took_ms, entry in rows
-        ]
+        intervals = [((post, side, name, ended_ms, took_ms), at) for post, side, name, ended_ms, took_ms, at in rows]
         return cls(step_count, waivers_ms, intervals)
 
 
@@ -135,7 +145,7 @@ class Recount(NamedTuple):
     """The effect of a statement on one movement's intervals. Each cancelled one has the entry that had completed it."""
 
     mrn: str
-    counted: Counted
+    tally: IntervalTally
     added: list[Measurement]
     cancelled: list[tuple[Measurement, int]]
 
@@ -151,7 +161,7 @@ def _movements_of(statement: Statement) -> list[str]:
 
 def recount(
     state: Callable[[str], bytes | None],
-    counted_of: Callable[[str], Counted | None],
+    tally_of: Callable[[str], IntervalTally | None],
     statement: Statement,
     time_ms: int,
     entry: int,
@@ -163,42 +173,43 @@ def recount(
             continue
         record = cast(Movement, cached_record(raw) or decode_movement(raw))
         steps = course_of(record).steps[:_STEPS_READ]
-        own = [count for count, step in enumerate(steps, 1) if step.statement == statement.id]
+        statement_id = statement.id
+        own = [count for count, step in enumerate(steps, 1) if step.statement == statement_id]
         if not own and statement.kind != _WAIVE:
             continue
-        before = counted_of(mrn)
+        before = tally_of(mrn)
         if before is None:  # a new movement, or one whose earlier intervals were counted under version 3
             count = sum(step.recorded_ms < time_ms for step in steps)
-            before = Counted(count, [], [(each, 0) for each in measurements(record, count, time_ms - 1)])
+            before = IntervalTally(count, [], [(each, 0) for each in _intervals(record, count, time_ms - 1)])
         waivers_ms = [*before.waivers_ms, time_ms] if statement.kind == _WAIVE else before.waivers_ms
-        after = Counted(max([before.step_count, *own]), waivers_ms[:_WAIVERS_COUNTED])
-        added, cancelled = measurements(record, after.step_count, time_ms, after.waivers_ms), []
+        after = IntervalTally(max([before.step_count, *own]), waivers_ms[:_WAIVERS_COUNTED])
+        added, cancelled = _intervals(record, after.step_count, time_ms, after.waivers_ms), []
         for each, at in before.intervals:
             if each in added:
                 added.remove(each)
                 after.intervals.append((each, at))
             elif at:
-                cancelled.append((each, at))
+                cancelled.append((Measurement(*each, mrn), at))
         after.intervals += [(each, entry) for each in added]
-        yield Recount(mrn, after, added, cancelled)
+        yield Recount(mrn, after, [Measurement(*each, mrn) for each in added], cancelled)
 
 
 def read_executing(reader: DwellLogReader, entries: Iterable[bytes], size: int) -> None:
     """Do what `DwellLogReader.read` does, for a log that must be executed. Raises Malformed, Untrue."""
     passages: dict[str, PassageState] = {}
-    counted: dict[str, bytes] = {}
+    tallies: dict[str, bytes] = {}
     reverted: list[Measurement] = []
 
-    def counted_of(mrn: str) -> Counted | None:
-        return Counted.decode(counted[mrn], mrn) if mrn in counted else None
+    def tally_of(mrn: str) -> IntervalTally | None:
+        return IntervalTally.decode(tallies[mrn]) if mrn in tallies else None
 
     def observe(index: int, statement: Statement) -> None:
         reader.last_time_ms = state.last_time_ms
         if not keeps_courses(state.get, state.height):
             reverted.extend(reader._apply(passages, statement))
             return
-        for each in recount(state.get, counted_of, statement, state.last_time_ms, index):
-            counted[each.mrn] = each.counted.encode()
+        for each in recount(state.get, tally_of, statement, state.last_time_ms, index):
+            tallies[each.mrn] = each.tally.encode()
             reader.measured += each.added
             reverted.extend(measured for measured, _ in each.cancelled)
 

@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from comity.contracts.queries._course_dwell import Counted, recount
+from comity.contracts.queries._course_dwell import IntervalTally, recount
 from comity.contracts.queries.dwell import (
     INTERVALS,
     TRACKED_KINDS,
@@ -86,27 +86,27 @@ def course_dwell_writes(
 ) -> dict[bytes, bytes | None]:
     """Return the same for a block under `escort` 4. `state` reads the state after that block, or a later one."""
     writes: dict[bytes, bytes | None] = {}
-    changed: dict[str, Counted] = {}
+    changed: dict[str, IntervalTally] = {}
 
-    def counted_of(mrn: str) -> Counted | None:
+    def tally_of(mrn: str) -> IntervalTally | None:
         if mrn in changed:
             return changed[mrn]
         stored = get(COUNTED + mrn.encode())
         try:
-            return None if stored is None else Counted.decode(stored, mrn)
+            return None if stored is None else IntervalTally.decode(stored)
         except (LedgerError, TypeError, ValueError) as error:
             raise UnknownDurableState(f"passage {mrn} in the index cannot be read: {error}") from error
 
     for index, statement in enumerate(statements, first):
         rows: list[tuple[Measurement, str]] = []
-        for found in recount(state, counted_of, statement, time_ms, index):
-            changed[found.mrn] = found.counted
+        for found in recount(state, tally_of, statement, time_ms, index):
+            changed[found.mrn] = found.tally
             rows += [(each, f" {entry}") for each, entry in found.cancelled] + [(each, "") for each in found.added]
         for number, (each, of_entry) in enumerate(rows):
             place = each.ended_ms.to_bytes(8, "big") + index.to_bytes(8, "big") + number.to_bytes(2, "big")
             row = f"{each.interval} {each.side} {each.took_ms}{of_entry}@{each.mrn}"
             writes[INTERVAL + each.post.encode() + b"\x00" + place] = row.encode()
-    return writes | {COUNTED + mrn.encode(): counted.encode() for mrn, counted in changed.items()}
+    return writes | {COUNTED + mrn.encode(): tally.encode() for mrn, tally in changed.items()}
 
 
 def completed_intervals(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, int]]:
