@@ -85,7 +85,7 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
             return list(read_input(file, ReadOptions(tables)))
         if registry.is_wco(file):
             return [Export(file)]
-        if source.paths and file.xml_outline and not any(each.detect(file) for each in registry.formats().values()):
+        if source.paths and xml.looks_like_xml(data) and not _is_declaration(file):
             root = xml.parse(data, Report())
             return [_mapped_decision(source, {name: _xml_value(root, path) for name, path in source.paths.items()})]
         if registry.read(file, ReadOptions(tables), Report())[1].direction == "import":
@@ -96,6 +96,10 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
     except (FormatError, UnparsableInput, ValueError) as error:
         raise BadMessageError(str(error)) from error
     return [Export(file)]
+
+
+def _is_declaration(file: InputFile) -> bool:
+    return any(each.detect(file) for each in registry.formats().values())
 
 
 def references_in(file: InputFile) -> frozenset[str]:

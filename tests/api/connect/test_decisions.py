@@ -13,13 +13,13 @@ from comity.api.formats.codes import CodeTables
 from comity.contracts.payloads import validate_payload
 
 NUMBER = "940520261000000017"
-XML = '<a:Answer xmlns:a="urn:answer"><a:Head a:code="OK"><a:No>1</a:No></a:Head></a:Answer>'
+XML = b'<a:Answer xmlns:a="urn:answer"><a:Head a:code="OK"><a:No>1</a:No></a:Head></a:Answer>'
 
 
 def decision(message, **paths):
-    data = message if isinstance(message, str) else json.dumps(message)
+    data = message if isinstance(message, bytes) else json.dumps(message).encode()
     source = Input("in", Folder(Path()), frozenset(), paths=paths)
-    (found,) = read_documents(source, "message", data.encode(), CodeTables(None))
+    (found,) = read_documents(source, "message", data, CodeTables(None))
     return found
 
 
@@ -27,6 +27,12 @@ def decision(message, **paths):
 def test_a_path_may_be_absolute_and_have_prefixes(head):
     found = decision(XML, code=f"{head}/@a:code", number=f"{head}/No")
     assert (found.code, found.values) == ("OK", {"number": "1"})
+
+
+@pytest.mark.parametrize(("name", "encoding"), [("Решение", "windows-1251"), ("回执", "gbk"), ("Шешім", "utf-16")])
+def test_names_need_not_be_latin(name, encoding):
+    message = f'<?xml version="1.0" encoding="{encoding}"?><{name}><{name}>10</{name}></{name}>'
+    assert decision(message.encode(encoding), code=name).code == "10"
 
 
 def test_a_path_in_json_may_be_absolute():
