@@ -4,8 +4,8 @@ A backup has the layout of the folder. Every file is verified when it is copied,
 erasures, openings) are consistent snapshots. A run can be interrupted at any time.
 
 Guarantees: a file leaves the backup only if the gateway has recorded its deletion, so erasures reach the backup and
-accidents do not. If the gateway's folder has lost files or deletions, or is a new one, the backup keeps its own
-databases.
+accidents do not. If the gateway's folder has lost files or deletions, or it or one of its databases was started anew,
+the backup keeps its own databases.
 """
 
 from __future__ import annotations
@@ -67,6 +67,7 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
             progress(number + 1, len(_PREFIXES))
         if not report.lost:
             _claim(folder, backup)
+            _claim_databases(folder, backup)
             report.databases = _copy_databases(_databases(folder), backup)
             replace_file(backup / _COMPLETE, b"", PRIVATE_FILE_MODE)
     return report
@@ -90,6 +91,32 @@ def _claim(folder: Path, backup: Path) -> None:
             f"{folder}: is not the folder whose holds and erasures are in {backup}: stop the gateway, move the folder "
             "away and run comity backup restore, or back up to a new folder"
         )
+
+
+def _database_identity(path: Path) -> int:
+    """Return the random number that a database shares with its copies, or 0 if it was never backed up."""
+    with _database(path) as database:
+        return int(database.execute("PRAGMA application_id").fetchone()[0])
+
+
+def _refuse_recreated(folder: Path, backup: Path) -> None:
+    """Raise Misuse if the gateway has replaced a lost database with an empty one, which lacks the backup's rows."""
+    for saved in _databases(backup):
+        live = folder / saved.name
+        if _is_database(live) and _database_identity(saved) not in (0, _database_identity(live)):
+            raise Misuse(
+                f"{live}: was started anew, and lacks what {saved} has: stop the gateway, move this file away and "
+                "run comity backup restore, or back up to a new folder"
+            )
+
+
+def _claim_databases(folder: Path, backup: Path) -> None:
+    """Give each database an identity before it is first copied. Raises Misuse if one was started anew."""
+    _refuse_recreated(folder, backup)
+    for path in _databases(folder):
+        if not _database_identity(path):
+            with _database(path) as database:
+                database.execute(f"PRAGMA application_id = {secrets.randbelow(2**31 - 1) + 1}")
 
 
 def _remove_unfinished(root: Path, prefix: str) -> None:
@@ -128,6 +155,7 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
     ):
         if _databases(folder) and not _continues(folder, backup):
             raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
+        _refuse_recreated(folder, backup)
         replace_file(folder / _IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
         # A database that has survived is newer than the backup's.
         lacking = [path for path in _databases(backup) if not _is_database(folder / path.name)]

@@ -159,6 +159,24 @@ def test_a_new_folder_that_copying_has_filled_again_does_not_replace_the_backups
     assert back_up(folder, backup, quiet).databases == 2
 
 
+def test_a_database_that_was_lost_and_started_anew_does_not_replace_its_backup(folder, backup):
+    (folder / "holds").unlink()
+    with closing(sqlite3.connect(folder / "holds")) as holds:
+        holds.execute("CREATE TABLE holds (reason)")
+    for copy, *folders in ((back_up, folder, backup), (restore, backup, folder)):
+        with pytest.raises(Misuse, match="holds: was started anew"):
+            copy(*folders, quiet)
+    (folder / "holds").unlink()
+    restore(backup, folder, quiet)
+    assert back_up(folder, backup, quiet).databases == 2
+    assert holds_in(folder) == holds_in(backup) == ["a court order"]
+
+
+def test_two_backups_of_one_folder_do_not_disturb_each_other(folder, backup):
+    for target in (backup.with_name("second"), backup, backup.with_name("second")):
+        assert back_up(folder, target, quiet).databases == 2
+
+
 def test_a_restore_returns_the_lost_databases_and_keeps_the_newer_ones(folder, backup):
     with closing(sqlite3.connect(folder / "holds")) as holds, holds:
         holds.execute("INSERT INTO holds VALUES ('a later order')")
