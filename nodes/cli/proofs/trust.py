@@ -108,8 +108,11 @@ def update(file: Path, location: str, out: Path | None, wait_s: int, as_json: bo
         except OSError as error:
             stop(f"{target}: {error.strerror or error}", EXIT_UNAVAILABLE)
     not_checked = [f"the end of {pin.subject}: it is beyond the source's checkpoint" for pin in done.unchecked_pins]
+    moved_ends = _moved_ends(before, done.trust)
+    for line in moved_ends:
+        click.echo(f"warning: {line}; ask your authority why", err=True)
     if as_json:
-        result = {"file": str(target), "changed": changed, "tree_size": done.checkpoint.size}
+        result = {"file": str(target), "changed": changed, "tree_size": done.checkpoint.size, "moved_ends": moved_ends}
         click.echo(json.dumps({**result, **_summary(done.trust), "not_checked": not_checked}, indent=2))
         return
     known = set(_events(before))
@@ -203,6 +206,16 @@ def update_with_retries(before: TrustFile, source: TrustSource, wait_s: float) -
             if error.code != "steps_withheld" or time.monotonic() >= until_s:
                 raise
         time.sleep(RETRY_PAUSE_S)
+
+
+def _moved_ends(before: TrustFile, after: TrustFile) -> list[str]:
+    """Describe the periods that now end later, so that their retired keys are valid for more of the log."""
+    pairs = ((old, after.history.pin(old.subject)) for old in before.history.pins)
+    return [
+        f"the end of {old.subject} has moved from {old.size} to {new.size} entries"
+        for old, new in pairs
+        if new is not None and new.size > old.size
+    ]
 
 
 def _events(found: TrustFile) -> list[str]:

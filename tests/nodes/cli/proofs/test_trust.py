@@ -78,6 +78,22 @@ def test_an_update_over_http(trust, archive, tmp_path, folder):
     assert trust.read_bytes() == three_periods()[0].trust_file()
 
 
+def test_an_update_warns_if_a_period_now_ends_later(trust, tmp_path):
+    ledger = Periods()
+    ledger.replace_validators()
+    earlier = ledger.trust_file()
+    ledger.grow()
+    ledger.replace_validators()
+    ledger.grow()
+    trust.write_bytes(earlier)
+    assert "has moved" not in run("trust", "update", trust, "--from", ledger.export(tmp_path / "kept"))
+    first, second = ledger.pins
+    ledger.pins[0] = replace(second, subject=first.subject)
+    trust.write_bytes(earlier)
+    said = run("trust", "update", trust, "--from", ledger.export(tmp_path / "moved"))
+    assert f"warning: the end of voters/2 has moved from {first.size} to {second.size} entries" in said
+
+
 def test_a_failed_update_leaves_the_file_as_it_was(trust, archive):
     ledger, periods = three_periods()
     trust.write_bytes(before := periods[1].trust.encode())
