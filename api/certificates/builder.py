@@ -17,7 +17,7 @@ from comity.contracts.declaration.record import declaration_key
 from comity.contracts.documents._course_history import document_row_keys, documents_of
 from comity.contracts.documents.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
 from comity.contracts.documents.certificate_check import check_certificate
-from comity.contracts.documents.certificate_selection import CourseSelector, Selected, StatementSelector
+from comity.contracts.documents.certificate_selection import CourseSelector, SelectedStatement, StatementSelector
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.queries._courses import may_introduce_courses
@@ -159,7 +159,7 @@ def _statement_naming(raw: bytes, subjects: Collection[bytes]) -> Statement | No
 
 def _feed(selector: StatementSelector, entries: Iterable[bytes], subjects: Collection[bytes]) -> None:
     """Give the selector the statements about the subjects, and note the block record of each."""
-    in_block: list[Selected] = []
+    in_block: list[SelectedStatement] = []
     for index, raw in enumerate(entries):
         if raw[:1] != bytes((_STATEMENT_START,)):
             for each in in_block:

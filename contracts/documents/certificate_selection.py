@@ -56,7 +56,7 @@ _Snapshot = dict[str, object]
 
 
 @dataclass(slots=True)
-class Selected:
+class SelectedStatement:
     """A statement at its index. A reader that passes the statement's block record may store it in `block`."""
 
     index: int
@@ -68,7 +68,7 @@ class Selected:
 class Selection:
     """The statements of a certificate by rising index, and what it must say about the others."""
 
-    statements: tuple[Selected, ...]
+    statements: tuple[SelectedStatement, ...]
     abridgement: Abridgement | None
 
 
@@ -76,7 +76,7 @@ class Selection:
 class _Step:
     """A statement that changed its subject."""
 
-    selected: Selected
+    selected: SelectedStatement
     before: _Snapshot
     after: _Snapshot
 
@@ -120,13 +120,13 @@ class _Path:
 class _Samples:
     """The first and the last statements of one signer, subject and kind."""
 
-    first: list[Selected] = field(default_factory=list)
-    last: deque[Selected] = field(default_factory=lambda: deque(maxlen=SAMPLES_AT_EACH_END))
+    first: list[SelectedStatement] = field(default_factory=list)
+    last: deque[SelectedStatement] = field(default_factory=lambda: deque(maxlen=SAMPLES_AT_EACH_END))
 
-    def add(self, selected: Selected) -> None:
+    def add(self, selected: SelectedStatement) -> None:
         (self.first if len(self.first) < SAMPLES_AT_EACH_END else self.last).append(selected)
 
-    def ranked(self) -> Iterator[tuple[int, Selected]]:
+    def ranked(self) -> Iterator[tuple[int, SelectedStatement]]:
         """Yield each sample with its distance from the nearer end."""
         samples = [*self.first, *self.last]
         return ((min(at, len(samples) - 1 - at), each) for at, each in enumerate(samples))
@@ -141,7 +141,7 @@ class StatementSelector:
         self._genesis = genesis
         # A block record, and at worst a whole audit path for it and for the statement.
         self._overhead_bytes = _BLOCK_RECORD_BYTES + 2 * _HASH_BYTES * log_size.bit_length()
-        self._all: list[Selected] | None = []
+        self._all: list[SelectedStatement] | None = []
         self._all_bytes = 0
         self._room_bytes = MAX_CERTIFICATE_BYTES - _RESERVED_BYTES
         self._counts: Counter[tuple[str, str]] = Counter()
@@ -150,13 +150,13 @@ class StatementSelector:
             mrn
         )  # None once a statement does not follow from the others
         self._paths = {subject: _Path() for subject in (mrn, *ucrs)}
-        self._plan: Selected | None = None
+        self._plan: SelectedStatement | None = None
 
-    def add(self, index: int, statement: Statement) -> Selected | None:
+    def add(self, index: int, statement: Statement) -> SelectedStatement | None:
         """Consider the next statement of the log. Return None if it has no place in this certificate."""
         if not self._belongs(statement):
             return None
-        selected = Selected(index, statement)
+        selected = SelectedStatement(index, statement)
         if statement.kind == _PLAN:
             self._plan = selected
         self._counts[statement.sub, statement.kind] += 1
@@ -190,7 +190,7 @@ class StatementSelector:
     def _belongs(self, statement: Statement) -> bool:
         return belongs_in_certificate(statement, self._mrn, self._ucrs)
 
-    def _follow(self, story: CrossingHistory, selected: Selected) -> None:
+    def _follow(self, story: CrossingHistory, selected: SelectedStatement) -> None:
         subject = selected.statement.sub
         before = story.snapshot(subject)
         if not self._take(story, selected):
@@ -206,21 +206,21 @@ class StatementSelector:
                 path.fixed = len(path.steps)
         story.forget_history()
 
-    def _take(self, story: CrossingHistory, selected: Selected) -> bool:
+    def _take(self, story: CrossingHistory, selected: SelectedStatement) -> bool:
         try:
             story.take(selected.index, 0, selected.statement, authority_of(self._genesis, selected.statement.iss))
         except Untrue:
             return False
         return True
 
-    def _replay(self, subjects: Collection[str]) -> tuple[list[Selected], str | None]:
+    def _replay(self, subjects: Collection[str]) -> tuple[list[SelectedStatement], str | None]:
         """Replay the paths of these subjects while they fit and agree with the full history.
 
         Return the replayed statements, and the subject that is to blame if the replay stopped early.
         """
         steps = sorted((step for each in subjects for step in self._paths[each].steps), key=lambda s: s.selected.index)
         story = CrossingHistory(self._mrn)
-        replayed: list[Selected] = []
+        replayed: list[SelectedStatement] = []
         size_bytes = 0
         for step in steps:
             subject = step.selected.statement.sub
@@ -232,7 +232,7 @@ class StatementSelector:
             replayed.append(step.selected)
         return replayed, None
 
-    def _abridged(self, replayed: list[Selected], is_partial: bool) -> Selection:
+    def _abridged(self, replayed: list[SelectedStatement], is_partial: bool) -> Selection:
         chosen = {each.index: each for each in replayed}
         size_bytes = sum(map(self._cost, replayed))
         listed = []
@@ -250,7 +250,7 @@ class StatementSelector:
     def _largest(self, subjects: Collection[str]) -> str:
         return max(sorted(subjects), key=lambda each: sum(self._cost(s.selected) for s in self._paths[each].steps))
 
-    def _cost(self, selected: Selected) -> int:
+    def _cost(self, selected: SelectedStatement) -> int:
         return len(selected.statement.raw) + self._overhead_bytes
 
     def _fits(self, count: int, size_bytes: int, percent: int = 100) -> bool:
@@ -268,13 +268,15 @@ class CourseSelector(StatementSelector):
         self._room_bytes -= len(record.encode()) + sum(len(raw or b"") + len(proof) for _, raw, proof in states)
         needed = (record.plan.planned_statement, record.custody.since_statement)
         contents = filter(None, (each.content_statement for each in declarations))
-        self._named: dict[bytes, Selected | None] = dict.fromkeys((*needed, *contents, *named_statements(record)))
+        self._named: dict[bytes, SelectedStatement | None] = dict.fromkeys(
+            (*needed, *contents, *named_statements(record))
+        )
 
     @property
     def subjects(self) -> tuple[str, ...]:
         return (self._mrn, *self._ucrs)
 
-    def add(self, index: int, statement: Statement) -> Selected | None:
+    def add(self, index: int, statement: Statement) -> SelectedStatement | None:
         selected = super().add(index, statement)
         if statement.id in self._named:
             self._named[statement.id] = selected
@@ -283,7 +285,7 @@ class CourseSelector(StatementSelector):
     def select(self, record: Movement | None = None) -> Selection:
         if self._all is not None:
             return Selection(tuple(self._all), None)
-        named: list[Selected] = []
+        named: list[SelectedStatement] = []
         size_bytes = 0
         for each in filter(None, self._named.values()):
             if self._fits(len(named) + 1, size_bytes + self._cost(each)):

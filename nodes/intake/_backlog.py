@@ -33,7 +33,7 @@ _Item = TypeVar("_Item", bound=_Statement)
 
 
 @dataclass(frozen=True, slots=True)
-class _Waiting(Generic[_Item]):
+class _BacklogEntry(Generic[_Item]):
     number: int
     item: _Item
     # For one in the slow lane: its issuer and subject.
@@ -53,8 +53,8 @@ class Backlog(Generic[_Item]):
 
     def __init__(self, wanted: Callable[[_Item], bool]) -> None:
         self._wanted = wanted
-        self._fast: collections.deque[_Waiting[_Item]] = collections.deque()
-        self._slow: collections.deque[_Waiting[_Item]] = collections.deque()
+        self._fast: collections.deque[_BacklogEntry[_Item]] = collections.deque()
+        self._slow: collections.deque[_BacklogEntry[_Item]] = collections.deque()
         self._slow_names: collections.Counter[str] = collections.Counter()
         self._number = 0
 
@@ -67,14 +67,14 @@ class Backlog(Generic[_Item]):
         large = may_overtake and len(item.raw) > SMALL_STATEMENT_BYTES
         names = _names_of(item.raw) if large or self._slow else ()
         if large or any(name in self._slow_names for name in names):
-            self._slow.append(_Waiting(self._number, item, names))
+            self._slow.append(_BacklogEntry(self._number, item, names))
             self._slow_names.update(names)
         else:
-            self._fast.append(_Waiting(self._number, item))
+            self._fast.append(_BacklogEntry(self._number, item))
 
     def put_back(self, items: Iterable[_Item]) -> None:
         """Return taken items to the front."""
-        self._fast.extendleft(_Waiting(0, item) for item in reversed(list(items)))
+        self._fast.extendleft(_BacklogEntry(0, item) for item in reversed(list(items)))
 
     def clear(self) -> None:
         self._fast.clear()
@@ -99,7 +99,7 @@ class Backlog(Generic[_Item]):
                 size += len(waiting.item.raw)
         return taken
 
-    def _next_lane(self, room_bytes: int | None) -> collections.deque[_Waiting[_Item]] | None:
+    def _next_lane(self, room_bytes: int | None) -> collections.deque[_BacklogEntry[_Item]] | None:
         fast, slow = self._fast, self._slow
         if slow and (room_bytes is None or room_bytes > 0) and (not fast or slow[0].number < fast[0].number):
             return slow

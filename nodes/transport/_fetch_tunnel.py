@@ -27,7 +27,7 @@ _REASON_CHARS = 300
 
 
 @dataclass(slots=True)
-class _Served:
+class _ServedRequest:
     """A request that we are answering. `credited` is set when `credit`, a number of pieces, has grown."""
 
     credit: int
@@ -43,7 +43,7 @@ class FetchTunnel:
         self._serve = serve
         self._number = first_number
         self._asked: dict[tuple[str, int], asyncio.Queue[peer_pb2.FetchReply]] = {}
-        self._served: dict[tuple[str, int], _Served] = {}
+        self._served: dict[tuple[str, int], _ServedRequest] = {}
         self._log = structlog.get_logger().bind(part="peers")
 
     def take(self, peer: str, envelope: peer_pb2.Envelope) -> bool:
@@ -121,11 +121,11 @@ class FetchTunnel:
             if sum(name == peer for name, _ in self._served) >= _SERVED_AT_ONCE:
                 self._reply(peer, peer_pb2.FetchReply(number=call.number, failure="too many requests at once"))
                 return
-            served = self._served[key] = _Served(call.credit, asyncio.Event())
+            served = self._served[key] = _ServedRequest(call.credit, asyncio.Event())
             served.task = asyncio.create_task(self._answer(peer, call, served), name=f"fetch by {peer}")
             served.task.add_done_callback(lambda _: self._served.pop(key))
 
-    async def _answer(self, peer: str, call: peer_pb2.FetchCall, served: _Served) -> None:
+    async def _answer(self, peer: str, call: peer_pb2.FetchCall, served: _ServedRequest) -> None:
         pieces = self._serve(peer, call.request)
         last = peer_pb2.FetchReply(number=call.number)
         try:
