@@ -129,14 +129,13 @@ def _json_decision(source: Input, data: bytes) -> Decision:
     values = payload_from_json(document.pop("payload", {}), "payload")
     if not isinstance(values, dict):
         raise BadMessageError("payload: expected an object")
-    decision = Decision(**{name: _text(name, value) for name, value in document.items()})
+    decision = Decision(**{name: _text(name, value) for name, value in document.items()}, values=_without_nulls(values))
     if bool(decision.kind) == bool(decision.code):
         raise BadMessageError("expected either kind, such as declaration.release, or code")
-    values = _without_nulls(values)
-    if decision.code and (unknown := sorted(values.keys() - FIELD_NAMES)):
+    if decision.code and (unknown := sorted(decision.values.keys() - FIELD_NAMES)):
         # A code takes only the fields of its statements, so a misspelt one would give way to a default.
         raise BadMessageError(f"payload: no statement has the field {unknown[0]!r:.60}")
-    return replace(decision, values=values)
+    return decision
 
 
 def _without_nulls(members: dict[str, Any]) -> dict[str, Any]:

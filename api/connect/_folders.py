@@ -121,7 +121,7 @@ class FolderReader:
         if path not in self._incomplete and self._is_incomplete(path):
             self._incomplete.add(path)
             self._seen[path] = self._seen[path][0], now_s + self._folder.incomplete_s
-            note = "%s: %s is unfinished or malformed: it is taken once it is whole, or unchanged for %g s"
+            note = "%s: %s is unfinished or malformed, and waits for up to %g s: `run --dry-run` says what is wrong"
             _log.info(note, self._name, plain_file_name(path.name), self._folder.incomplete_s)
             return
         # Renamed first, so that a new file of the same name is never the one that is deleted.

@@ -13,6 +13,7 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ProcessPoolExecutor
+from itertools import pairwise
 from pathlib import Path
 
 from tests.benchmarks.auditing import make_archives
@@ -68,6 +69,9 @@ def main():
             with ProcessPoolExecutor(1) as pool:
                 pool.submit(_build, folder, sizes).result()
         results = [compare(archive, folder / "network/policy/kz-kgd.policy", options.format) for archive in archives]
+    for before, after in pairwise(results):
+        growth = after["tables"]["wall_s"] / before["tables"]["wall_s"]
+        after["time_for_ten_times_the_entries"] = round(10 * growth * before["entries"] / after["entries"], 1)
     print(json.dumps({"machine": describe_machine(), "format": options.format, "results": results}, indent=2))  # noqa: T201
 
 

@@ -66,6 +66,12 @@ def test_a_wrong_call_writes_nothing(archives, tmp_path, options):
     assert not any(tmp_path.iterdir())
 
 
+def test_the_name_of_a_file_does_not_become_a_folder(archives, tmp_path):
+    refused = export(archives[0], tmp_path / "January.CSV")
+    assert (refused.exit_code, list(tmp_path.iterdir())) == (2, [])
+    assert "one file for each table" in refused.stderr
+
+
 @pytest.mark.parametrize("language", ["ru", "kk", "zh"])
 def test_the_audits_page_is_translated_and_links_to_the_tables(archives, tmp_path, language):
     archive, policy = archives[1]

@@ -269,7 +269,7 @@ def replay(file: Path, output: str, first: int, as_json: bool) -> None:
     from comity.api.connect._review import replay as queue_again
 
     config = _load_config(file)
-    chosen = next((each for each in config.outputs if each.name == output), None)
+    chosen = next((each for each in config.outputs if each.name == output.removeprefix("out.")), None)
     if chosen is None:
         names = ", ".join(each.name for each in config.outputs) or "none"
         stop(f"expected the name of an output of {file} ({names}), got {output!r}", EXIT_USAGE)

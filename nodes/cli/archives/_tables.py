@@ -89,6 +89,8 @@ def export_tables(
         stop(f"--to: expected {first} or later, got {last}", EXIT_USAGE)
     if request.folder.exists() and not request.folder.is_dir():
         stop(f"--out: {request.folder} is a file: expected a folder for the tables", EXIT_USAGE)
+    if request.folder.suffix.lower() in (".csv", ".xlsx") and not request.folder.exists():
+        stop(f"--out: expected a folder, which gets one file for each table, got {request.folder}", EXIT_USAGE)
     library = _LIBRARIES.get(request.file_format)
     if library is not None and importlib.util.find_spec(library) is None:
         stop(f"--format {request.file_format} needs {library}: install comity[tables], or use csv", EXIT_UNAVAILABLE)

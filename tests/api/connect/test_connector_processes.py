@@ -154,7 +154,7 @@ def reconcile(world, china, tmp_path, lost):
 
 def erased_content_is_not_sent(world, china, ucr, first):
     world.client(f"{CN}/officer").delete_attachment(world.record(ucr)["content"]["envelope_sha256"])
-    china.command("replay", "events", "--from", first)
+    china.command("replay", "out.events", "--from", first)
     china.once()
     last = cloud_events(china.take())[-1].get_data()["content"]
     assert (last["status"], "value" in last["fields"]) == ("sealed", False)
