@@ -101,9 +101,12 @@ def add_version(database: TablesDatabase, record: Declaration, source: _rows.Sou
     _write_rows(database, facts, signed, "sealed" if ENVELOPE in signed else "none")
     if ENVELOPE in signed or LISTED in signed:
         files = signed.get(ENVELOPE), signed[LISTED]["sha256"] if LISTED in signed else None
+        # Without keys an envelope adds nothing. New keys make every version pending.
+        pending = LISTED in signed or bool(database.setting("keys"))
         database.sql.execute(
-            "INSERT INTO _contents (ucr, version, content, facts, envelope, goods_list) VALUES (?, ?, ?, ?, ?, ?)",
-            (record.ucr, record.version, cbor.encode(signed), json.dumps(facts), *files),
+            "INSERT INTO _contents (ucr, version, content, facts, envelope, goods_list, pending) "
+            "VALUES (?, ?, ?, ?, ?, ?, ?)",
+            (record.ucr, record.version, cbor.encode(signed), json.dumps(facts), *files, pending),
         )
 
 

@@ -54,6 +54,16 @@ def test_values_appear_with_the_key_and_leave_without_it(database, gateway):
     assert not on_disk(database)
 
 
+@pytest.mark.parametrize("keys_before", [(), KEY], ids=["new key", "same key"])
+def test_a_declaration_of_a_later_run_is_opened(tmp_path, gateway, items, keys_before):
+    entries = lodged(items)[0]
+    with built(tmp_path, entries[:1]) as database:
+        complete_contents(database, GatewayFiles(gateway), keys_before)
+    with built(tmp_path, entries) as database:
+        assert complete_contents(database, GatewayFiles(gateway), KEY) == 0
+        assert seen(database)[:2] == ("opened", SECRET_NAME)
+
+
 def test_a_strangers_key_opens_nothing_and_is_reported(database, gateway):
     assert complete_contents(database, GatewayFiles(gateway), [EnvelopePrivateKey.generate()]) == 1
     assert seen(database) == ("sealed", None, {None})
