@@ -8,6 +8,9 @@
 
 export class Malformed extends Error {}
 
+/** @param {unknown} error anything that was thrown */
+export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+
 export const MAX_DEPTH = 16;
 export const MAX_ITEMS = 1 << 17;
 

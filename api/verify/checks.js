@@ -270,7 +270,7 @@ async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
     checks.notReached("quorum", "a checkpoint with valid signatures");
     return null;
   }
-  let weighed = null;
+  let weighed = /** @type {Awaited<ReturnType<typeof weighDated>> | null} */ (null);
   const checkpoint = await checks.make("log", async () => {
     weighed = await weighDated(policy, note, report, dates);
     const { checkpoint: found } = weighed;
@@ -299,7 +299,7 @@ function parseTlogProof(data) {
   const [header, ...lines] = text.slice(0, blank).split("\n");
   if (header !== "c2sp.org/tlog-proof@v1") throw new Malformed(`first line is wrong: got ${header.slice(0, 40)}`);
   if (lines[0]?.startsWith("extra ")) {
-    const extra = fromBase64(lines.shift().slice(6), "extra data");
+    const extra = fromBase64(lines.splice(0, 1)[0].slice(6), "extra data");
     if (extra.length < 1 || extra.length > 64 * 1024)
       throw new Malformed(`extra data must be 1 to 65536 bytes: got ${extra.length}`);
   }
@@ -367,6 +367,7 @@ const told = ({ kind, subject, issuer, signedAt }) =>
 async function transparent(checks, data, context, report) {
   report.notChecked = OF_RECEIPTS;
   const policy = await policyOf(checks, context);
+  /** @type {ReturnType<typeof receiptsIn> | null} */
   let receipts = null;
   const statement = await checks.make("statement", async () => {
     if (kindOf(data) === "statement")
@@ -1008,7 +1009,7 @@ function story(certificate, times, report) {
   const custody = [];
   const declared = [];
   const { listed = new Set(), omitted = [], partial = false } = certificate.abridgement ?? {};
-  let plan = null;
+  let plan = /** @type {Map<string, any> | null} */ (null);
   for (const { index, statement } of certificate.statements) {
     const [contract, event] = statement.kind.split(".");
     const authority = authorityOf(certificate.genesis, statement.issuer);
@@ -1017,9 +1018,10 @@ function story(certificate, times, report) {
       order.take(index, event, statement.payload, statement.issuer, authority, hex(statement.id));
       if (event === "plan") {
         plan = statement.payload;
-        custody.push([authority, plan.get("carrier"), index]);
+        custody.push([authority, statement.payload.get("carrier"), index]);
       }
       if (order.passes) {
+        if (plan === null) throw new Untrue(`no statement plans movement ${certificate.mrn}`);
         const other = certificate.genesis.authorities.map(({ name }) => name).filter((name) => name !== custody[0][0]);
         const [carrier, over] = [plan.get("carrier"), event === "accept" ? authority : other.join(" or ")];
         custody.push(

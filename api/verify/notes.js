@@ -4,7 +4,7 @@
 // This page does not check cosignatures of other algorithms (ML-DSA-44, SM2, GOST R 34.10-2012). It
 // counts their signers as missing and reports that. `comity verify` checks them.
 
-import { equal, hex, Malformed, spellBytes } from "./cbor.js";
+import { equal, hex, Malformed, messageOf, spellBytes } from "./cbor.js";
 import { MAX_TREE_SIZE, sha256, Untrue } from "./trees.js";
 
 const LOG = 1;
@@ -76,7 +76,9 @@ export async function verifyEd25519(publicKey, message, signature, name) {
   try {
     key = await crypto.subtle.importKey("raw", publicKey, "Ed25519", false, ["verify"]);
   } catch (error) {
-    throw new NoEd25519(`this browser cannot check Ed25519 signatures (${error.name})`);
+    throw new NoEd25519(
+      `this browser cannot check Ed25519 signatures (${error instanceof Error ? error.name : error})`,
+    );
   }
   if (!(await crypto.subtle.verify("Ed25519", key, signature, message)))
     throw new Untrue(`bad_signature: signature of ${name} does not verify`);
@@ -159,6 +161,7 @@ async function parseVkey(text) {
 // Explain the format error of a text file that an editor or a mail program has altered.
 export function checkUnaltered(bytes) {
   const start = hex(bytes.subarray(0, 3));
+  /** @type {string | null} */
   let altered = null;
   if (start.startsWith("fffe") || start.startsWith("feff")) altered = "it is UTF-16";
   else if (start === "efbbbf") altered = "it begins with a byte order mark";
@@ -178,6 +181,14 @@ export async function parsePolicy(bytes) {
   if (!text.endsWith("\n")) throw new Malformed("last line does not end in a newline: is the file truncated?");
   if (/[^\t\n\x20-\x7e\x80-\uffff]/u.test(text.replace(/[\u{10000}-\u{10ffff}]/gu, "")))
     throw new Malformed("octet is not allowed");
+  /**
+   * @type {{
+   *   logs: { key: any }[],
+   *   witnesses: { name: string, key: any }[],
+   *   groups: { name: string, threshold: number, members: string[] }[],
+   *   quorum: string | null,
+   * }}
+   */
   const policy = { logs: [], witnesses: [], groups: [], quorum: null };
   const names = new Set();
   const grouped = new Set();
@@ -191,7 +202,7 @@ export async function parsePolicy(bytes) {
     try {
       await policyLine(policy, items, define, names, grouped);
     } catch (error) {
-      throw new Malformed(`line ${number + 1}: ${error.message}`);
+      throw new Malformed(`line ${number + 1}: ${messageOf(error)}`);
     }
   }
   if (policy.quorum === null) throw new Malformed("quorum line is missing");

@@ -1,7 +1,7 @@
 // The verification page: reads files and shows reports. All output is inserted as text, never as
 // markup.
 
-import { equal, hex } from "./cbor.js";
+import { equal, hex, messageOf } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
 import { canVerify, fromBase64, toBase64 } from "./notes.js";
@@ -32,9 +32,11 @@ const BROKEN = {
 /** @type {(id: string) => any} */
 const element = (id) => document.getElementById(id);
 let language = localStorage.getItem(LANGUAGE_KEY) ?? navigator.language.slice(0, 2);
+/** @type {{ bytes: Uint8Array, parsed: any, text: Said } | null} */
 let policy = null;
 let named = null; // the SHA-256 of the certificate that a scanned code refers to
 let waiting = []; // files that were chosen before there was a policy
+/** @type {MediaStream | null} */
 let camera = null;
 const open = new Map(); // the displayed reports and their render functions
 
@@ -92,7 +94,7 @@ async function takePolicy(bytes, name) {
   showPolicy();
 }
 
-const keepPolicy = () => localStorage.setItem(POLICY_KEY, toBase64(policy.bytes));
+const keepPolicy = () => policy && localStorage.setItem(POLICY_KEY, toBase64(policy.bytes));
 
 // --- files
 
@@ -135,7 +137,7 @@ async function takeRead(read) {
       // The user meant to change the policy, so do not fall back to the previous one.
       policy = null;
       showPolicy();
-      trouble(`${name}: ${error.message}`);
+      trouble(`${name}: ${messageOf(error)}`);
     }
   }
   if (policy === null) {
@@ -175,7 +177,7 @@ async function verifyAll(read) {
 async function report(name, bytes, statement) {
   let found;
   try {
-    found = await verify(bytes, { policy: policy.bytes, statement, now: Math.floor(Date.now() / 1000) });
+    found = await verify(bytes, { policy: policy?.bytes, statement, now: Math.floor(Date.now() / 1000) });
   } catch (error) {
     trouble(t("verify.bug", { name, error }));
     return;
@@ -288,7 +290,7 @@ async function takePicture(file) {
     if (!codes.length) trouble(words(language).nothingScanned);
     for (const code of codes) if (!(await takeCode(code))) trouble(words(language).unknownCode);
   } catch (error) {
-    trouble(error.message);
+    trouble(messageOf(error));
   }
 }
 
@@ -305,11 +307,8 @@ async function toggleCamera() {
     await scan(video);
   } catch (error) {
     stopCamera();
-    trouble(
-      error.message.startsWith(words(language).noScanner)
-        ? error.message
-        : `${words(language).noCamera}${error.message}`,
-    );
+    const message = messageOf(error);
+    trouble(message.startsWith(words(language).noScanner) ? message : `${words(language).noCamera}${message}`);
   }
   return null;
 }
@@ -355,7 +354,8 @@ for (const type of ["dragover", "dragleave", "drop"]) {
   document.addEventListener(type, (event) => {
     event.preventDefault();
     element("drop").classList.toggle("over", type === "dragover");
-    if (type === "drop") take([.../** @type {DragEvent} */ (event).dataTransfer.files]);
+    const { dataTransfer } = /** @type {DragEvent} */ (event);
+    if (type === "drop" && dataTransfer) take([...dataTransfer.files]);
   });
 }
 speak(language);

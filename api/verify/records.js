@@ -160,6 +160,7 @@ export class Order {
   #incidentVehicle = "";
   #plan = new Map();
   #onBoard = []; // declarations
+  /** @type {[string, () => void] | null} */
   #before = null; // the last decision and the state before it
 
   // Apply the next statement and return the new state. Throw Untrue if the transition is not

@@ -219,7 +219,8 @@ async function applyStep({ members, retired, signers }, [verb, name, ...items]) 
 }
 
 async function votersOf({ genesis, majority }, register) {
-  const [witnesses, groups] = [[], []];
+  const witnesses = [];
+  const groups = [];
   for (const { name: party, country } of genesis.authorities) {
     const voters = [...register.members].filter(([, member]) => member.role === "voter" && member.party === party);
     for (const [name, { credential }] of voters) witnesses.push({ name, key: await keyOfVkey(credential) });
@@ -333,14 +334,16 @@ async function policyOfPeriod(trust, { voters }, logs, size) {
 // Return the newest period whose quorum has signed, preferring one that covers the tree. Otherwise
 // return the period with the most signers.
 async function bestPeriod(trust, hasSigned, covers) {
-  let best = null;
+  /** @type {{ voters: any, end: any, met: boolean, rank: number } | undefined} */
+  let best;
   for (const period of trust.periods) {
     const names = [];
     for (const witness of period.voters.witnesses) if (await hasSigned(witness)) names.push(witness.name);
     const met = isMet(period.voters, names);
     const rank = (met ? 2048 : names.length) + (covers(period.end) ? 1024 : 0);
-    if (best === null || rank > best.rank) best = { ...period, met, rank };
+    if (best === undefined || rank > best.rank) best = { ...period, met, rank };
   }
+  if (best === undefined) throw new Malformed("the trust file has no period");
   return best;
 }
 

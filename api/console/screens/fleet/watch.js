@@ -28,7 +28,7 @@ function watch() {
       const troubled = (await get("v1/fleet")).trips.filter(({ trouble }) => trouble);
       if (isStopped) return;
       const keyOf = ({ mrn, trouble }) => `${mrn} ${trouble}`;
-      const fresh = known && troubled.find((trip) => !known.has(keyOf(trip)));
+      const fresh = known && troubled.find((trip) => !known?.has(keyOf(trip)));
       known = new Set(troubled.map(keyOf));
       show(troubled.length);
       if (fresh) {
@@ -51,7 +51,7 @@ function watch() {
 let watched = { id: "", stop: () => {} };
 
 session.subscribe(({ phase, caller }) => {
-  const id = phase === "active" && caller.isCarrier && !caller.seesAll ? caller.id : "";
+  const id = phase === "active" && caller?.isCarrier && !caller.seesAll ? caller.id : "";
   if (id === watched.id) return;
   watched.stop();
   watched = { id, stop: id ? watch() : () => {} };
