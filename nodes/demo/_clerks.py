@@ -69,7 +69,7 @@ class Clerks:
         side = trip.home if authority == record["home"] else trip.partner
         payload: dict[str, Any] = {}
         if event == "recognise":
-            payload = recognition_of(self._traffic.scenario, record["version"], f"Released by {record['home']}")
+            payload = recognition_of(self._traffic.scenario, record["version"], "checked")
         if event in ("accept", "recognise"):
             payload["number"] = trip.national_number(side)
         await trip.customs(side, f"declaration.{event}", record["ucr"], payload)

@@ -136,7 +136,7 @@ class RecordedTraffic(TrafficGenerator):
             self._time_ms += 1_000
             trip = self._new_trip(truck)
             await trip.declare()
-        suspension = recognition_of(self.scenario, 1, "The certificate of origin is being checked")
+        suspension = recognition_of(self.scenario, 1, "inspection")
         await trip.customs(trip.partner, "declaration.suspend_recognition", trip.ucr, suspension)
 
     async def _lose_a_key(self, authority: Authority) -> None:

@@ -364,7 +364,7 @@ class Trip:
         await self.customs(home, "declaration.register", self.ucr, {})
         await self.customs(home, "declaration.accept", self.ucr, {"number": self.national_number(home)})
         await self.customs(home, "declaration.release", self.ucr, {})
-        recognition = recognition_of(self.traffic.scenario, 1, f"Released by {home.name}")
+        recognition = recognition_of(self.traffic.scenario, 1, "checked")
         recognition["number"] = self.national_number(partner)
         if self.turn == WAITS:
             state = await self._people_may_decide("declarations", partner, lambda each: each["recognition"]["state"])
@@ -487,7 +487,7 @@ class Trip:
         if findings:  # left by a dispute that lapsed, or by a visitor's reading; only the side that found it answers
             finder = self.traffic.scenario.authority(findings[0]["authority"])
             numbers = [each["number"] for each in findings if each["authority"] == finder.name]
-            answer = {"findings": numbers, "verdict": "misread", "reason": "Checked again, and found as declared"}
+            answer = {"findings": numbers, "verdict": "misread", "reason": "checked"}
             self.turn = 0
             await self.traffic.say(finder.officer, finder.name, "escort.answer", self.mrn, answer)
         else:
@@ -527,7 +527,7 @@ class Trip:
         for side, after_s in zip(sides, waits_s, strict=True):
             record = await self._watch("movements", side, after_s, lambda each: each["state"], "disputed")
             if record["state"] == "disputed" and not record["decisions"][side.name]:
-                decision = {"decision": "handed_over", "reason": "Weighed again by both sides"}
+                decision = {"decision": "handed_over", "reason": "checked"}
                 await self.traffic.say(side.officer, side.name, "escort.resolve", self.mrn, decision)
         if (await self._record())["state"] == "disputed":  # the decisions differ, and the road must stay clear
             await self._watch("movements", self.home, patience_s, lambda each: each["state"], "disputed")

@@ -15,8 +15,9 @@ from comity.api.attachments.sealing import seal_content
 from comity.api.client.http import Client, TokenSigner
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.official_documents.ids import document_id
-from tests.browser.corridor import CN, KZ, Corridor
-from tests.contracts.declaration.v3.samples import lodging, wheat
+from comity.nodes.demo.traffic import Trip
+from tests.browser.corridor import CN, KZ, PATIENCE_S, Corridor
+from tests.contracts.declaration.v3.samples import import_figures, lodging, usd, wheat
 
 DECLARANT, GATE = "kz/abai-agro", "kz/bakhty/gate-1"
 INVOICE = b"%PDF-1.4\n% an invoice\n"
@@ -37,6 +38,13 @@ def client_of(corridor: Corridor, who: str, authority: str = KZ) -> Iterator[Cli
     signer = TokenSigner(running.keys[who], participant=who, origin=running.scenario.origin, authority=authority)
     with Client(running.running.url(authority), signer=signer) as client:
         yield client
+
+
+def wait_for_file(client: Client, sha256: str) -> None:
+    deadline = time.monotonic() + PATIENCE_S
+    while not client.has_attachment(sha256):
+        assert time.monotonic() < deadline, "the gateway never got the file"
+        time.sleep(0.2)
 
 
 def record_of(corridor: Corridor, collection: str, subject: str) -> dict[str, Any]:
@@ -80,3 +88,34 @@ def halt_lane(corridor: Corridor, lane: str, **halt: Any) -> None:
     """Report that a lane needs a person; without `halt`, that it no longer does."""
     with client_of(corridor, GATE) as client:
         client.ask_for_person(lane, {"since_ms": int(time.time() * 1000) - 95_000, **halt} if halt else None)
+
+
+def declare_import(corridor: Corridor, ucr: str) -> str:
+    """China links an import declaration with other figures to the wheat."""
+    payload = {"number": f"94052025100{corridor.serial():07}", "figures": import_figures("25", value=usd(720_050))}
+    say(corridor, f"{CN}/officer", "declaration.declare_import", ucr, payload)
+    return ucr
+
+
+def weighed_short(corridor: Corridor) -> str:
+    """Return the number of a movement with an open finding about its mass."""
+    trip = corridor.trip()
+    corridor.on_the_road(trip)
+    seals = [{"id": each["id"], "state": "intact"} for each in corridor.record(trip)["seals"]]
+    say(corridor, f"{KZ}/officer", "escort.read", trip.mrn, {"seals": seals, "mass_g": trip.mass_g - 900_000})
+    return trip.mrn
+
+
+def request_trip(corridor: Corridor, trip: Trip) -> str:
+    corridor.do(trip.declare())
+    reference = f"KZ26-TRIP-{corridor.serial()}"
+    terms = {"departure": KZ, "declarations": [trip.ucr], "vehicle": trip.truck.vehicle}
+    say(corridor, trip.carrier, "trip.request", reference, {**terms, "truck": trip.truck.id})
+    return reference
+
+
+def propose_longer_passes(corridor: Corridor) -> str:
+    proposal = f"{CN}/screens-{corridor.serial()}"
+    change = {"parameter": {"name": "pass_minutes", "from": 30, "to": 45}}
+    say(corridor, f"{CN}/registrar", "governance.propose", proposal, {"title": "Passes", "changes": [change]})
+    return proposal

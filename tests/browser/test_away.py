@@ -30,7 +30,7 @@ def test_forms_that_were_never_opened_are_signed_offline_and_sent_later(computer
     while not page.evaluate(IS_PRELOADED, needed):
         page.wait_for_event("requestfinished")
     page.context.set_offline(True)
-    expect(page.locator("#notice")).to_contain_text(re.compile("No connection.*What you see is from"))
+    expect(page.locator("#notice")).to_contain_text(re.compile("No connection.*Last updated at"))
 
     page.locator("#work tr", has_text=ucr).locator("[data-action]").click()
     expect(page.locator("#goods")).to_contain_text("1001990000")
@@ -58,7 +58,7 @@ def test_the_queue_keeps_polling_after_truncated_responses(computers, corridor):
             page.route(f"**/v1/{path}", lambda route: route.fulfill(body='{"wo'), times=2)
     trip = corridor.sealed_and_broken()
     expect(page.locator("#work")).to_contain_text(trip.mrn)
-    expect(page.locator("#health")).to_have_text("Both sides are there")
+    expect(page.locator("#health")).to_have_text("Both sides online")
 
 
 @pytest.mark.parametrize("status", [403, 408])

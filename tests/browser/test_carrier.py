@@ -28,10 +28,10 @@ def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certi
     carrier.fill("[name=truck]", trip.truck.id)
     sign(carrier)
     carrier.click("[data-follow]")
-    expect(carrier.locator("tr", has_text=trip.ucr)).to_contain_text("Waits for customs")
+    expect(carrier.locator("tr", has_text=trip.ucr)).to_contain_text("Awaiting customs")
 
-    officer = computers.enter(corridor, link={"to": "requests"})
-    officer.locator("tr", has_text=trip.ucr).locator("[data-plan]").click()
+    officer = computers.enter(corridor, link={"to": "decide"})
+    officer.locator("#work tr", has_text=trip.ucr).locator("[data-plan]").click()
     expect(officer.locator("[name=carrier]")).to_have_value(trip.carrier)
     officer.select_option("[name=receiver]", "cn/baketu-logistics")
     if officer.locator("[data-name=way]").count():
@@ -61,7 +61,7 @@ def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certi
     expect(carrier.locator("tbody tr").first).to_have_class(re.compile("tone-danger"))
     expect(carrier).to_have_title(re.compile(r"^\(\d+\) Fleet board"))
     go(carrier, f"#/pass/{trip.mrn}")
-    expect(carrier.locator("main")).to_contain_text("This truck gets no pass now")
+    expect(carrier.locator("main")).to_contain_text("No pass is available")
     expect(carrier.locator("#print")).to_have_count(0)
 
     go(carrier, "#/trips")
@@ -71,7 +71,7 @@ def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certi
     stranger = computers.enter(corridor, "carrier")
     expect(stranger.locator("main")).to_contain_text("No truck is under way")
     go(stranger, f"#/pass/{trip.mrn}")
-    expect(stranger.locator("main")).to_contain_text("nothing here that is yours to see")
+    expect(stranger.locator("main")).to_contain_text("you do not have access")
 
 
 def test_an_officer_plans_an_empty_run_of_a_vehicle_with_a_driver(corridor, computers):

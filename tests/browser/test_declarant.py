@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 from pathlib import Path
 from urllib.parse import quote
 
@@ -24,8 +25,8 @@ HS code;Description;Net weight, kg;Amount, USD
 """
 
 
-def opened(corridor, ucr):
-    return corridor.do(corridor.running.clients[KZ].open_content(ucr))["content"]
+def opened(corridor, ucr, authority=KZ):
+    return corridor.do(corridor.running.clients[authority].open_content(ucr))["content"]
 
 
 def documents(corridor, ucr):
@@ -120,7 +121,7 @@ def test_a_national_declaration_is_lodged_as_it_is_and_only_once(corridor, compu
         else:
             sign(page)
             go(page, f"#/declaration/{quote(ucr, safe='')}")
-    assert opened(corridor, ucr)["goods"][0]["tariff_codes"]
+    assert opened(corridor, ucr, authority)["goods"][0]["tariff_codes"]
 
 
 def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computers):
@@ -141,3 +142,26 @@ def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computer
     sign(page)
     goods = opened(corridor, ucr)["goods"]
     assert (len(goods), goods[276]["hs"]) == (300, "440712")
+
+
+def test_the_quantities_and_gross_mass_of_a_national_file_are_corrected_in_the_goods_table(corridor, computers):
+    page = computers.enter(corridor, "declarant", CN, link={"to": "lodge"}, language="ru")
+    upload(page, "#import", "export.xml", (EXAMPLES / "cn-export.xml").read_bytes())
+    amount, gross = (f"[name='content.goods.0.{path}']" for path in ("quantities.0.amount", "gross_mass_g"))
+    page.fill(amount, "1.234")
+    ucr = f"CN26-MEASURES-{corridor.serial()}"
+    page.fill("[name=subject]", ucr)
+    page.fill("[name='content.goods.0.mass_g']", "900")
+    page.fill(gross, "800")
+    page.click("[data-review]")
+    expect(page.locator(".error-summary li")).to_have_text([re.compile("меньше веса"), re.compile("1.234.*1,234")])
+    page.fill(gross, "950,5")
+    page.fill(amount, "12 345 678 901,000025")
+    page.select_option("[name='content.goods.0.quantities.0.unit']", "LTR")
+    page.click("[data-review]")
+    expect(page.locator(".review")).to_contain_text("12 345 678 901,000025 л")
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+    item = opened(corridor, ucr, CN)["goods"][0]
+    assert item["gross_mass_g"] == 950_500
+    assert (item["quantities"][0]["amount"], item["quantities"][0]["unit"]) == ("12345678901.000025", "LTR")

@@ -113,7 +113,7 @@ def test_two_shifts_share_a_computer_and_each_signs_in_their_own_name(computers,
     # A new tab is nobody's. Signing in there as somebody else signs the first tab out.
     tab = page.context.new_page()
     tab.goto(console_by_name(corridor))
-    expect(tab.locator("h1")).to_have_text("Who is working?")
+    expect(tab.locator("h1")).to_have_text("Choose your account")
     tab.close()
     use_menu(page, "#sign-out")
     page.click("#new-person")
@@ -150,7 +150,7 @@ def test_two_shifts_share_a_computer_and_each_signs_in_their_own_name(computers,
         page.fill("[name=q]", text)
         page.press("[name=q]", "Enter")
         expect(page.locator("h1")).to_have_text(f"Search: {text}")
-        expect(page.locator("tr", has_text=second.mrn)).to_contain_text(second.truck.vehicle)
+        expect(page.locator("tr", has_text=second.mrn)).to_contain_text(second.truck.vehicle.removeprefix("fleet/"))
     go(page, address("search", "<b>no such thing</b>"))
     expect(page.locator(".empty")).to_contain_text("Nothing found: <b>no such thing</b>")
 
@@ -187,7 +187,7 @@ def test_a_pin_can_be_changed_and_guessing_is_slowed_down(computers, corridor):
 
     page.click("#forget")
     page.click("dialog .danger")
-    expect(page.locator("h1")).to_have_text("Make your key")
+    expect(page.locator("h1")).to_have_text("Create your key")
     assert stored(page, "keys") == []
 
 

@@ -51,7 +51,7 @@ def test_the_head_of_a_post_sees_the_border_and_follows_each_figure_to_its_entry
     asked = [url for url in requests if "/v1/statistics/dwell" in url]
     assert {"utc_offset_min=300" in url for url in asked} == {True}, "by the official day of this post"
 
-    median = page.locator("#intervals tr", has_text="At the border altogether").first.locator("a").first
+    median = page.locator("#intervals tr", has_text="Total at the border").first.locator("a").first
     minutes = median.inner_text()
     median.click()
     expect(page.locator("[data-screen=passages] tbody tr").first.locator("td").nth(2)).to_have_text(minutes)
@@ -122,4 +122,4 @@ def test_a_failed_request_is_not_shown_as_an_empty_list(corridor, computers):
     for path, address in (("lookup*", "#/search/KZ-1"), ("gates", "#/decide"), ("fleet", "#/trucks")):
         page.route(f"**/v1/{path}", lambda route: route.fulfill(status=503, json=overloaded))
         go(page, address)
-        expect(page.locator("main")).to_contain_text("Too much is asked at once")
+        expect(page.locator("main")).to_contain_text("The gateway is busy")

@@ -11,7 +11,7 @@ from comity.api.attachments.documents import Document
 from comity.api.attachments.erasure import sign_request
 from comity.contracts.official_documents.ids import document_id
 from tests.browser import scenes
-from tests.browser.console_support import give_reason, go, sign, speak
+from tests.browser.console_support import downloaded, give_reason, go, sign, speak, upload
 from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, client_of, record_of, say
 from tests.contracts.declaration.v3.samples import import_figures, usd, wheat
@@ -156,9 +156,22 @@ def test_a_certificate_is_issued_by_one_side_and_recognised_by_the_other(compute
     kz.fill("[name='holders.0']", scenes.DECLARANT)
     kz.click("[data-add=goods]")
     kz.fill("[name='goods.0.hs']", "1001")
-    sign(kz)
+    upload(kz, "[name='#original']", "empty.pdf", b"")
+    kz.click("[data-review]")
+    expect(kz.locator(".error-summary")).to_contain_text("The file is empty")
+    upload(kz, "[name='#original']", "сертификат.xml", b"<SPSCertificate/>")
+    kz.click("[data-review]")
+    expect(kz.locator(".review")).to_contain_text("сертификат.xml")
+    kz.click("[data-sign]")
     open_action(cn, number, "document.recognise")
     expect(cn.locator(".record-body")).to_contain_text("120,000 kg")
+    (sealed,) = record_of(corridor, "documents", document_id("origin", "KZ", number))["attachments"]
+    with client_of(corridor, f"{KZ}/officer") as client:
+        assert b"SPSCertificate" not in client.attachment(sealed)
+    # The other side's gateway copies the file a moment after the statement is final.
+    with client_of(corridor, f"{CN}/officer", CN) as client:
+        scenes.wait_for_file(client, sealed)
+    assert downloaded(cn, ".record-body [data-open]") == b"<SPSCertificate/>"
     sign(cn)
     go(kz, address("record", "document", document_id("origin", "KZ", number)))
     expect(kz.locator(".page-title")).to_contain_text("In force")
@@ -204,7 +217,7 @@ def test_nothing_is_signed_on_a_record_that_changed_under_the_form(computers, co
     page.click("[data-review]")
     say(corridor, f"{KZ}/officer", "escort.abort", held.mrn, {"reason": "Goods are wet"})
     page.click("[data-sign]")
-    expect(page.locator(".error-summary")).to_contain_text("cannot be decided any more")
+    expect(page.locator(".error-summary")).to_contain_text("is no longer available")
     assert corridor.record(held)["reason"] == "Goods are wet"
 
 
@@ -243,10 +256,10 @@ def test_a_photo_is_signed_as_the_other_side_will_see_it_or_not_at_all(computers
     photo.write_bytes(b"no picture")
     page.set_input_files("[name=photo_sha256]", photo)
     page.click("[data-review]")
-    expect(page.locator(".error-summary")).to_contain_text("this is no picture")
+    expect(page.locator(".error-summary")).to_contain_text("is not an image")
     photo.unlink()
     page.click("[data-review]")
-    expect(page.locator(".error-summary")).to_contain_text("cannot be read any more")
+    expect(page.locator(".error-summary")).to_contain_text("can no longer be read")
     photo.write_bytes(base64.b64decode(page.evaluate(LARGE_PNG)))
     page.set_input_files("[name=photo_sha256]", photo)
     sign(page)
@@ -259,7 +272,7 @@ def test_a_photo_is_signed_as_the_other_side_will_see_it_or_not_at_all(computers
     page.check("[data-name=result][value=findings]")
     page.set_input_files("[name=sha256]", photo)
     sign(page)
-    expect(page.locator(".progress")).to_contain_text(re.compile("keep it yourself.*has no room for files"))
+    expect(page.locator(".progress")).to_contain_text(re.compile("Keep your own copy.*has no room for files"))
 
 
 def test_dangerous_goods_are_named_with_their_truck_and_the_page_prints(computers, corridor, monkeypatch):
@@ -324,7 +337,6 @@ def test_a_record_without_a_screen_of_its_own_is_shown_and_acted_on(computers, c
     page, truck = computers.enter(corridor), corridor.trip().truck.id
     go(page, address("record", "registry", truck))
     expect(page.locator(".record-body")).to_contain_text("Unmanned truck")
-    page.click("#next-step summary")
     page.click("[data-action='registry.note']")
     page.select_option("[name=kind]", "remark")
     page.fill("[name=note]", "See file_17 of aid")

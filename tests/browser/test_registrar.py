@@ -102,7 +102,7 @@ def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor
 
     monkeypatch.setattr(corridor.running.traffic, "say", absent)
     # The second request claims another role, which an existing participant must not get.
-    for role, text in (("customs.officer", "Customs officer"), (REGISTRAR, "Has had a key before")):
+    for role, text in (("customs.officer", "Customs officer"), (REGISTRAR, "Already enrolled")):
         key = PrivateKey.generate(ES256).public
         request = {"participant": who, "key": key.cose_key.hex(), "roles": [role], "description": "Night shift"}
         httpx.post(

@@ -8,6 +8,8 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Any, get_args
 
+from comity.api.formats import _enrolment_list
+from comity.api.formats.decmessage import _writer
 from comity.api.gateway.network_models import StateCode
 from comity.api.gateway.routes.pages import pages_of
 from comity.contracts.catalogue import CONTRACTS
@@ -15,6 +17,7 @@ from comity.contracts.escort import record as movement
 from comity.contracts.escort.course import FINDING_KINDS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.reference.json_schema import payload_schema
 from comity.contracts.registry.v1_2 import contract as registry
 from comity.ledger.evidence.bundle import Claim
@@ -104,3 +107,18 @@ def test_every_state_that_a_page_shows_has_a_translation() -> None:
     machines = [*CONTRACTS["escort", 3].machines, *CONTRACTS["declaration", 3].machines]
     expected = [f"{prefixes[each.name]}.{state}" for each in machines if each.name != "notes" for state in each.states]
     assert [key for key in expected if key not in WORDS] == []
+
+
+def test_every_governed_parameter_has_a_name() -> None:
+    assert [name for name in PARAMETERS if f"parameter.{name}" not in WORDS] == []
+
+
+def test_the_gateway_reads_the_enrolment_template_of_every_language() -> None:
+    for column in ("id", "key", "roles", "description", "valid_until"):
+        written = {each.lower().replace(" ", "") for each in WORDS[f"enrol.heading.{column}"]}
+        assert written <= set(_enrolment_list._HEADINGS[column])
+
+
+def test_everything_that_a_chinese_draft_can_lack_has_a_translation() -> None:
+    required = _writer._REQUIRED_IN_HEAD | _writer._REQUIRED_ON_IMPORT | _writer._REQUIRED_IN_ITEM
+    assert set(required.values()) <= {said[0] for key, said in WORDS.items() if key.startswith("sentence.")}

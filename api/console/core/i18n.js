@@ -26,6 +26,9 @@ export function addWords(words) {
   for (const [key, texts] of Object.entries(words)) dictionary.set(key, texts);
 }
 
+/** The keys that were asked for and have no translation. The tests of the screens expect none. */
+export const untranslated = new Set();
+
 /** @param {string} key */
 export const hasWord = (key) => dictionary.has(key);
 
@@ -35,6 +38,7 @@ export const hasWord = (key) => dictionary.has(key);
  * @param {Record<string, unknown>} [values]
  */
 export function t(key, values = {}) {
+  if (!hasWord(key)) untranslated.add(key);
   const text = dictionary.get(key)?.[CODES.indexOf(language.value)] ?? key;
   return text.replace(/\{(\w+)\}/g, (placeholder, name) => String(values[name] ?? placeholder));
 }
@@ -45,7 +49,9 @@ export function t(key, values = {}) {
  * @param {string} name
  */
 export function word(prefix, name) {
-  return hasWord(`${prefix}.${name}`) ? t(`${prefix}.${name}`) : String(name).replaceAll("_", " ");
+  const key = `${prefix}.${name}`;
+  const text = t(key);
+  return hasWord(key) ? text : String(name).replaceAll("_", " ");
 }
 
 /** Join a name and its value with the script's own colon. */

@@ -17,6 +17,27 @@ function readWith(text, separators) {
   return found && `${found[1]}${found[2].replace(/\D/g, "")}${found[4] ? `.${found[4]}` : ""}`;
 }
 
+/** Return each way to read a typed number, as text with a decimal point. */
+function readingsOf(text, unit = "") {
+  const typed = text.normalize("NFKC").replaceAll("。", ".").replaceAll("−", "-").replace(/\s+/g, " ").trim();
+  const bare = unit && typed.endsWith(unit) ? typed.slice(0, -unit.length).trim() : typed;
+  const own = readWith(bare, SEPARATORS[language.value]);
+  // The page prints no trailing zeros in a fraction, so "33,400" was not copied from a displayed 33.4.
+  const isOwn = own !== null && !/\..*0$/.test(own);
+  return isOwn ? [own] : [...new Set(CONVENTIONS.map((each) => readWith(bare, each)).filter(Boolean))];
+}
+
+/**
+ * Parse a quantity into the ledger's exact decimal text, such as `24.5`.
+ * @param {string} text
+ * @returns {{ value?: string, either?: string[] }} as `parseNumber` does
+ */
+export function parseDecimal(text) {
+  const readings = readingsOf(text).map((each) => each.replace(/^0+(?=\d)/, "").replace(/\.0+$|(\.\d*?)0+$/, "$1"));
+  if (readings.length > 1) return { either: readings };
+  return /^\d{1,18}(\.\d{1,6})?$/.test(readings[0] ?? "") ? { value: readings[0] } : {};
+}
+
 /**
  * Parse a number and multiply it by `scale`, such as 1000 for kilograms that are signed as grams.
  * @param {string} text
@@ -25,12 +46,7 @@ function readWith(text, separators) {
  *   if the text is not a number, or is more precise than the scale allows.
  */
 export function parseNumber(text, { scale = 1, unit = "", round = false } = {}) {
-  const typed = text.normalize("NFKC").replaceAll("。", ".").replaceAll("−", "-").replace(/\s+/g, " ").trim();
-  const bare = unit && typed.endsWith(unit) ? typed.slice(0, -unit.length).trim() : typed;
-  const own = readWith(bare, SEPARATORS[language.value]);
-  // The page prints no trailing zeros in a fraction, so "33,400" was not copied from a displayed 33.4.
-  const isOwn = own !== null && !/\..*0$/.test(own);
-  const readings = isOwn ? [own] : [...new Set(CONVENTIONS.map((each) => readWith(bare, each)).filter(Boolean))];
+  const readings = readingsOf(text, unit);
   if (readings.length > 1) return { either: readings.map(Number).sort((one, other) => other - one) };
   if (!readings.length) return {};
   const exact = Number(readings[0]) * scale;

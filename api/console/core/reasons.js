@@ -10,6 +10,12 @@ export const REASON_CODES =
 
 export const codedReason = (code, remark = "") => (remark.trim() ? `${code}: ${remark.trim()}` : code);
 
+/** The translation of a text that the ledger itself writes, or "" for any other text. */
+export function ledgerText(text) {
+  const key = `ledger.${text.toLowerCase().replace(/\W+/g, "_")}`;
+  return /^[ -~]+$/.test(text) && hasWord(key) ? t(key) : "";
+}
+
 /**
  * Split a reason into its translated part and the author's own words. Reasons that the ledger writes have fixed
  * wording, and are translated too.
@@ -17,8 +23,7 @@ export const codedReason = (code, remark = "") => (remark.trim() ? `${code}: ${r
  * @returns {{ translated: string, remark: string }}
  */
 export function readReason(text) {
-  const ledgerKey = `ledger.${text.toLowerCase().replace(/\W+/g, "_")}`;
-  if (/^[ -~]+$/.test(text) && hasWord(ledgerKey)) return { translated: t(ledgerKey), remark: "" };
+  if (ledgerText(text)) return { translated: ledgerText(text), remark: "" };
   const [code] = text.split(": ");
   if (!REASON_CODES.includes(code)) return { translated: "", remark: text };
   return { translated: t(`reason.${code}`), remark: text.slice(code.length + 2) };

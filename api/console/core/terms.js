@@ -5,7 +5,7 @@ import { hasWord, t, word } from "./i18n.js";
 
 const POSTS = { "KZ/BAKHTY": "bakhty", CNBKT: "baketu" };
 // Problems whose message from the gateway adds detail to the translation.
-const EXPLAINED = ["may_not_pass", "authority_unreachable", "bad_identifier", "not_listed", "goods_list_differs"];
+const EXPLAINED = ["may_not_pass", "authority_unreachable", "not_listed", "goods_list_differs"];
 
 /** The name of an action on a button, such as "Release" for `declaration.release`. */
 export function actionName(kind) {

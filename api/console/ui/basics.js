@@ -6,7 +6,7 @@ import { classes, html } from "../core/html.js";
 import { t } from "../core/i18n.js";
 import { href, recordHref } from "../core/router.js";
 import { errorText } from "../core/terms.js";
-import { useId, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
+import { useEffect, useId, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import ICONS from "../vendor/icons.js";
 import { h } from "../vendor/preact.js";
 
@@ -150,7 +150,14 @@ export function Tabs({ label, tabs }) {
       ${text}${count !== undefined && html`<span class=${classes("count", count && tone && `tone-${tone}`)}>${count}</span>`}
     </a>
   `;
-  return html`<nav class="tabs" aria-label=${label}>${tabs.map(tab)}</nav>`;
+  const bar = useRef(/** @type {HTMLElement | null} */ (null));
+  const chosen = tabs.findIndex(({ current }) => current);
+  // On a phone, the chosen tab may lie beyond the edge.
+  useEffect(() => {
+    const link = chosen > 0 && bar.current?.children[chosen];
+    if (link) bar.current?.scrollBy(link.getBoundingClientRect().right - bar.current.getBoundingClientRect().right, 0);
+  }, [chosen]);
+  return html`<nav class="tabs" ref=${bar} aria-label=${label}>${tabs.map(tab)}</nav>`;
 }
 
 /** A progress line. `reached` counts the steps that are done; `tone` colours the last of them. */

@@ -1,10 +1,10 @@
 // Form fields. Each takes `form`, `name` and `label`, and optionally `hint`, `optional`, and `check(value)`, which
 // returns an error message. A field is required unless it is `optional`.
 
-import { currencyDigits, fileSize, fromLocalIso, localIso, money, number } from "../core/format.js";
+import { currencyDigits, decimal, fileSize, fromLocalIso, localIso, money, number } from "../core/format.js";
 import { classes, html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
-import { normaliseIdentifier, parseNumber } from "../core/parse.js";
+import { normaliseIdentifier, parseDecimal, parseNumber } from "../core/parse.js";
 import { useState } from "../vendor/hooks.js";
 import { Button, Icon } from "./basics.js";
 import { useCheck } from "./form.js";
@@ -101,7 +101,8 @@ export function NumberField(props) {
   });
   const { value } = field;
   const formatted = typeof value === "number" ? number(value / scale) : (value ?? "");
-  const text = typed.value === value && typed.language === language.value ? typed.text : formatted;
+  const isTyped = typed.value === value && typed.language === language.value;
+  const text = isTyped ? typed.text : formatted;
   const onInput = ({ target }) => {
     const parsed = parse(target.value).value ?? (target.value.trim() || undefined);
     setTyped({ text: target.value, value: parsed, language: language.value });
@@ -112,8 +113,33 @@ export function NumberField(props) {
       <span class="number-input">
         <input inputmode="decimal" autocomplete="off" ...${field.control} value=${text} onInput=${onInput} />
         ${unit && html`<span class="unit">${unit}</span>`}
-        <span class="echo" aria-live="polite">${echo && typeof value === "number" && /\D/.test(text) && `= ${echo(value)}`}</span>
+        <span class="echo" aria-live="polite">${echo && isTyped && typeof value === "number" && /\D/.test(text) && `= ${echo(value)}`}</span>
       </span>
+    <//>
+  `;
+}
+
+/** The value is exact decimal text, such as `24.5`. Until what was typed is understood, it is `{ typed }`. */
+export function DecimalField(props) {
+  const { form, name, label, what = label } = props;
+  const [last, setLast] = useState({ text: "", value: /** @type {any} */ (undefined), language: "" });
+  const field = useField(props, ({ typed }) => {
+    if (typed === undefined) return false;
+    const [one, other] = (parseDecimal(typed).either ?? []).map(decimal);
+    return t(one ? "form.two_numbers" : "form.no_number", { what, text: typed, one, other });
+  });
+  const { value } = field;
+  const formatted = typeof value === "string" ? decimal(value) : (value?.typed ?? "");
+  const text = last.value === value && last.language === language.value ? last.text : formatted;
+  const onInput = ({ target }) => {
+    const typed = target.value.trim();
+    const parsed = typed ? (parseDecimal(typed).value ?? { typed }) : undefined;
+    setLast({ text: target.value, value: parsed, language: language.value });
+    form.set(name, parsed);
+  };
+  return html`
+    <${Frame} props=${props} field=${field}>
+      <span class="number-input"><input inputmode="decimal" autocomplete="off" ...${field.control} value=${text} onInput=${onInput} /></span>
     <//>
   `;
 }

@@ -2,7 +2,7 @@
 
 import { openDraft } from "../core/drafts.js";
 import { html } from "../core/html.js";
-import { t } from "../core/i18n.js";
+import { language, t } from "../core/i18n.js";
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 
 /** An error that is found only while the statement is built. `field` names the field that it is about. */
@@ -166,6 +166,9 @@ function ErrorSummary({ form }) {
     .map((name) => ({ name, message: form.errorOf(name) }))
     .filter(({ message }) => message);
   if (form.error) errors.push({ name: form.error.field, message: form.error.message });
+  // The fields come after the summary, so their checks have the labels of a new language only one render later.
+  const [, setLanguage] = useState(language.value);
+  useLayoutEffect(() => setLanguage(language.value), [language.value]);
   useEffect(() => box.current?.focus(), [form.attempts]);
   if (!errors.length) return null;
   const focus = (name) => {

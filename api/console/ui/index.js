@@ -6,6 +6,7 @@ export * from "./fields.js";
 export * from "./form.js";
 export * from "./page.js";
 export * from "./payload.js";
+export * from "./sentence.js";
 export * from "./sign.js";
 export * from "./status.js";
 export * from "./table.js";

@@ -20,6 +20,11 @@ const VALUE_PREFIXES = {
 };
 // Fields that people fill in: their text is never mistaken for a term.
 const FREE_TEXT = /^(note|description|text|name|number|id|reference|article|agreement|consignor|consignee)$/;
+// By their numbers in COSE.
+const ALGORITHMS = new Map([
+  [-7, "ES256"],
+  [-8, "EdDSA"],
+]);
 const LINKED = { ucr: "declaration", declarations: "declaration", mrn: "escort" };
 
 /** A label without its unit, for a value that is shown with one. */
@@ -39,6 +44,7 @@ export function valueName(name, value, parent = "") {
 }
 
 function numberText(name, value) {
+  if (name === "alg" && ALGORITHMS.has(value)) return ALGORITHMS.get(value);
   if (name.endsWith("_g")) return mass(Number(value));
   if (name.endsWith("_ms") && value > 1e11 && value < 1e14) return dateTime(Number(value));
   return name.endsWith("_s") && value % 60 === 0 && value < 86_400 ? duration(value * 1000) : decimal(value);

@@ -32,9 +32,9 @@ export function SignButton({ onSign, busy, danger, children }) {
 
 /**
  * Show what will be signed and by whom, with the button that signs it.
- * @param {{ action: string, onSign: () => Promise<any>, onBack: () => void, danger?: boolean, children?: any }} props
+ * @param {{ action: string, onSign: () => Promise<any>, onBack: () => void, back?: string, danger?: boolean, children?: any }} props
  */
-export function Review({ action, onSign, onBack, danger, children }) {
+export function Review({ action, onSign, onBack, back = t("review.change"), danger, children }) {
   const { run, busy, error } = useAction(onSign);
   const { person } = session.value;
   const signer = person?.name ? `${person.name} (${person.participant})` : person?.participant;
@@ -46,7 +46,7 @@ export function Review({ action, onSign, onBack, danger, children }) {
       <${ErrorNotice} error=${error} />
       <div class="actions">
         <${SignButton} onSign=${run} busy=${busy} danger=${danger}>${t("sign.button", { do: action })}<//>
-        <${Button} data-back onClick=${onBack}>${t("review.change")}<//>
+        <${Button} data-back onClick=${onBack}>${back}<//>
       </div>
     </div>
   `;

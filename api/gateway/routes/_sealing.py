@@ -42,6 +42,7 @@ from comity.contracts.declaration.goods_list import fold_if_large
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.kernel.identifiers import parse_ucr
 from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.payloads import validate_signable
 from comity.ledger.errors import LedgerError
 
@@ -119,8 +120,8 @@ async def _store(gateway: Gateway, caller: Principal, kind: kinds.AttachmentKind
     operation_id="sealDocument",
     summary="Seal a file for both authorities, and store it",
     description=(
-        "For declarants. The gateway stores only the sealed file. Name its `sha256` in the `attachments` of a "
-        "declaration, or in `declaration.attach`."
+        "For declarants, and for issuers of official documents. The gateway stores only the sealed file. Name its "
+        "`sha256` in the `attachments` of a declaration or an official document, or in `declaration.attach`."
     ),
     response_model=SealedFile,
     openapi_extra={
@@ -136,11 +137,12 @@ async def post_document(
     request: Request,
     gateway: GatewayDep,
     caller: CallerDep,
-    subject: Annotated[str, Query(max_length=64, description="UCR of the declaration.", examples=[EXAMPLE_UCR])],
+    subject: Annotated[str, Query(max_length=64, description="UCR or document id.", examples=[EXAMPLE_UCR])],
     name: Annotated[str, Query(max_length=255, description="Name of the file.", examples=["invoice.pdf"])],
 ) -> Response:
     gateway.attaching.admit(caller, kinds.DOCUMENT)
-    validate_identifier(parse_ucr, subject)
+    # A document's id begins with its kind, in lower case, which no UCR has.
+    validate_identifier(parse_document_id if subject[:1].islower() else parse_ucr, subject)
     with gateway.attaching.uploading(caller):
         data = await read_body(request, MAX_DOCUMENT_BYTES, _UPLOAD_TIMEOUT_S)
         if not data:

@@ -1,11 +1,34 @@
 // Forms for issuing and recognising official documents. The kind decides which fields apply.
 
+import { fromHex } from "../../core/bytes.js";
+import { fileSize } from "../../core/format.js";
 import { authorities, countryOf } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { PARTICIPANT_ID } from "../../core/parse.js";
-import { html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
+import { FileField, FormError, html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
+import { checkFile, sealFile } from "../lodging/sealing.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { documentId, kindTitle, useKinds } from "./kinds.js";
+
+// The longest id that a sealed file can name as its subject.
+const MAX_SEALED_ID_CHARS = 64;
+
+const Original = ({ form }) =>
+  html`<${FileField} form=${form} name="#original" label=${t("certificate.file")} hint=${t("certificate.file.hint")} optional check=${checkFile} />`;
+
+/** The ledger gets the hash of the sealed file, and the review shows the file's name in its place. */
+const WITH_ORIGINAL = {
+  async upload(subject, { form }) {
+    const file = form.get("#original");
+    if (!file) return {};
+    if (subject.length > MAX_SEALED_ID_CHARS) throw new FormError(t("certificate.file.long_number"), "#original");
+    return { attachments: [fromHex((await sealFile(subject, file)).sha256)] };
+  },
+  review({ attachments, ...payload }, { form }) {
+    const file = form.get("#original");
+    return { ...payload, attachments: attachments && `${file.name}, ${fileSize(file.size)}` };
+  },
+};
 
 function CoveredGoods({ form, schema }) {
   const row = (name) => html`
@@ -39,6 +62,7 @@ function Issue({ form, schema: { properties }, caller }) {
     ${!isInspection && html`<${Holders} form=${form} kind=${kind} />`}
     ${kind.applies_to === "goods" && field("ucr", { hint: t("certificate.ucr.hint") })}
     ${["goods", "producer"].includes(kind.applies_to) && html`<${CoveredGoods} form=${form} schema=${properties.goods} />`}
+    <${Original} form=${form} />
   `;
   return html`
     <${SelectField} form=${form} name="#kind" label=${t("certificate.kind")}
@@ -54,6 +78,7 @@ const notice = (key) => () => html`<${Notice}>${t(key)}<//>`;
 /** @type {Record<string, import("../records/profiles.js").FormDesign>} */
 export const FORMS = {
   issue: {
+    ...WITH_ORIGINAL,
     initial: () => ({ holders: [""] }),
     fields: { number: Issue },
     omit: [
@@ -72,7 +97,7 @@ export const FORMS = {
     fixed: ({ caller }) => (others(caller).length === 1 ? { partner: others(caller)[0].name } : {}),
     subject: ({ number }, { form, caller }) => documentId(form.get("#kind"), countryOf(caller.authority), number),
   },
-  renew: { fields: { valid_until: {} }, omit: ["attachments"] },
+  renew: { ...WITH_ORIGINAL, fields: { valid_until: {}, attachments: Original } },
   recognise: { intro: notice("certificate.recognise.about"), fields: { note: {} } },
   waive: {
     intro: notice("certificate.waive.about"),

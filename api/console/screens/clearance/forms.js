@@ -32,7 +32,7 @@ function KnownBasis({ form, onChange }) {
       <span class="label">${t("field.legal_basis")}</span>
       <div class="actions spread">
         <span>${t("basis.cited", { agreement, article, date: date(effective) })}</span>
-        <${Button} small onClick=${onChange}>${t("review.change")}<//>
+        <${Button} small onClick=${onChange}>${t("basis.change")}<//>
       </div>
     </div>
   `;

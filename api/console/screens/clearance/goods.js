@@ -65,8 +65,13 @@ export function DangerNotice({ contents }) {
   );
 }
 
+// The codes of UN/ECE Recommendation 20 that have a name here.
+export const UNITS = ["KGM", "TNE", "LTR", "MTQ", "MTK", "H87", "NPR", "HEA", "XPK"];
+const unitKey = (unit) => (unit === "KGM" ? "unit.kg" : `quantity.${unit}`);
+export const unitText = (unit) => (hasWord(unitKey(unit)) ? `${t(unitKey(unit), { n: "" }).trim()} (${unit})` : unit);
+
 export function quantityText({ amount, unit }) {
-  const key = unit === "KGM" ? "unit.kg" : `quantity.${unit}`;
+  const key = unitKey(unit);
   return hasWord(key) ? t(key, { n: decimal(amount) }) : `${decimal(amount)} ${unit}`;
 }
 

@@ -123,7 +123,7 @@ export function Trips({ query, caller }) {
       way,
       status,
       caller.seesAll && carrier,
-      { ...mass, total: t("unit.kg", { n: total }) },
+      { ...mass, total },
     ];
     return html`
       ${trips.length > MAX_LISTED_TRIPS && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}

@@ -2,6 +2,7 @@
 
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
+import { vehicleName } from "../../ui/map.js";
 import { profiles } from "../records/profiles.js";
 import { Fleet, Trips } from "./board.js";
 import { Pass } from "./pass.js";
@@ -14,9 +15,12 @@ export { WORDS } from "./words.js";
 export const screens = { trucks: Fleet, trips: Trips, pass: Pass, plan: Plan, request: Request, requests: Requests };
 
 profiles.set("trip", {
+  title: (subject) => `${t("search.type.trip")} ${subject}`,
   list: () => ({ href: href("requests"), label: t("requests.title") }),
-  headline: ({ record: { terms, carrier } }) => `${carrier} · ${terms.declarations?.join(", ") ?? t("plan.empty")}`,
+  headline: ({ record: { terms } }) =>
+    `${vehicleName(terms.vehicle)} · ${terms.declarations?.join(", ") ?? t("plan.empty")}`,
   Advice: PlanButton,
+  QueueAction: PlanButton,
   elsewhere: { request: "request" },
 });
 

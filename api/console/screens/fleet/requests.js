@@ -14,7 +14,7 @@ const TONES = { requested: "info", planned: "success", declined: "danger" };
 /** A request is answered by a plan, which is a statement about another record. */
 export function PlanButton({ view: { record }, small }) {
   const { caller } = session.value;
-  if (record.state !== "requested" || !caller.isOfficer || record.departure !== caller.authority) return null;
+  if (record.state !== "requested" || !caller?.isOfficer || record.departure !== caller.authority) return null;
   const address = query(href("plan"), { request: record.subject });
   return html`<div><${Button} small=${small} variant="primary" data-plan href=${address}>${t("movement.do.plan")}<//></div>`;
 }
@@ -46,7 +46,7 @@ export function Requests({ caller }) {
     { title: t("plan.load"), value: ({ record }) => record.terms.declarations?.join(", ") ?? t("plan.empty") },
     caller.seesAll && { title: t("role.carrier"), value: ({ record }) => record.carrier },
     { title: t("field.wanted_ms"), type: "time", value: ({ record }) => record.terms.wanted_ms },
-    { title: t("requests.changed"), type: "time", value: ({ since_ms }) => since_ms },
+    { title: t("requests.changed"), type: "time", value: ({ since_ms }) => since_ms, exportOnly: caller.isOfficer },
     {
       title: t("review.action"),
       type: "actions",

@@ -1,7 +1,7 @@
 // How a trip is shown in a list: its vehicle, progress line and status.
 
 import { useData } from "../../core/data.js";
-import { age, mass } from "../../core/format.js";
+import { age } from "../../core/format.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { postName } from "../../core/terms.js";
 import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/index.js";
@@ -65,7 +65,6 @@ export const tripColumns = () => ({
     title: t("field.mass_g"),
     type: "number",
     value: (trip) => trip.mass_g && trip.mass_g / 1000,
-    cell: (trip) => mass(trip.mass_g) || "—",
   },
   since: {
     title: t("fleet.unchanged"),

@@ -17,6 +17,7 @@ const ITEM_FIELDS = {
   hs: "hs",
   description: "description",
   net_mass_kg: "mass_g",
+  gross_mass_kg: "gross_mass_g",
   packages: "packages",
   value: "value.amount",
 };

@@ -18,7 +18,9 @@ import {
   Loaded,
   Notice,
   Page,
+  Sentence,
   SignForm,
+  sentenceText,
   Table,
   Tabs,
   useForm,
@@ -57,15 +59,23 @@ function DraftOf({ ucr, country }) {
   const [format, formatName] = FORMATS[country];
   const result = useData(query(`v1/declarations/${subjectPath(ucr)}/draft`, { format }));
   const columns = [
-    { title: t("draft.element"), value: ({ element }) => element },
-    { title: t("draft.meaning"), value: ({ what }) => what, cell: ({ what }) => html`<span lang="en">${what}</span>` },
+    {
+      title: t("draft.meaning"),
+      value: ({ what }) => sentenceText(what),
+      cell: ({ what }) => html`<${Sentence} text=${what} />`,
+    },
+    {
+      title: t("draft.element"),
+      value: ({ element }) => element,
+      cell: ({ element }) => html`<span class="draft-element small muted">${element}</span>`,
+    },
   ];
   const shown = ({ draft, media_type: type, missing, notes }) => {
     const save = () => saveBlob(new Blob([draft], { type }), `${ucr.replaceAll("/", "_")}-${format}.xml`);
     const button = html`<${Button} id="save-draft" variant="primary" icon="download" onClick=${save}>${t("draft.save", { format: formatName })}<//>`;
     return html`
       <div>${button}</div>
-      ${notes.length > 0 && html`<${Notice}><ul class="remarks" lang="en" tabindex="0">${notes.map((note) => html`<li>${note}</li>`)}</ul><//>`}
+      ${notes.length > 0 && html`<${Notice}>${notes.map((note) => html`<p><${Sentence} text=${note} /></p>`)}<//>`}
       ${missing.length > 0 && html`<${Card} title=${t("draft.missing")} count=${missing.length} flush><${Table} label=${t("draft.missing")} csv="missing" columns=${columns} rows=${missing} /><//>`}
     `;
   };

@@ -22,6 +22,7 @@ import {
   Notice,
   NumberField,
   Page,
+  plainLabel,
   SelectField,
   SignForm,
   TextField,
@@ -38,7 +39,7 @@ import {
   newReference,
   withCurrency,
 } from "./content.js";
-import { GoodsTable, netMassOf, totalValueOf } from "./goods.js";
+import { cellsOf, GoodsTable, netMassOf, totalValueOf } from "./goods.js";
 import { loadDeclarations } from "./list.js";
 import { DeclarationReview, documentName, Remarks } from "./review.js";
 import { AMEND, checkFile, LODGE, presentContent, SLOW_MS, sealedStatement } from "./sealing.js";
@@ -78,10 +79,11 @@ function FromFile({ form, kind }) {
     setTimeout(() => form.validate());
   });
   const { original } = form.values;
+  const isFilled = Boolean(original) || kind === AMEND;
   const forget = () => form.replace({ ...form.values, original: undefined });
   return html`
-    <${DropZone} id="import" class="sr-only" compact=${Boolean(original)} accept=".xml,.xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
-      <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!original && html`<span class="hint">${t("lodge.formats")}</span>`}
+    <${DropZone} id="import" class="sr-only" compact=${isFilled} accept=".xml,.xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
+      <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
     ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}><span lang="en">${error.message}</span><//>` : html`<${ErrorNotice} error=${error} />`}
     ${original && html`<${Notice} tone="success" title=${t("lodge.imported", { name: original.name })} action=${html`<${Button} small onClick=${forget}>${t("lodge.detach")}<//>`}>${t("lodge.imported.about")}<//>`}
@@ -123,7 +125,7 @@ function Totals({ form, field }) {
   // Totals that came with a file must be open to correction too. Their fields stay while they are being retyped.
   const stated = useRef({ net_mass_g: false, packages: false }).current;
   for (const name of Object.keys(stated)) stated[name] ||= name in content;
-  const gross = field("content.gross_mass_g", "gross_mass");
+  const gross = { ...field("content.gross_mass_g", "gross_mass"), label: plainLabel("gross_mass_g") };
   const checkGross = (grams) => (grams < netMassOf(content.goods) && t("lodge.gross_too_small")) || gross.check();
   return html`
     <${Card} title=${t("lodge.totals")}>
@@ -172,10 +174,10 @@ function useRefusals(form) {
   };
   const refuse = (problems) => {
     refused.current = new Map(problems.map(({ field, message }) => [field, { message, value: form.get(field) }]));
-    const elsewhere = problems.filter(
-      ({ field }) =>
-        !form.checks.has(field) && !/^content\.goods\.\d+\.(hs|description|mass_g|packages|value\.amount)$/.test(field),
+    const cells = new Set(
+      form.values.content.goods.flatMap((item, at) => cellsOf(item).map((cell) => `content.goods.${at}.${cell}`)),
     );
+    const elsewhere = problems.filter(({ field }) => !form.checks.has(field) && !cells.has(field));
     form.validate();
     const texts = elsewhere.map(({ field, message }) => [field, message].filter(Boolean).join(": "));
     throw new FormError(texts.length ? t("lodge.refused", { text: texts.join("; ") }) : t("lodge.correct"));

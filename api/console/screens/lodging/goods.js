@@ -2,15 +2,36 @@
 
 import { decimal, mass, money } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { Button, classes, html, MassField, MoneyField, NumberField, TextField, useCheck } from "../../ui/index.js";
+import {
+  Button,
+  classes,
+  DecimalField,
+  html,
+  MassField,
+  MoneyField,
+  NumberField,
+  plainLabel,
+  SelectField,
+  TextField,
+  useCheck,
+} from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
+import { UNITS, unitText } from "../clearance/goods.js";
 import { withoutItem } from "./content.js";
 
 const PAGE_ROWS = 20;
 const MAX_ITEMS = 999;
 const NAMED_ROWS = 12;
 const HS_PATTERN = "^[0-9]{6}([0-9]{4})?$";
-const CELLS = ["hs", "description", "mass_g", "packages", "value.amount"];
+const MAX_QUANTITIES = 8;
+const QUANTITY_KINDS = ["commercial", "statutory", "supplementary"];
+
+/** The paths, within an item, of the fields that its row has. */
+export const cellsOf = (item) => [
+  ...["hs", "description", "mass_g", "gross_mass_g", "packages", "value.amount"],
+  ...(item.quantities ?? []).flatMap((_, at) => [`quantities.${at}.amount`, `quantities.${at}.unit`]),
+];
+const isBelowNet = ({ mass_g, gross_mass_g }) => gross_mass_g < mass_g;
 
 const total = (goods, value) =>
   goods.reduce((sum, item) => sum + (typeof value(item) === "number" ? value(item) : 0), 0);
@@ -20,31 +41,72 @@ export const totalValueOf = (goods, currency) =>
 
 /** The checks of the fields, for rows on other pages too. `refusal(name)` is what the gateway has objected to. */
 function isFaulty(item, name, refusal) {
-  const isText = [item.mass_g, item.packages, item.value?.amount].some((value) => typeof value === "string");
+  const isText = [item.mass_g, item.gross_mass_g, item.packages, item.value?.amount].some(
+    (value) => typeof value === "string",
+  );
   const isIncomplete = !new RegExp(HS_PATTERN).test(item.hs ?? "") || !item.description?.trim() || item.mass_g === 0;
-  return isText || isIncomplete || CELLS.some((cell) => refusal(`${name}.${cell}`));
+  const isUncounted = item.quantities?.some(({ amount, unit }) => typeof amount !== "string" || !unit);
+  const isRefused = cellsOf(item).some((cell) => refusal(`${name}.${cell}`));
+  return isText || isIncomplete || isUncounted || isBelowNet(item) || isRefused;
+}
+
+/** An item's gross mass and its quantities in other units, which national declarations state. */
+function Measures({ item, cell, onQuantities }) {
+  const { quantities = [] } = item;
+  const kinds = QUANTITY_KINDS.map((value) => ({ value, label: t(`value.${value}`) }));
+  const quantity = ({ unit }, at) => {
+    const units = [...new Set([...UNITS, unit])].filter(Boolean).map((value) => ({ value, label: unitText(value) }));
+    return html`
+      <div class="goods-quantity">
+        ${cell(DecimalField, `quantities.${at}.amount`, t("field.quantities.amount"))}
+        ${cell(SelectField, `quantities.${at}.unit`, t("field.unit"), { options: units })}
+        ${cell(SelectField, `quantities.${at}.kind`, t("goods.quantity_kind"), { options: kinds, optional: true })}
+        <${Button} variant="quiet" icon="x" aria-label=${t("goods.remove_quantity", { n: at + 1 })} onClick=${() => onQuantities(quantities.toSpliced(at, 1))} />
+      </div>
+    `;
+  };
+  return html`
+    <div class="goods-measures">
+      ${cell(MassField, "gross_mass_g", plainLabel("gross_mass_g"), { optional: true, min: 1 }, () => isBelowNet(item) && t("goods.below_net"))}
+      <div class="goods-quantities">
+        ${quantities.map(quantity)}
+        <${Button} small variant="quiet" icon="plus" data-add="quantity" disabled=${quantities.length >= MAX_QUANTITIES}
+          onClick=${() => onQuantities([...quantities, {}])}>${t("goods.add_quantity")}<//>
+      </div>
+    </div>
+  `;
 }
 
 function Row({ form, at, refusal, onRemove }) {
   const name = `content.goods.${at}`;
-  const cell = (Field, path, title, props) => {
-    const label = t("goods.cell", { n: at + 1, what: title });
+  const item = form.get(name);
+  // Once they are on screen, the measures stay while they are being retyped.
+  const [wasMeasured, setMeasured] = useState(false);
+  const isMeasured = wasMeasured || "gross_mass_g" in item || item.quantities?.length > 0;
+  if (isMeasured && !wasMeasured) setMeasured(true);
+  const inRow = (what) => what && t("goods.cell", { n: at + 1, what });
+  const cell = (Field, path, title, props = {}, fault = () => "") => {
+    const check = () => inRow(fault()) || refusal(`${name}.${path}`);
     return html`
       <div class="goods-cell" data-title=${title}>
-        <${Field} form=${form} name="${name}.${path}" label=${label} hideLabel check=${() => refusal(`${name}.${path}`)} ...${props} />
+        <${Field} form=${form} name="${name}.${path}" label=${inRow(title)} hideLabel check=${check} ...${props} />
       </div>
     `;
   };
   const currency = form.get(`${name}.value.currency`) ?? form.values.currency;
   return html`
-    <div class=${classes("goods-row", CELLS.some((each) => form.errorOf(`${name}.${each}`)) && "faulty")}>
+    <div class=${classes("goods-row", cellsOf(item).some((each) => form.errorOf(`${name}.${each}`)) && "faulty")}>
       <span class="goods-number">${at + 1}</span>
       ${cell(TextField, "hs", t("goods.hs"), { pattern: HS_PATTERN })}
       ${cell(TextField, "description", t("field.description"), { maxLength: 1024 })}
       ${cell(MassField, "mass_g", t("goods.net"), { optional: true, min: 1 })}
       ${cell(NumberField, "packages", t("field.packages"), { optional: true })}
       ${cell(MoneyField, "value.amount", t("field.value"), { optional: true, currency })}
-      <${Button} variant="quiet" icon="x" aria-label=${t("goods.remove", { n: at + 1 })} disabled=${!onRemove} onClick=${onRemove} />
+      <div class="goods-actions">
+        ${!isMeasured && html`<${Button} variant="quiet" icon="scale" data-measure title=${t("goods.measures")} aria-label=${inRow(t("goods.measures"))} onClick=${() => setMeasured(true)} />`}
+        <${Button} variant="quiet" icon="x" aria-label=${t("goods.remove", { n: at + 1 })} disabled=${!onRemove} onClick=${onRemove} />
+      </div>
+      ${isMeasured && html`<${Measures} item=${item} cell=${cell} onQuantities=${(all) => form.set(`${name}.quantities`, all)} />`}
     </div>
   `;
 }

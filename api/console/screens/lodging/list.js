@@ -1,7 +1,7 @@
 // Lists of declarations: a declarant's own, or everybody's for customs.
 
 import { useData } from "../../core/data.js";
-import { decimal, mass } from "../../core/format.js";
+import { decimal } from "../../core/format.js";
 import { get, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href, setQuery } from "../../core/router.js";
@@ -67,7 +67,6 @@ export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINIT
       title: t("gross_mass"),
       type: "number",
       value: ({ content }) => content.gross_mass_g / 1000,
-      cell: ({ content }) => mass(content.gross_mass_g),
     },
     { title: t("declaration.status"), value: (row) => stateName("declaration", row.status), cell: status },
     {

@@ -5,6 +5,7 @@ import { hasWord, t } from "../../core/i18n.js";
 import { authorityName, countryName } from "../../core/terms.js";
 import { Card, Facts, html, Icon, Notice, Payload, plainLabel, Table, Value } from "../../ui/index.js";
 import { CoverageCard } from "../certificates/coverage.js";
+import { quantityText } from "../clearance/goods.js";
 import { changesOf } from "./content.js";
 
 const SHOWN_FIELDS = [
@@ -63,6 +64,16 @@ function Goods({ goods }) {
       type: "number",
       value: ({ mass_g }) => mass_g && mass_g / 1000,
       cell: ({ mass_g }) => mass(mass_g) || "—",
+    },
+    goods.some((item) => item.gross_mass_g) && {
+      title: plainLabel("gross_mass_g"),
+      type: "number",
+      cell: ({ gross_mass_g }) => mass(gross_mass_g) || "—",
+    },
+    goods.some((item) => item.quantities) && {
+      title: t("field.quantities.amount"),
+      type: "number",
+      cell: ({ quantities }) => quantities?.map((each) => html`<div>${quantityText(each)}</div>`) ?? "—",
     },
     { title: t("field.packages"), type: "number", value: ({ packages }) => packages },
     {

@@ -22,7 +22,7 @@ import {
   stateName,
   toneOf,
 } from "../../ui/index.js";
-import { CorridorMap, corridorOf, loadMapLibrary } from "../../ui/map.js";
+import { CorridorMap, corridorOf, loadMapLibrary, vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
@@ -67,7 +67,7 @@ function Journey({ record }) {
     record.priority && word("value", record.priority),
   ];
   const facts = [
-    [t("movement.vehicle"), [record.vehicle, ...traits].filter(Boolean).join(" · ")],
+    [t("movement.vehicle"), [vehicleName(record.vehicle), ...traits].filter(Boolean).join(" · ")],
     [t("field.trailer"), record.trailer],
     [t("movement.route"), `${postName(record.exit_post)} → ${postName(record.entry_post)}`],
     [t("movement.containers"), record.containers.join(", ")],

@@ -44,6 +44,7 @@ export const WORDS = {
   "field.offered_ms": ["Offered at", "Время предъявления", "Ұсынылған уақыты", "提交交接时间"],
   "field.on_paper": ["Already happened, on paper", "Уже состоялась, оформлена на бумаге", "Бұрын өткен, қағазда ресімделген", "已按纸质单证办理"],
   "field.paper_sha256": ["Paper record", "Бумажный акт", "Қағаз акт", "纸质记录"],
+  "field.onward.number": ["Transit declaration number", "Номер транзитной декларации", "Транзиттік декларация нөмірі", "过境报关单号"],
   "field.shares": ["Load by declaration", "Вес по декларациям", "Декларациялар бойынша салмақ", "各报关单载重"],
   "field.started_ms": ["Started at", "Время отправления", "Жөнелтілген уақыты", "启运时间"],
   "field.trailer": ["Trailer", "Прицеп", "Тіркеме", "挂车"],

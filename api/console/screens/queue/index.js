@@ -26,6 +26,7 @@ import {
   Table,
   Tabs,
 } from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle } from "../certificates/kinds.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
@@ -75,7 +76,7 @@ function Figures({ items }) {
 
 function Subject({ item }) {
   const { contract, subject, summary, record } = item;
-  const note = contract === "document" ? kindTitle(summary.category) : summary.vehicle || record.declarant;
+  const note = contract === "document" ? kindTitle(summary.category) : vehicleName(summary.vehicle) || record.declarant;
   return html`
     <div class="queue-subject tone-${isUrgent(item) ? "danger" : "neutral"}">
       <span class="queue-icon"><${Icon} name=${ICONS[contract] ?? "clipboard-check"} /></span>
@@ -87,6 +88,8 @@ function Subject({ item }) {
 function RowActions({ item }) {
   const isSigned = useObservable(outbox).some((entry) => entry.subject === item.subject && isUnsettled(entry));
   if (isSigned) return html`<${Badge} tone="info">${t("queue.signed")}<//>`;
+  const { QueueAction } = profileOf(item.contract);
+  if (QueueAction) return html`<${QueueAction} small view=${item} />`;
   const [first] = actionsOf(item).due;
   return (
     first &&
@@ -131,7 +134,8 @@ const Lines = ({ id, title, lines }) =>
   lines.length > 0 &&
   html`<${Card} id=${id} flush title=${title} count=${lines.length}><ul class="queue-list">${lines}</ul><//>`;
 
-const truckLink = ({ mrn, vehicle }) => html`<${RecordLink} contract="escort" subject=${mrn}>${vehicle || mrn}<//>`;
+const truckLink = ({ mrn, vehicle }) =>
+  html`<${RecordLink} contract="escort" subject=${mrn}>${vehicleName(vehicle) || mrn}<//>`;
 
 /** Trucks that need nothing from the user yet: those close to a time limit, and disputes that the other side decides. */
 function useWatched(items, caller) {

@@ -115,10 +115,11 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
     const payload = await buildPayload(schema, { ...shown, ...reasonValues(schema, shown), ...fixed }, files);
     const subject =
       view?.subject ?? (await design.subject?.(payload, { ...context, form })) ?? values["#number"].trim();
-    return { kind, subject, payload, files };
+    const uploaded = await design.upload?.(subject, { ...context, form });
+    return { kind, subject, payload: { ...payload, ...uploaded }, files };
   };
   const review = (statement) =>
-    html`<${StatementSummary} statement=${{ ...statement, payload: design.review?.(statement.payload, context) }} />`;
+    html`<${StatementSummary} statement=${{ ...statement, payload: design.review?.(statement.payload, { ...context, form }) }} />`;
   const offer = view && offerOf(view, kind);
   const isGone = view && !isSigned && (!offer || offer.refused) && !form.error;
   const subjectSchema = { type: "string", maxLength: 128 };

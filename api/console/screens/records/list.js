@@ -44,7 +44,7 @@ export function RecordList({ contract, filter: { state = "", category = "" }, co
     ),
     ...used.map(([name, count]) => tab(name, count)),
   ];
-  const all = [
+  const allOf = (rows) => [
     {
       title: t("field.id"),
       value: ({ summary, subject }) => summary.title || subject,
@@ -57,14 +57,17 @@ export function RecordList({ contract, filter: { state = "", category = "" }, co
       value: ({ summary }) => stateName(contract, summary.state),
       cell: (item) => html`<${StateBadges} view=${item} />`,
     },
-    { title: t("column.turn"), value: ({ tasks }) => (tasks.length ? turnText(tasks) : "") },
+    rows.some(({ tasks }) => tasks.length > 0) && {
+      title: t("column.turn"),
+      value: ({ tasks }) => (tasks.length ? turnText(tasks) : ""),
+    },
     { title: t("record.changed"), type: "time", value: ({ summary }) => summary.since_ms },
   ];
   const begin = ({ kind }) =>
     html`<${Button} variant="primary" icon="plus" href=${actionHref(kind, "new")}>${actionName(kind)}<//>`;
   const table = (rows) => html`
     <${Card} flush>
-      <${Table} label=${contractName(contract)} csv=${contract} columns=${all} rows=${rows} rowKey=${({ subject }) => subject}
+      <${Table} label=${contractName(contract)} csv=${contract} columns=${allOf(rows)} rows=${rows} rowKey=${({ subject }) => subject}
         rowTone=${({ urgent }) => urgent && "danger"}
         more=${rows.length >= limit && html`<${Button} small onClick=${() => setLimit(limit + STEP)}>${t("record.load_more")}<//>`}
         empty=${html`<${Empty} icon="file-check" title=${t("table.empty")}>${about}<//>`} />
@@ -72,7 +75,7 @@ export function RecordList({ contract, filter: { state = "", category = "" }, co
   `;
   return html`
     <${Page} title=${contractName(contract)} actions=${[controls, beginnings.map(begin)]}>
-      <${Tabs} label=${t("field.state")} tabs=${tabs} />
+      ${used.length > 0 && html`<${Tabs} label=${t("field.state")} tabs=${tabs} />`}
       <${Loaded} result=${result}>${table}<//>
     <//>
   `;

@@ -14,6 +14,7 @@ import { href } from "../../core/router.js";
  * @property {(context: any) => Record<string, any>} [fixed] signed without being asked for
  * @property {(context: any) => any} [intro]
  * @property {(payload: any, context: any) => string | Promise<string>} [subject] of a new record
+ * @property {(subject: string, context: any) => Promise<object>} [upload] stores files, and returns the fields that name them
  * @property {(payload: any, context: any) => object} [review] the payload with references spelled out for the review
  * @property {(context: any) => boolean} [isComplete] whether the other fields of the schema are left out
  * @property {boolean} [danger]
@@ -25,6 +26,7 @@ import { href } from "../../core/router.js";
  * @property {(props: any) => any} [Body]
  * @property {(props: any) => any} [Side] shown below the decision
  * @property {(props: any) => any} [Advice] shown above the buttons of the next step
+ * @property {(props: any) => any} [QueueAction] the button in the work queue, if it is not the first due action
  * @property {(props: any) => any} [Actions] links beside the title
  * @property {(item: any) => string} [headline] what happened, in one line and never in a participant's own words
  * @property {(view: any, offer: any) => boolean} [offers] whether to show a possible action

@@ -25,6 +25,8 @@ import { Decision, DecisionForm } from "./decision.js";
 import { History, turnText } from "./parts.js";
 import { actionHref, actionsOf, contractName, eventOf, fetchView, profileOf, viewPath } from "./profiles.js";
 
+// With nothing due, this many actions are shown as buttons instead of in a menu.
+const FEW_ACTIONS = 5;
 const REFRESH_MS = 2_000;
 // Members of a view that the page shows in another form.
 const SHOWN_ELSEWHERE = ["pending", "flagged", "state"];
@@ -50,8 +52,10 @@ export function StateBadges({ view }) {
 
 function NextStep({ view }) {
   const { due, blocked, others } = actionsOf(view);
+  const isFew = !due.length && others.length <= FEW_ACTIONS;
+  const [buttons, folded] = isFew ? [others, []] : [due, others];
   const link = ({ kind }, at) => html`
-    <${Button} variant=${at === 0 ? "primary" : undefined} data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}<//>
+    <${Button} variant=${at === 0 && due.length > 0 ? "primary" : undefined} data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}<//>
   `;
   const item = ({ kind }) =>
     html`<a data-action=${kind} href=${actionHref(kind, view.subject)}>${actionName(kind)}</a>`;
@@ -67,8 +71,8 @@ function NextStep({ view }) {
         ${headline && html`<p class="headline">${headline}</p>`}
         ${Advice && html`<${Advice} view=${view} />`}
         ${blocked.map(refusal)}
-        ${due.length > 0 && html`<div class="decisions">${due.map(link)}</div>`}
-        ${others.length > 0 && html`<${Menu} label=${t("actions.other")}>${others.map(item)}<//>`}
+        ${buttons.length > 0 && html`<div class="decisions">${buttons.map(link)}</div>`}
+        ${folded.length > 0 && html`<${Menu} label=${t("actions.other")}>${folded.map(item)}<//>`}
         ${!headline && !due.length && !blocked.length && !others.length && html`<p class="muted">${t("record.no_action")}</p>`}
       </div>
     <//>

@@ -10,6 +10,7 @@ import { authorityName } from "../../core/terms.js";
 import {
   CheckboxesField,
   CheckboxField,
+  DecimalField,
   FileField,
   FormError,
   html,
@@ -26,6 +27,7 @@ import {
   useCheck,
   valueName,
 } from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
 
 const MAX_RADIO_OPTIONS = 4;
 const LONG_TEXT_CHARS = 200;
@@ -127,6 +129,7 @@ export function SchemaField({ schema, where, ...given }) {
     const photo = isPhoto(field, schema);
     return html`<${FileField} ...${props} accept=${photo ? "image/*" : undefined} hint=${!photo && t("form.hash_only")} />`;
   }
+  if (schema.title === "decimal number") return html`<${DecimalField} ...${props} hint=${given.hint} />`;
   if (isDate(schema)) return html`<${TextField} type="date" ...${props} hint=${given.hint} />`;
   if (field === "currency") return html`<${CurrencyField} ...${props} current=${props.form.get(props.name)} />`;
   const pattern = schema.contentEncoding && schema.maxLength === 64 ? HEX_DIGEST : schema.pattern;
@@ -165,14 +168,15 @@ export function SchemaFields({
     html`<${SchemaField} key=${name} form=${form} name=${pathOf(name)} schema=${schema.properties[name]} where=${where}
       optional=${allOptional || !required.includes(name)} />`;
   const folded = names.length > 3 || fold ? names.filter((name) => !isUsual(name)) : [];
-  const isFilled = folded.some((name) => !isEmpty(form.get(pathOf(name))));
+  // What the user entered earlier is unfolded. What came with the record is not: a declaration has dozens of fields.
+  const [isFilled] = useState(!form.isUntouched && folded.some((name) => !isEmpty(form.get(pathOf(name)))));
   const isChoice = alternatives.length > 0 && !allOptional && alternatives.every((name) => names.includes(name));
   return html`
     ${isChoice && html`<${ExactlyOne} form=${form} paths=${alternatives.map(pathOf)} />`}
     ${names.filter((name) => !folded.includes(name)).map(field)}
     ${
       folded.length > 0 &&
-      html`<details class="more" ref=${(element) => isFilled && element?.setAttribute("open", "")}>
+      html`<details class="more" open=${isFilled || undefined}>
         <summary>${t("form.more")}</summary><div class="form">${folded.map(field)}</div>
       </details>`
     }

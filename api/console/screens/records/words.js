@@ -10,7 +10,7 @@ export const WORDS = {
   "record.details": ["Details", "Сведения", "Мәліметтер", "基本信息"],
   "record.history": ["History", "История", "Тарихы", "办理记录"],
   "record.load_more": ["Load more", "Показать ещё", "Тағы көрсету", "加载更多"],
-  "record.no_action": ["There is nothing for you to do here now.", "Сейчас от вас ничего не требуется.", "Қазір сізден ештеңе талап етілмейді.", "目前无需您处理。"],
+  "record.no_action": ["No action is required from you.", "Сейчас от вас ничего не требуется.", "Қазір сізден ештеңе талап етілмейді.", "目前无需您处理。"],
   "record.show": ["Show the record", "Открыть запись", "Жазбаны ашу", "查看记录"],
   "record.show_all": ["Show all", "Показать всё", "Барлығын көрсету", "显示全部"],
   "priority.trusted_trader": ["Trusted trader", "Уполномоченный оператор", "Уәкілетті оператор", "AEO 企业"],

@@ -26,6 +26,7 @@ import {
   Review,
   SelectField,
   Stat,
+  sentenceText,
   Table,
   TextField,
   useAction,
@@ -139,17 +140,11 @@ const exampleId = () => `${ownCountry().toLowerCase()}/truck/t-201`;
 
 function Start({ onRows }) {
   const { run, busy, error } = useAction(async (file) => onRows(await readList(file, "truck")));
+  const headings = ["id", "key", "roles", "description", "valid_until"].map((name) => t(`enrol.heading.${name}`));
+  const [id, key, ...optional] = headings;
   const template = () =>
     saveBlob(
-      new Blob(
-        [
-          toCsv([
-            ["id", "key", "role", "description", "valid until"],
-            [exampleId(), "", "truck", "", ""],
-          ]),
-        ],
-        { type: "text/csv" },
-      ),
+      new Blob([toCsv([headings, [exampleId(), "", "truck", "", ""]])], { type: "text/csv" }),
       "participants.csv",
     );
   const unreadable = html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}><span lang="en">${error?.message}</span><//>`;
@@ -161,7 +156,7 @@ function Start({ onRows }) {
             <strong>${t(busy ? "lodge.reading" : "enrol.drop")}</strong> <span class="hint">${t("enrol.formats")}</span>
           <//>
           ${error?.code === "bad_document" ? unreadable : html`<${ErrorNotice} error=${error} />`}
-          <${Facts} items=${[["id", t("form.example", { text: exampleId() })], ["key", t("enrol.key.column")], ["role, description, valid until", t("enrol.optional_columns")]]} />
+          <${Facts} items=${[[id, t("form.example", { text: exampleId() })], [key, t("enrol.key.column")], [optional.join(", "), t("enrol.optional_columns")]]} />
         </div>
       <//>
       <${Card} title=${t("enrol.one")}><${OneKey} onRows=${onRows} /><//>
@@ -173,11 +168,11 @@ function Rows({ rows }) {
   const faults = ({ problems }) =>
     Object.entries(problems).map(([column, text]) => [
       t("enrol.check_column", { what: t(COLUMN_NAMES[column] ?? column) }),
-      text,
+      sentenceText(text),
     ]);
   const status = (row) => html`
     <${Badge} tone=${TONES[row.status]}>${t(`enrol.status.${row.status}`)}<//>
-    ${faults(row).map(([what, text]) => html`<span class="subline text-danger">${what}</span><span class="subline" lang="en">${text}</span>`)}
+    ${faults(row).map(([what, text]) => html`<span class="subline text-danger">${what}</span><span class="subline">${text}</span>`)}
     ${row.failure && html`<span class="subline text-danger">${row.failure}</span>`}
   `;
   const columns = [
@@ -185,7 +180,7 @@ function Rows({ rows }) {
       title: t("keys.who"),
       value: ({ id }) => id,
       cell: ({ id, payload }) =>
-        html`<strong>${id || "—"}</strong><span class="subline">${[payload.description, payload.post].filter(Boolean).join(" · ")}</span>`,
+        html`<strong class="nowrap">${id || "—"}</strong><span class="subline">${[payload.description, payload.post].filter(Boolean).join(" · ")}</span>`,
     },
     { title: t("enrol.row"), type: "number", value: ({ row }) => row },
     { title: t("keys.roles"), value: ({ payload }) => rolesOf(payload) },

@@ -5,6 +5,7 @@ import { useData } from "../../core/data.js";
 import { age, DAY_MS, decimal } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
+import { ledgerText } from "../../core/reasons.js";
 import { href, setQuery } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
 import {
@@ -147,7 +148,7 @@ function Participants({ participants, query, caller }) {
       title: t("keys.who"),
       value: ({ id }) => id,
       cell: (row) =>
-        html`<${RecordLink} contract="registry" subject=${row.id} /><span class="subline">${row.description}</span>`,
+        html`<${RecordLink} contract="registry" subject=${row.id} /><span class="subline">${ledgerText(row.description ?? "") || row.description}</span>`,
     },
     { title: t("field.description"), value: ({ description }) => description, exportOnly: true },
     { title: t("keys.roles"), value: rolesOf },

@@ -1,8 +1,8 @@
 // Names and values of the rules that both authorities govern, in units that people use.
 
 import { decimal, mass, number } from "../../core/format.js";
-import { hasWord, t } from "../../core/i18n.js";
-import { postName } from "../../core/terms.js";
+import { pair, t, word } from "../../core/i18n.js";
+import { countryName, postName } from "../../core/terms.js";
 import { html, MassField, NumberField, TextField } from "../../ui/index.js";
 
 const TIME_UNITS = /** @type {const} */ ([
@@ -14,11 +14,26 @@ const TIME_UNITS = /** @type {const} */ ([
 const timeUnitOf = (seconds) => TIME_UNITS.find(([size]) => seconds >= size && seconds % size === 0) ?? TIME_UNITS[3];
 const unitName = (key) => t(key, { n: "" }).trim();
 
-export const parameterName = (name) => (hasWord(`parameter.${name}`) ? t(`parameter.${name}`) : name);
+export const parameterName = (name) => word("parameter", name);
+
+// How one word of a text parameter is shown.
+const WORD_FORMATS = {
+  posts: postName,
+  bound_roles: (role) => word("role", role),
+  zones: (zone) =>
+    zone.replace(
+      /^(\w\w)([+-]\d\d)(\d\d)$/,
+      (_, code, hours, minutes) => `${countryName(code)} UTC${hours}:${minutes}`,
+    ),
+  goods_tolerances: (each) =>
+    each.replace(/^(\d+):(\d+)$/, (_, code, permille) => pair(code, `${number(permille / 10)}%`)),
+};
 
 /** A parameter's value, exactly. */
 export function parameterValue(name, value) {
-  if (typeof value !== "number") return name === "posts" ? value.split(" ").map(postName).join(", ") : value;
+  if (value === "none") return t("none");
+  if (typeof value !== "number")
+    return Object.hasOwn(WORD_FORMATS, name) ? value.split(" ").map(WORD_FORMATS[name]).join("; ") : value;
   if (name.endsWith("_g")) return mass(value);
   if (name.endsWith("_permille")) return `${number(value / 10)}%`;
   if (name.endsWith("_minutes")) return t("unit.min", { n: decimal(value) });
@@ -31,7 +46,8 @@ export function parameterValue(name, value) {
 /** The field for a parameter's new value, in the unit of its present one. */
 export function ParameterField({ parameter: { name, value, lowest, highest }, ...props }) {
   const check = (typed) => typed === value && t("propose.same");
-  if (typeof value !== "number") return html`<${TextField} ...${props} check=${check} placeholder=${value} />`;
+  if (typeof value !== "number")
+    return html`<${TextField} ...${props} check=${check} hint=${t("form.example", { text: value })} />`;
   const hint = `${parameterValue(name, lowest)} – ${parameterValue(name, highest)}`;
   const common = { ...props, check, hint, min: lowest, max: highest };
   if (name.endsWith("_g")) return html`<${MassField} ...${common} />`;

@@ -4,7 +4,7 @@ import { fromHex } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
 import { query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { reasonText } from "../../core/reasons.js";
+import { ledgerText, reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
 import { actionName, authorityName, eventName, postName } from "../../core/terms.js";
@@ -122,7 +122,7 @@ function ParticipantPage({ view: { record, history, history_next, possible }, ca
     ],
   ];
   return html`
-    <${Page} title=${record.id} subtitle=${record.description} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>
+    <${Page} title=${record.id} subtitle=${ledgerText(record.description ?? "") || record.description} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>
       <${Card}><${Facts} columns items=${facts} /><//>
       <${KeyTable} keys=${record.keys} history=${history} may=${(event) => events.includes(event)} onAction=${setAction} />
       <${History} history=${history} keys=${record.keys} isComplete=${history_next === null} />

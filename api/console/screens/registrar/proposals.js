@@ -172,7 +172,7 @@ function Decision({ event, proposal, onClose }) {
   const approve = async () => setId((await submit(statement({}))).id);
   const approval = id
     ? html`<${Progress} id=${id}>${done()}<//>`
-    : html`<${Review} action=${t("governance.do.approve")} onSign=${approve} onBack=${onClose}>${summary()}<//>`;
+    : html`<${Review} action=${t("governance.do.approve")} onSign=${approve} onBack=${onClose} back=${t("cancel")}>${summary()}<//>`;
   const withReason = html`
     <${SignForm} form=${form} danger build=${statement} review=${({ payload }) => summary(payload.reason)} done=${done}>
       <${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline maxLength=${TEXT_CHARS} />

@@ -4,6 +4,7 @@ import { useData } from "../../core/data.js";
 import { get, query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { Button, Card, Empty, html, Loaded, Page, RecordLink, Status, stateName, Table } from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
 
@@ -44,7 +45,7 @@ const columns = () => [
     value: ({ contract, state }) => state && stateName(contract, state),
     cell: ({ contract, state }) => (state ? html`<${Status} of=${contract} state=${state} />` : "—"),
   },
-  { title: t("movement.vehicle"), value: ({ vehicle }) => vehicle },
+  { title: t("movement.vehicle"), value: ({ vehicle }) => vehicleName(vehicle) },
   { title: t("search.matched"), value: ({ found_by }) => found_by.identifier },
   { title: t("record.changed"), type: "time", value: ({ since_ms }) => since_ms },
 ];
