@@ -13,7 +13,8 @@ from comity.api.proto import validator_pb2 as wire
 from comity.contracts.queries.lists import NUMBER_BYTES
 
 END_OF_TIME_MS = 2**53
-_BATCH_RECORDS = 200
+# One more than the largest page, whose reader looks ahead to see whether another page follows.
+_BATCH_RECORDS = 201
 
 
 class Period(NamedTuple):

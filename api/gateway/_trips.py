@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from collections.abc import AsyncIterator, Mapping
-from typing import Any
+from hashlib import sha256
+from typing import Any, NamedTuple
 
 from comity.api.gateway._periods import Period, records_within
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.lists import viewers_of
 from comity.api.gateway.models import Model
+from comity.api.proto import validator_pb2 as wire
 from comity.contracts.catalogue import read_record
 from comity.contracts.queries.lists import TRIPS
 
@@ -24,6 +27,8 @@ _STAGES = {
 _STAGE_OF = {state: stage for stage, states in _STAGES.items() for state in states}
 _ENDED = "ended"
 _TROUBLED = frozenset(("held", "disputed", "overdue", "unloaded", "discrepancy", "recovery", "sent_back", "aborted"))
+# Enough for the largest board and the longest history that a console lists, at about 2 KB a row.
+_CACHED_ROWS = 12_000
 
 
 class TripPosition(Model):
@@ -101,9 +106,47 @@ def view_of(raw: bytes) -> dict[str, Any]:
     return record_type.view(record)
 
 
+class BoardRow(NamedTuple):
+    """What boards and figures need of a movement. Requests share it, so nobody may change it."""
+
+    trip: dict[str, Any]
+    corridor: tuple[tuple[str, ...], int]
+    is_empty: bool
+
+
+class BoardRows:
+    """Reduces records to rows, and remembers the row of each movement for as long as its record has the same bytes.
+
+    Consoles poll the same thousand movements, of which few have changed. The cache knows nothing about callers: it
+    answers only for a record that was just read, so it is never stale and grants no access.
+    """
+
+    def __init__(self, capacity: int = _CACHED_ROWS) -> None:
+        self._capacity = capacity
+        self._rows: OrderedDict[str, tuple[bytes, BoardRow]] = OrderedDict()
+
+    def of(self, listed: wire.ListedRecord) -> BoardRow:
+        key, raw = listed.key, listed.value
+        digest = sha256(raw).digest()
+        known = self._rows.pop(key, None)
+        row = known[1] if known is not None and known[0] == digest else _board_row(view_of(raw))
+        self._rows[key] = (digest, row)
+        if len(self._rows) > self._capacity:
+            self._rows.popitem(last=False)
+        return row
+
+
+def _board_row(view: Mapping[str, Any]) -> BoardRow:
+    places = tuple(view["route"] or (view["exit_post"], view["entry_post"]))
+    return BoardRow(trip_of(view), (places, view["corridor_m"]), bool(view["empty"]))
+
+
+board_row = BoardRows().of
+
+
 async def planned_within(
     gateway: Gateway, caller: Principal, period: Period, after: bytes = b""
-) -> AsyncIterator[tuple[bytes, dict[str, Any]]]:
-    """Yield the list position and view of the caller's movements that were planned within a period, newest first."""
+) -> AsyncIterator[wire.ListedRecord]:
+    """Yield the caller's movements that were planned within a period, newest first."""
     async for listed in records_within(gateway, TRIPS, (await viewers_of(gateway, caller),), period, after):
-        yield listed.position, view_of(listed.value)
+        yield listed

@@ -1,12 +1,15 @@
 """`python -m tests.benchmarks.console`: how soon the console answers a click, with many trucks on the road.
 
-Real nodes on loopback, and a headless Chromium, while the trucks keep reporting their positions. A click is answered
-when the frame after the new screen's heading has been painted. Its rows may come from the page's cache; `first rows`
-is the wait on the first visit, when they cannot. `page CPU` is the page's own work until the answer, which other
-processes do not distort. `help` makes no request, so it is the baseline that tells a busy machine from a slow page.
+Real nodes on loopback, and a headless Chromium, while the trucks keep reporting their positions. The time is taken in
+the page: from the timestamp of the mouse event until the browser has presented the first frame with the screen's
+content, that is its rows, map and charts, and nothing that is still loading. The pointer does not rest before a click.
+
+Each round loads the page anew, so that it holds no data, looks at the home screen for `--look` seconds, and makes every
+click twice: a first visit and a repeated one. `CPU` is the work of the page's main thread, which other processes do not
+distort. `help` makes no request, so it is the baseline that tells a busy machine from a slow page.
 
 It also measures the time from a truck signing a broken seal until the officer's work queue shows it. The exit status
-is 1 if the median answer of any click takes longer than 100 ms.
+is 1 if the median of any click, first or repeated, is longer than 100 ms.
 """
 
 from __future__ import annotations
@@ -20,7 +23,7 @@ import time
 from collections.abc import Mapping
 from itertools import cycle
 from pathlib import Path
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
 from playwright.sync_api import CDPSession, Page
 
@@ -33,31 +36,61 @@ from tests.browser.corridor import CN, KZ, Corridor
 TARGET_MS = 100
 AT_ONCE = 250
 POINTS = 60
-# What is clicked, in this order. Each click starts on the screen that the one before it has opened.
+PAUSE_MS = 400
+# What is clicked, in this order, and what the answer must show. Each click starts where the one before it has led.
 CLICKS = {
-    "help": "nav a[href='#/help']",
-    "work queue": "nav a[href='#/decide']",
-    "overview": "nav a[href='#/overview']",
-    "fleet board": "nav a[href='#/trucks']",
-    "tab of the board": ".tabs a[href*='to_border']",
-    "sort the board": "th:nth-child(5) button",
-    "next page": ".table-foot button[aria-label='Next page']",
-    "movement": "tbody .record-link",
-    "declarations": "nav a[href='#/declarations']",
-    "trip history": "nav a[href='#/trips']",
-    "statistics": "nav a[href='#/post']",
-    "log": "nav a[href='#/log']",
+    "help": ("nav a[href='#/help']", ["[data-screen=help] .card"]),
+    "work queue": ("nav a[href='#/decide']", ["[data-screen=decide] .card"]),
+    "overview": ("nav a[href='#/overview']", [".stage-row", ".map-truck", ".plot canvas"]),
+    "fleet board": ("nav a[href='#/trucks']", [".trip-line", ".map-truck"]),
+    "tab of the board": (".tabs a[href*='to_border']", [".tabs [aria-current][href*='to_border']", ".map-truck"]),
+    "sort the board": ("th:nth-child(5) button", ["th:nth-child(5)[aria-sort]"]),
+    "next page": (".table-foot [aria-label='Next page']", [".table-foot [aria-label='Previous page']:enabled"]),
+    "movement": ("tbody .record-link", ["#journey", ".cargo tbody tr", ".map-truck"]),
+    "declarations": ("nav a[href='#/declarations']", ["[data-screen=declarations] tbody tr"]),
+    "trip history": ("nav a[href='#/trips']", ["[data-screen=trips] tbody tr"]),
+    "statistics": ("nav a[href='#/post']", ["#days tbody tr", ".plot canvas"]),
+    "log": ("nav a[href='#/log']", ["[data-screen=log] tbody tr"]),
 }
-_CLICK = """(selector) => new Promise((done) => {
-  const began = performance.now();
-  const changes = new MutationObserver(() => {
-    changes.disconnect();
-    requestAnimationFrame(() => setTimeout(() => done(performance.now() - began)));
+# Element Timing reports when a frame was presented, so a mark is added to the first frame that has the content.
+_AWAIT_ANSWER = """(wanted) => {
+  const isShown = () => wanted.every((each) => document.querySelector(each)) && !document.querySelector('.loading');
+  if (isShown()) throw new Error(`shown before the click: ${wanted}`);
+  const mark = Object.assign(document.createElement('div'), { textContent: '.' });
+  mark.setAttribute('elementtiming', 'answer');
+  mark.style.cssText = 'position: fixed; top: 0; left: 0; z-index: 9999';
+  window.answered = new Promise((done, fail) => {
+    setTimeout(() => fail(new Error(`never shown: ${wanted}`)), 60_000);
+    addEventListener('pointerdown', ({ timeStamp }) => {
+      const changes = new MutationObserver(() => {
+        if (!isShown()) return;
+        changes.disconnect();
+        document.body.append(mark);
+      });
+      changes.observe(document.body, { subtree: true, childList: true, attributes: true });
+      new PerformanceObserver((list, observer) => {
+        observer.disconnect();
+        mark.remove();
+        done(list.getEntries()[0].renderTime - timeStamp);
+      }).observe({ type: 'element' });
+    }, { capture: true, once: true });
   });
-  changes.observe(document.querySelector('main'), { subtree: true, childList: true });
-  document.querySelector(selector).click();
-})"""
-_OWN_WORK = ("ScriptDuration", "LayoutDuration", "RecalcStyleDuration")
+}"""
+_CENTRE = """(element) => {
+  element.scrollIntoView({ block: 'nearest' });
+  const { x, y, width, height } = element.getClientRects()[0];
+  return [x + width / 2, y + height / 2];
+}"""
+
+
+class _Click(NamedTuple):
+    answer_ms: float
+    cpu_ms: float
+
+
+class _Visits(NamedTuple):
+    first: list[_Click]
+    repeated: list[_Click]
 
 
 class _Collector:
@@ -102,33 +135,41 @@ async def _set_out(corridor: Corridor, trips: list[Trip]) -> None:
 
 async def _drive(trips: list[Trip], events_a_second: float) -> None:
     """Report the trucks' positions in turn at a fixed rate, whether or not earlier reports are answered."""
-    sent: set[asyncio.Task[None]] = set()
     began_s = time.monotonic()
-    for number, trip in enumerate(cycle(trips)):
-        await asyncio.sleep(max(0.0, began_s + number / events_a_second - time.monotonic()))
-        task = asyncio.create_task(trip.drive(trip.home, _point(trip, trip.number // 2 + 1 + number // len(trips))))
-        sent.add(task)
-        task.add_done_callback(sent.discard)
+    # The group cancels the open reports with this task, before the clients that they use are closed.
+    async with asyncio.TaskGroup() as reports:
+        for number, trip in enumerate(cycle(trips)):
+            await asyncio.sleep(max(0.0, began_s + number / events_a_second - time.monotonic()))
+            reports.create_task(trip.drive(trip.home, _point(trip, trip.number // 2 + 1 + number // len(trips))))
 
 
 def _page_cpu_ms(session: CDPSession) -> float:
     metrics = session.send("Performance.getMetrics")["metrics"]
-    return 1000 * sum(each["value"] for each in metrics if each["name"] in _OWN_WORK)
+    return 1000 * next(each["value"] for each in metrics if each["name"] == "ThreadTime")
 
 
-def _measure(page: Page, rounds: int) -> dict[str, list[tuple[float, float, float]]]:
-    """Return, for each click and round, the milliseconds until the answer, of the page's CPU, and until the rows."""
+def _click(page: Page, session: CDPSession, target: str, wanted: list[str]) -> _Click:
+    x, y = page.eval_on_selector(target, _CENTRE)
+    page.evaluate(_AWAIT_ANSWER, wanted)
+    page.wait_for_timeout(PAUSE_MS)  # a person looks before the next click
+    cpu_ms = _page_cpu_ms(session)
+    page.mouse.click(x, y)
+    answer_ms = page.evaluate("window.answered")
+    return _Click(answer_ms, _page_cpu_ms(session) - cpu_ms)
+
+
+def _measure(page: Page, rounds: int, look_s: float) -> dict[str, _Visits]:
     session = page.context.new_cdp_session(page)
-    session.send("Performance.enable", {"timeDomain": "threadTicks"})
-    found: dict[str, list[tuple[float, float, float]]] = {name: [] for name in CLICKS}
+    session.send("Performance.enable")
+    found = {name: _Visits([], []) for name in CLICKS}
     for _ in range(rounds):
-        for name, selector in CLICKS.items():
-            cpu_ms, began_s = _page_cpu_ms(session), time.monotonic()
-            answer_ms = page.evaluate(_CLICK, selector)
-            cpu_ms = _page_cpu_ms(session) - cpu_ms
-            settled(page)
-            found[name].append((answer_ms, cpu_ms, (time.monotonic() - began_s) * 1000))
-            page.wait_for_timeout(400)  # a person looks before the next click
+        go(page, "#/decide")
+        page.reload()
+        settled(page)
+        page.wait_for_timeout(look_s * 1000)
+        for visit in _Visits._fields:
+            for name, (target, wanted) in CLICKS.items():
+                getattr(found[name], visit).append(_click(page, session, target, wanted))
     return found
 
 
@@ -142,35 +183,42 @@ def _until_in_the_queue_ms(page: Page, corridor: Corridor) -> float:
     return (time.monotonic() - began_s) * 1000
 
 
-def _report(found: dict[str, list[tuple[float, float, float]]]) -> bool:
-    """Print the table, and return whether every click meets the target."""
-    medians = {name: statistics.median(answer for answer, _, _ in rows) for name, rows in found.items()}
-    heads = ("answer, ms", "worst", "x baseline", "page CPU", "first rows")
-    sys.stdout.write(f"{'click':<20}" + "".join(f"{head:>12}" for head in heads) + "\n")
-    for name, rows in found.items():
-        answers, cpu, complete = zip(*rows, strict=True)
-        figures = (medians[name], max(answers), medians[name] / medians["help"], statistics.median(cpu), complete[0])
-        sys.stdout.write(f"{name:<20}" + "".join(f"{each:12.1f}" for each in figures) + "\n")
-    return max(medians.values()) <= TARGET_MS
+def _report(found: dict[str, _Visits]) -> bool:
+    """Print the table, in milliseconds, and return whether every click meets the target."""
+    heads = [head for visit in _Visits._fields for head in (visit, "worst", "CPU")]
+    sys.stdout.write(f"{'click':<20}" + "".join(f"{head:>10}" for head in heads) + "\n")
+    medians = []
+    for name, visits in found.items():
+        figures = []
+        for clicks in visits:
+            answers, cpu = zip(*clicks, strict=True)
+            medians.append(statistics.median(answers))
+            figures += [medians[-1], max(answers), statistics.median(cpu)]
+        sys.stdout.write(f"{name:<20}" + "".join(f"{each:10.0f}" for each in figures) + "\n")
+    return max(medians) <= TARGET_MS
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.console", description=__doc__)
     parser.add_argument("--movements", type=int, default=1_000, help="At least 60, for a second page.")
     parser.add_argument("--events", type=float, default=20.0, help="Positions a second.")
-    parser.add_argument("--clicks", type=int, default=9, help="Of each kind.")
+    parser.add_argument("--clicks", type=int, default=5, help="Of each kind, first and repeated.")
+    parser.add_argument("--look", type=float, default=2.0, help="Seconds between signing in and the first click.")
+    parser.add_argument("--history", type=int, default=2, help="Days of past traffic; at least 1, for the charts.")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="comity-console-") as folder, browsing() as browser:
-        corridor = Corridor(Path(folder) / "network")
+        corridor = Corridor(Path(folder) / "network", arguments.history)
         try:
             trips = [corridor.new_trip(country=("kz", "cn")[number % 2]) for number in range(arguments.movements)]
             for first in range(0, len(trips), AT_ONCE):
                 corridor.do(_set_out(corridor, trips[first : first + AT_ONCE]))
                 sys.stderr.write(f"{min(first + AT_ONCE, len(trips))} trucks on the road\n")
-            corridor.begin(_drive(trips, arguments.events))
+            driving = corridor.begin(_drive(trips, arguments.events))
             page = Computers(browser).enter(corridor)
-            is_met = _report(_measure(page, arguments.clicks))
+            is_met = _report(_measure(page, arguments.clicks, arguments.look))
             waits_ms = [_until_in_the_queue_ms(page, corridor) for _ in range(arguments.clicks)]
+            if driving.done():
+                driving.result()  # figures without the load would mislead
         finally:
             corridor.close()
     median_ms, worst_ms = statistics.median(waits_ms), max(waits_ms)

@@ -1,6 +1,6 @@
 // Loads data for screens. What was loaded before is shown at once and then refreshed, and stays while offline.
 
-import { useEffect, useRef, useState } from "../vendor/hooks.js";
+import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { GatewayError, get, health } from "./gateway.js";
 import { Observable } from "./observable.js";
 import { progress } from "./outbox.js";
@@ -8,10 +8,23 @@ import { recheck, session } from "./session.js";
 
 const MAX_CACHED = 600;
 const RETRY_MS = 1_500;
+// Cached data is painted first, so that its refresh does not compete with the painting.
+const AFTER_PAINT_MS = 100;
+// A refresh that takes longer than this counts as failed until it answers.
+const SLOW_REFRESH_MS = 3_000;
+/** Users are told the age of data that is older than this and cannot be refreshed. */
+export const STALE_AFTER_MS = 10_000;
 
-/** @type {Map<string, { data: any, at_ms: number }>} */
+/** @typedef {{ key: string, load?: () => Promise<any> }} Source without `load`, the key is the path to get */
+
+/** @type {Map<string, { data: any, at_ms: number, order: number }>} */
 const cache = new Map();
+/** @type {Map<string, Promise<any>>} the latest load of each key, while it runs */
+const loading = new Map();
 let owner = "";
+// Counts changes of user, so that a late answer to an earlier one is not kept.
+let generation = 0;
+let loadCount = 0;
 
 /** When the oldest data on screen whose refresh has failed was loaded, or 0. */
 export const staleSince = new Observable(0);
@@ -28,25 +41,39 @@ export function reportStale(source, loaded_ms) {
 session.subscribe(({ person }) => {
   if (owner === (person?.id ?? "")) return;
   owner = person?.id ?? "";
+  generation += 1;
   cache.clear();
+  loading.clear();
 });
+// A load that began before a statement was recorded may not show it, so nobody joins it.
+progress.subscribe(() => loading.clear());
 
 /** Put data into the cache, such as a list's row for the page that it links to. */
-export function remember(key, data) {
+export function remember(key, data, order = 0) {
   cache.delete(key);
-  cache.set(key, { data, at_ms: Date.now() });
+  cache.set(key, { data, at_ms: Date.now(), order });
   if (cache.size > MAX_CACHED) cache.delete(cache.keys().next().value ?? "");
 }
 
 /** Return what the cache holds, if anything. */
 export const recall = (key) => cache.get(key)?.data;
 
-/** Load and cache data. The answer to a request of the previous user is not kept. */
-async function loadInto(key, load) {
-  const askedBy = owner;
-  const data = await load();
-  if (askedBy === owner) remember(key, data);
-  return data;
+/** Return when the cached data was loaded, or 0. */
+export const loadedAt = (key) => cache.get(key)?.at_ms ?? 0;
+
+/** Load and cache data. An answer is not kept if the user has changed, or if a later request was answered first. */
+function loadInto(key, load) {
+  const askedIn = generation;
+  loadCount += 1;
+  const order = loadCount;
+  const running = load()
+    .then((data) => {
+      if (askedIn === generation && order > (cache.get(key)?.order ?? 0)) remember(key, data, order);
+      return data;
+    })
+    .finally(() => loading.get(key) === running && loading.delete(key));
+  loading.set(key, running);
+  return running;
 }
 
 /**
@@ -67,6 +94,12 @@ export async function cached(key, load, maxAge_ms = 0) {
   }
 }
 
+/**
+ * Load data before a screen asks for it, unless it is on its way or the cache has some that is recent.
+ * @param {Source} source
+ */
+export const preload = ({ key, load = () => get(key) }) => loading.get(key) ?? cached(key, load, STALE_AFTER_MS);
+
 /** `cached` for one request. */
 export const getCached = (path, maxAge_ms = 0) => cached(path, () => get(path), maxAge_ms);
 
@@ -81,17 +114,22 @@ export function useData(key, { load, every_ms = 0 } = {}) {
   const latest = useRef({ load, reload: () => {} });
   latest.current.load = load;
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (key === null) return undefined;
     let timer = 0;
+    let slowTimer = 0;
     let run = 0;
     const refresh = async () => {
       clearTimeout(timer);
+      clearTimeout(slowTimer);
+      slowTimer = setTimeout(() => reportStale(latest, loadedAt(key)), SLOW_REFRESH_MS);
       run += 1;
       const started = run;
       let pause_ms = every_ms;
       try {
-        const data = await loadInto(key, latest.current.load ?? (() => get(key)));
+        // The first load joins one that is under way, such as that of the click that opened this screen.
+        const joined = started === 1 ? loading.get(key) : undefined;
+        const data = await (joined ?? loadInto(key, latest.current.load ?? (() => get(key))));
         if (started !== run) return;
         setResult({ key, data });
         reportStale(latest, 0);
@@ -106,11 +144,13 @@ export function useData(key, { load, every_ms = 0 } = {}) {
         else if (!(error instanceof GatewayError)) reportError(error);
         else if (error.code === "token_untrusted") recheck();
       }
+      clearTimeout(slowTimer);
       if (pause_ms) timer = setTimeout(refreshIfVisible, pause_ms);
     };
     const refreshIfVisible = () => (every_ms > 0 && document.hidden) || refresh();
     latest.current.reload = refresh;
-    refresh();
+    if (cache.has(key) && !loading.has(key)) timer = setTimeout(refresh, AFTER_PAINT_MS);
+    else refresh();
     const unsubscribe = progress.subscribe(() => {
       // Statements that are signed together cause one reload.
       clearTimeout(timer);
@@ -119,6 +159,7 @@ export function useData(key, { load, every_ms = 0 } = {}) {
     if (every_ms) document.addEventListener("visibilitychange", refreshIfVisible);
     return () => {
       run = -1;
+      clearTimeout(slowTimer);
       clearTimeout(timer);
       unsubscribe();
       reportStale(latest, 0);
@@ -129,3 +170,9 @@ export function useData(key, { load, every_ms = 0 } = {}) {
   const { data, error = null } = result.key === key ? result : { data: key === null ? undefined : recall(key) };
   return { data, error, reload: () => latest.current.reload() };
 }
+
+/**
+ * `useData` for a source that is also preloaded.
+ * @param {Source | null} source
+ */
+export const useSource = (source, every_ms = 0) => useData(source?.key ?? null, { load: source?.load, every_ms });

@@ -5,9 +5,12 @@ import { Observable } from "./observable.js";
 
 /** @typedef {{ name: string, params: string[], query: Record<string, string>, path: string }} Route */
 
-/** @returns {Route} */
-function current() {
-  const [path, search = ""] = location.hash.split("?");
+/**
+ * @param {string} address
+ * @returns {Route}
+ */
+export function routeOf(address) {
+  const [path, search = ""] = address.split("?");
   const [, name = "", ...params] = path.split("/");
   try {
     return {
@@ -20,6 +23,8 @@ function current() {
     return { name: "", params: [], query: {}, path }; // a truncated or mistyped address
   }
 }
+
+const current = () => routeOf(location.hash);
 
 export const route = new Observable(current());
 addEventListener("hashchange", () => route.set(current()));

@@ -1,4 +1,5 @@
-// Every folder of screens. Each exports `screens` (components by address), `navigation` and `WORDS`.
+// Every folder of screens. Each exports `screens` (components by address), `navigation` and `WORDS`, and may
+// export `preloaders` (by address too; see shell/preloading.js).
 
 import * as account from "./account/index.js";
 import * as audit from "./audit/index.js";
@@ -14,7 +15,7 @@ import * as registrar from "./registrar/index.js";
 import * as reports from "./reports/index.js";
 import * as search from "./search/index.js";
 
-/** @type {{ screens: Record<string, any>, navigation: any[], WORDS: Record<string, string[]> }[]} */
+/** @type {{ screens: Record<string, any>, navigation: any[], WORDS: Record<string, string[]>, preloaders?: Record<string, any> }[]} */
 export const FOLDERS = [
   account,
   audit,

@@ -1,6 +1,6 @@
 // The application's frame: navigation by role, search, the network's health, and the current screen.
 
-import { staleSince } from "../core/data.js";
+import { STALE_AFTER_MS, staleSince } from "../core/data.js";
 import { dateTime, time } from "../core/format.js";
 import { authorities, health } from "../core/gateway.js";
 import { language, t, word } from "../core/i18n.js";
@@ -13,6 +13,7 @@ import { FOLDERS } from "../screens/index.js";
 import { Button, classes, Empty, html, Icon, Menu, Notice, Page } from "../ui/index.js";
 import { useErrorBoundary, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { Avatar, Brand, LanguageSelect } from "./parts.js";
+import { usePreloading } from "./preloading.js";
 import { demoLink, Welcome } from "./welcome.js";
 
 /**
@@ -43,7 +44,6 @@ const LIST_SCREENS = new Map(
     registry: "keys",
   }),
 );
-const STALE_AFTER_MS = 10_000;
 
 const SCREENS = new Map(FOLDERS.flatMap(({ screens }) => Object.entries(screens)));
 /** @type {NavigationItem[]} */
@@ -157,6 +157,7 @@ function Workspace({ caller, person, expires_ms }) {
   const current = SCREENS.has(name) && !isClosed ? name : items[0].screen;
   // A record's page belongs to the list of its contract.
   const section = listScreenOf(current, params);
+  usePreloading(person ? items.map(({ screen }) => screen) : [], caller);
   useLayoutEffect(() => {
     setMenuOpen(false);
     main.current?.focus({ preventScroll: true });

@@ -3,7 +3,8 @@
 import { html } from "../core/html.js";
 import { useObservable } from "../core/observable.js";
 import { theme } from "../core/preferences.js";
-import { useEffect, useRef, useState } from "../vendor/hooks.js";
+import { useEffect, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
+import { Library, useLibrary } from "./library.js";
 
 /**
  * @typedef {object} ChartProps
@@ -16,6 +17,8 @@ import { useEffect, useRef, useState } from "../vendor/hooks.js";
  * @property {number[]} [steps] the allowed distances between grid lines
  * @property {number} [height]
  */
+
+export const chartLibrary = new Library(() => import("../vendor/uplot.js"));
 
 const FONT = "11px Inter, system-ui, sans-serif";
 const darkScheme = matchMedia("(prefers-color-scheme: dark)");
@@ -96,7 +99,9 @@ function draw(uPlot, container, props, onHover) {
   const options = optionsOf(uPlot, props, plotted, colorsOf(container));
   const hooks = { setCursor: [({ cursor }) => onHover(cursor.idx ?? null)] };
   const plot = new uPlot({ ...options, width: container.clientWidth, hooks }, data, container);
-  const resizing = new ResizeObserver(() => plot.setSize({ width: container.clientWidth, height }));
+  const resizing = new ResizeObserver(() => {
+    if (plot.width !== container.clientWidth) plot.setSize({ width: container.clientWidth, height });
+  });
   resizing.observe(container);
   return () => {
     resizing.disconnect();
@@ -116,12 +121,11 @@ export function Chart(props) {
     darkScheme.addEventListener("change", follow);
     return () => darkScheme.removeEventListener("change", follow);
   }, []);
-  useEffect(() => {
-    const drawing = import("../vendor/uplot.js").then(
-      ({ default: uPlot }) => container.current && draw(uPlot, container.current, props, setHovered),
-    );
-    return () => drawing.then((erase) => erase?.());
-  }, [JSON.stringify([points, series, reference]), isDark, chosenTheme]);
+  const uPlot = useLibrary(chartLibrary);
+  useLayoutEffect(
+    () => (uPlot ? draw(uPlot, container.current, props, setHovered) : undefined),
+    [uPlot, JSON.stringify([points, series, reference]), isDark, chosenTheme],
+  );
 
   const valueAt = (values) =>
     hovered !== null && html`<strong>${values[hovered] === null ? "—" : format(values[hovered])}</strong>`;

@@ -1,15 +1,16 @@
 // The corridor map: planned routes with their corridors, posts, trucks and a scale. It draws no national borders, and
 // shows tiles only if the operator has configured a server.
 
-import { cached, getCached, useData } from "../core/data.js";
+import { cached, getCached, preload, useSource } from "../core/data.js";
 import { distance, HOUR_MS } from "../core/format.js";
 import { get, ifRefused } from "../core/gateway.js";
 import { classes, html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
 import { href, navigate } from "../core/router.js";
 import { postName } from "../core/terms.js";
-import { useEffect, useRef, useState } from "../vendor/hooks.js";
+import { useLayoutEffect, useRef } from "../vendor/hooks.js";
 import { Empty } from "./basics.js";
+import { Library, useLibrary } from "./library.js";
 
 /**
  * @typedef {{ latitude_udeg: number, longitude_udeg: number }} Fix
@@ -42,6 +43,11 @@ async function loadSettings(codes) {
     if (typeof place?.latitude_udeg === "number") points.set(code, pointOf(place));
   }
   return { ...settings, points };
+}
+
+function settingsSource(corridors) {
+  const codes = [...new Set(corridors.flatMap(({ places }) => places.filter((place) => !place.includes("@"))))].sort();
+  return { key: `map/${codes}`, load: () => loadSettings(codes) };
 }
 
 function geometryOf(corridors, settings) {
@@ -101,9 +107,13 @@ class MapView {
     this.scene = { roads: [], posts: [], trucks: [], track: [] };
     this.fitted = "";
     this.isMoved = false;
-    this.map.on("zoomend", () => this.draw());
+    this.drawnZoom = null;
+    this.map.on("zoomend", () => this.map.getZoom() === this.drawnZoom || this.draw());
     for (const type of ["pointerdown", "keydown"]) container.addEventListener(type, () => this.keepView());
-    this.resizing = new ResizeObserver(() => this.fit());
+    this.resizing = new ResizeObserver(() => {
+      const { x, y } = this.map.getSize();
+      if (x !== container.clientWidth || y !== container.clientHeight) this.fit();
+    });
     this.resizing.observe(container);
   }
 
@@ -116,8 +126,9 @@ class MapView {
     const posts = JSON.stringify(scene.posts);
     const isInView = posts === this.fitted && this.map.getBounds().contains(this.bounds());
     this.fitted = posts;
+    this.drawnZoom = null;
     if (!isInView) this.fit();
-    this.draw();
+    if (this.drawnZoom === null) this.draw();
   }
 
   bounds() {
@@ -145,6 +156,7 @@ class MapView {
 
   draw() {
     const { L, map, scene } = this;
+    this.drawnZoom = map.getZoom();
     this.layers.clearLayers();
     const metresPerPx = map.distance(map.containerPointToLatLng([0, 0]), map.containerPointToLatLng([100, 0])) / 100;
     const line = (points, className, weight) =>
@@ -198,30 +210,27 @@ class MapView {
 /** A vehicle as it is written on it: its fleet number, or its plate with the country. */
 export const vehicleName = (vehicle) => (vehicle ?? "").replace(/^fleet\//, "").replace("/", " ");
 
-/** Resolves to Leaflet, or to null without a connection. */
-export const loadMapLibrary = () =>
-  import("../vendor/leaflet.js").then(
-    (module) => module.default,
-    () => null,
-  );
+const leaflet = new Library(() => import("../vendor/leaflet.js"));
+
+/** @param {Corridor[]} corridors */
+export const preloadMap = (corridors) => Promise.all([preload(settingsSource(corridors)), leaflet.load()]);
 
 function Canvas({ settings, scene, height }) {
+  const L = useLibrary(leaflet);
   const container = useRef(/** @type {HTMLElement | null} */ (null));
-  const [view, setView] = useState(/** @type {MapView | null} */ (null));
-  useEffect(() => {
-    const opening = loadMapLibrary().then((L) => L && container.current && new MapView(L, container.current, settings));
-    opening.then(setView);
-    return () => opening.then((opened) => opened?.close());
-  }, []);
-  useEffect(() => view?.show(scene), [view, scene]);
+  const view = useRef(/** @type {MapView | null} */ (null));
+  useLayoutEffect(() => {
+    view.current = L && new MapView(L, container.current, settings);
+    return () => view.current?.close();
+  }, [L]);
+  useLayoutEffect(() => view.current?.show(scene), [L, scene]);
   const style = { height: `${height}px` };
   return html`<div class="map" ref=${container} style=${style} role="region" aria-label=${t("map.title")}></div>`;
 }
 
 /** @param {{ corridors: Corridor[], trucks?: Truck[], track?: Fix[], height?: number }} props */
 export function CorridorMap({ corridors, trucks = [], track = [], height = 320 }) {
-  const codes = [...new Set(corridors.flatMap(({ places }) => places.filter((place) => !place.includes("@"))))].sort();
-  const { data: settings, error } = useData(`map/${codes}`, { load: () => loadSettings(codes) });
+  const { data: settings, error } = useSource(settingsSource(corridors));
   if (!settings && !error) return html`<div class="map" style=${{ height: `${height}px` }}></div>`;
   const located = trucks.filter(({ position }) => position);
   const known = settings ?? { points: new Map() };

@@ -14,7 +14,7 @@ from fastapi import APIRouter
 from fastapi.responses import Response, StreamingResponse
 
 from comity.api.gateway._periods import PeriodDep
-from comity.api.gateway._trips import planned_within
+from comity.api.gateway._trips import planned_within, view_of
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes._downloads import download_headers
@@ -89,7 +89,8 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
 )
 async def get_certificates(gateway: GatewayDep, caller: CallerDep, period: PeriodDep) -> Response:
     mrns: list[str] = []
-    async for _, view in planned_within(gateway, caller, period):
+    async for listed in planned_within(gateway, caller, period):
+        view = view_of(listed.value)
         if len(mrns) == MAX_BUNDLED_CERTIFICATES:
             raise Problem("too_many", f"expected at most {MAX_BUNDLED_CERTIFICATES} trips: choose a shorter period")
         mrns.append(view["mrn"])

@@ -12,7 +12,7 @@ from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
 from comity.api.gateway._periods import Period, records_within
-from comity.api.gateway._trips import mass_of, view_of
+from comity.api.gateway._trips import board_row
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.models import Model, TradeFigure
 from comity.api.gateway.routes.common import (
@@ -126,9 +126,9 @@ async def get_traffic(
 async def _crossed(gateway: Gateway, period: Period) -> list[dict[str, Any]]:
     trucks, mass_g = Counter[str](), Counter[str]()
     async for listed in records_within(gateway, CROSSINGS, ((),), period):
-        view = view_of(listed.value)
-        trucks[view["departure"]] += 1
-        mass_g[view["departure"]] += 0 if view["empty"] else mass_of(view) or 0
+        trip, _, is_empty = board_row(listed)
+        trucks[trip["departure"]] += 1
+        mass_g[trip["departure"]] += 0 if is_empty else trip["mass_g"] or 0
     return [{"departure": side, "trucks": trucks[side], "mass_g": mass_g[side]} for side in sorted(trucks)]
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections import Counter
+from collections.abc import Sequence
 from typing import Annotated, Any
 
 import segno
@@ -11,7 +13,7 @@ from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
 from comity.api.gateway._periods import PeriodDep
-from comity.api.gateway._trips import Trip, planned_within, trip_of, view_of
+from comity.api.gateway._trips import BoardRow, Trip, board_row, planned_within
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import UNDER_WAY
@@ -29,6 +31,7 @@ from comity.api.gateway.routes.common import (
 )
 from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
+from comity.api.proto import validator_pb2 as wire
 from comity.contracts.catalogue import read_record
 from comity.contracts.documents.crossing_pass import parse_pass
 from comity.contracts.documents.pass_code import encode_pass_code
@@ -169,33 +172,31 @@ async def get_fleet(gateway: GatewayDep, caller: CallerDep) -> Response:
 
 async def _fleet(gateway: Gateway, caller: Principal) -> bytes:
     facets = (await viewers_of(gateway, caller), UNDER_WAY if caller.sees_all else (OPEN,))
-    views: list[dict[str, Any]] = []
+    rows: list[BoardRow] = []
     position, more = b"", True
-    while more and len(views) < MAX_FLEET_TRIPS:
+    while more and len(rows) < MAX_FLEET_TRIPS:
         reply = await gateway.pool.listed(MOVEMENTS, facets, after=position, limit=BATCH_MAX_RECORDS)
-        records = await _visible(gateway, caller, [listed.value for listed in reply.records])
-        views += map(view_of, records)
+        rows += map(board_row, await _visible(gateway, caller, reply.records))
         more = reply.more and bool(reply.records)
         position = reply.records[-1].position if more else b""
-    trips = sorted(map(trip_of, views), key=lambda trip: (trip["trouble"] is None, trip["since_ms"]))
-    document = {"trips": trips, "corridors": _corridors(views), "complete": not more}
+    trips = sorted((row.trip for row in rows), key=lambda trip: (trip["trouble"] is None, trip["since_ms"]))
+    document = {"trips": trips, "corridors": _corridors(rows), "complete": not more}
     return json.dumps(document, separators=(",", ":"), ensure_ascii=False).encode()
 
 
-async def _visible(gateway: Gateway, caller: Principal, records: list[bytes]) -> list[bytes]:
+async def _visible(
+    gateway: Gateway, caller: Principal, records: Sequence[wire.ListedRecord]
+) -> Sequence[wire.ListedRecord]:
     """Leave out what is listed for a former officer, or for a truck's previous owner."""
     if caller.sees_all:
         return records
-    viewers = await gateway.access.movements_viewers([read_record("escort", raw)[1] for raw in records])
-    return [raw for raw, who in zip(records, viewers, strict=True) if who.include(caller)]
+    viewers = await gateway.access.movements_viewers([read_record("escort", each.value)[1] for each in records])
+    return [each for each, who in zip(records, viewers, strict=True) if who.include(caller)]
 
 
-def _corridors(views: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    found: dict[tuple[tuple[str, ...], int], dict[str, Any]] = {}
-    for view in views:
-        key = (tuple(view["route"] or (view["exit_post"], view["entry_post"])), view["corridor_m"])
-        found.setdefault(key, {"places": list(key[0]), "corridor_m": key[1], "trips": 0})["trips"] += 1
-    return list(found.values())
+def _corridors(rows: list[BoardRow]) -> list[dict[str, Any]]:
+    counts = Counter(row.corridor for row in rows)
+    return [{"places": places, "corridor_m": width_m, "trips": trips} for (places, width_m), trips in counts.items()]
 
 
 @router.get(
@@ -218,12 +219,12 @@ async def list_trips(
     after = position_of(cursor, filters, gateway.cursors).encode("latin-1")
     trips: list[dict[str, Any]] = []
     following = None
-    async for position, view in planned_within(gateway, caller, period, after):
+    async for listed in planned_within(gateway, caller, period, after):
         if len(trips) == limit:
             following = after.decode("latin-1")
             break
-        trips.append(trip_of(view))
-        after = position
+        trips.append(board_row(listed).trip)
+        after = listed.position
     return list_response("trips", trips, following, filters, gateway.cursors)
 
 

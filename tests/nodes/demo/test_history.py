@@ -113,6 +113,9 @@ async def test_trouble_comes_first_and_only_a_truck_that_may_pass_gets_a_code(bo
     for trip in (sound, broken):
         for step in (trip.declare, trip.plan, trip.load, trip.seal, trip.start):
             await step()
+    # The gateway now remembers both rows, and must notice that one has changed.
+    before = (await ask(border, CARRIER, "/v1/trips?limit=2")).json()["trips"]
+    assert [(each["mrn"], each["trouble"]) for each in before] == [(broken.mrn, None), (sound.mrn, None)]
     await broken.break_seal()
     fleet = (await ask(border, CARRIER, "/v1/fleet")).json()
     assert [(each["mrn"], each["stage"], each["trouble"]) for each in fleet["trips"]] == [

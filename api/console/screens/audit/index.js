@@ -2,11 +2,12 @@
 
 import { Archive } from "./archive.js";
 import { Entry } from "./entry.js";
-import { Log } from "./log.js";
+import { Log, preloadLog } from "./log.js";
 
 export { WORDS } from "./words.js";
 
 export const screens = { log: Log, entry: Entry, archive: Archive };
+export const preloaders = { log: preloadLog };
 
 const log = { screen: "log", label: "log.title", icon: "scroll-text" };
 export const navigation = [

@@ -1,6 +1,6 @@
 // The log, for auditors and customs: by entry, signer, subject and period, and as an archive.
 
-import { useData } from "../../core/data.js";
+import { preload, useData, useSource } from "../../core/data.js";
 import { decimal } from "../../core/format.js";
 import { get, getAll, health, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
@@ -56,7 +56,8 @@ function Filters({ query, period }) {
   `;
 }
 
-export function Log({ query }) {
+/** Return the period and length that an address chooses, and the source of its rows. */
+function listOf(query) {
   const period = (query.from || query.to) && periodOf(query, 1);
   const steps = Number(query.steps) || 1;
   const filter = {
@@ -65,7 +66,15 @@ export function Log({ query }) {
     kind: query.kind,
     ...(period && timesOf(period)),
   };
-  const result = useData(withQuery("log", { ...filter, steps }), { load: () => loadEntries(filter, steps) });
+  const source = { key: withQuery("log", { ...filter, steps }), load: () => loadEntries(filter, steps) };
+  return { period, steps, source };
+}
+
+export const preloadLog = ({ query }) => preload(listOf(query).source);
+
+export function Log({ query }) {
+  const { period, steps, source } = listOf(query);
+  const result = useSource(source);
   const columns = [
     {
       title: t("entry"),

@@ -21,7 +21,7 @@ import {
 } from "../../ui/index.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { Comparison, inOrder, Reason } from "../records/parts.js";
-import { eventsOfTasks, profiles } from "../records/profiles.js";
+import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { FORMS, loadBasis } from "./forms.js";
 import { Confidential, DangerNotice, Documents, GoodsTable, totalValue, useContent } from "./goods.js";
@@ -200,5 +200,7 @@ export const screens = {
   declaration: ({ params: [subject = ""], caller }) =>
     html`<${RecordPage} contract="declaration" subject=${subject} caller=${caller} />`,
 };
+
+export const preloaders = { declaration: ({ params: [subject = ""] }) => preloadRecord("declaration", subject) };
 
 export const navigation = [];

@@ -1,6 +1,6 @@
 // The fleet board: every trip under way, with trouble first. And the trips of a period, with their certificates.
 
-import { useData } from "../../core/data.js";
+import { preload, useSource } from "../../core/data.js";
 import { download } from "../../core/files.js";
 import { decimal, duration } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
@@ -13,6 +13,7 @@ import { mayPass } from "./pass.js";
 import { matches, STAGES, tripColumns, useFleet } from "./trips.js";
 
 const MAX_LISTED_TRIPS = 5_000;
+const HISTORY_DAYS = 7;
 const SOON_MS = 15 * 60_000;
 // Addresses of the earlier console that listed finished movements.
 const FINISHED = ["all", "discharged"];
@@ -103,11 +104,17 @@ export function Fleet({ params: [state = ""], query, caller }) {
   return html`<${LiveBoard} filter=${query.show ?? state} query=${query} caller=${caller} />`;
 }
 
+const tripsSource = (times) => ({
+  key: withQuery("trips", times),
+  load: () => getAll("v1/trips", "trips", times, MAX_LISTED_TRIPS + 1),
+});
+
+export const preloadTrips = ({ query }) => preload(tripsSource(timesOf(periodOf(query, HISTORY_DAYS))));
+
 export function Trips({ query, caller }) {
-  const period = periodOf(query, 7);
+  const period = periodOf(query, HISTORY_DAYS);
   const times = timesOf(period);
-  const load = () => getAll("v1/trips", "trips", times, MAX_LISTED_TRIPS + 1);
-  const result = useData(withQuery("trips", times), { load, every_ms: 30_000 });
+  const result = useSource(tripsSource(times), 30_000);
   const saveAll = () => download(withQuery("v1/certificates", times), `certificates-${period.from}-${period.to}.zip`);
   const action = html`
     <${ActionButton} id="certificates" icon="download" action=${saveAll} disabled=${!result.data?.length}>${t("trips.certificates")}<//>

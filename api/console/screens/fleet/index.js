@@ -4,15 +4,17 @@ import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { vehicleName } from "../../ui/map.js";
 import { profiles } from "../records/profiles.js";
-import { Fleet, Trips } from "./board.js";
+import { Fleet, preloadTrips, Trips } from "./board.js";
 import { Pass } from "./pass.js";
 import { Plan, Request } from "./plan.js";
-import { PlanButton, Requests } from "./requests.js";
+import { PlanButton, preloadRequests, Requests } from "./requests.js";
+import { preloadFleet } from "./trips.js";
 import { troubleCount } from "./watch.js";
 
 export { WORDS } from "./words.js";
 
 export const screens = { trucks: Fleet, trips: Trips, pass: Pass, plan: Plan, request: Request, requests: Requests };
+export const preloaders = { trucks: preloadFleet, trips: preloadTrips, requests: preloadRequests };
 
 profiles.set("trip", {
   title: (subject) => `${t("search.type.trip")} ${subject}`,

@@ -1,6 +1,6 @@
 // Requests for trips: a carrier follows or withdraws its own, and an officer plans or declines them.
 
-import { useData } from "../../core/data.js";
+import { preload, useSource } from "../../core/data.js";
 import { getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
@@ -30,10 +30,16 @@ function Actions({ request, caller }) {
   return mayDecide && html`${generic("decline")}<${PlanButton} small view=${{ record: request }} />`;
 }
 
-export function Requests({ caller }) {
+const REQUESTS = {
+  key: "requests",
   // A network whose authorities have not agreed on the contract has no requests.
-  const load = () => getAll("v1/records/trip", "records", {}, RECENT_REQUESTS).catch(ifRefused([]));
-  const result = useData("requests", { load, every_ms: 4_000 });
+  load: () => getAll("v1/records/trip", "records", {}, RECENT_REQUESTS).catch(ifRefused([])),
+};
+
+export const preloadRequests = () => preload(REQUESTS);
+
+export function Requests({ caller }) {
+  const result = useSource(REQUESTS, 4_000);
   const vehicle = ({ subject, record }) =>
     html`<${RecordLink} contract="trip" subject=${subject}>${vehicleName(record.terms.vehicle)}<//><span class="subline mono">${subject}</span>`;
   const columns = [

@@ -1,17 +1,23 @@
 // How a trip is shown in a list: its vehicle, progress line and status.
 
-import { useData } from "../../core/data.js";
+import { preload, useSource } from "../../core/data.js";
 import { age } from "../../core/format.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { postName } from "../../core/terms.js";
 import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/index.js";
-import { vehicleName } from "../../ui/map.js";
+import { preloadMap, vehicleName } from "../../ui/map.js";
 
 export const STAGES = ["preparing", "to_border", "at_border", "to_destination", "arrived"];
+const FLEET = { key: "v1/fleet" };
 const FLEET_EVERY_MS = 3_000;
 
 /** The trips under way that the user may see, with trouble first. */
-export const useFleet = () => useData("v1/fleet", { every_ms: FLEET_EVERY_MS });
+export const useFleet = () => useSource(FLEET, FLEET_EVERY_MS);
+
+export async function preloadFleet() {
+  const { corridors } = await preload(FLEET);
+  await preloadMap(corridors);
+}
 
 export const wayOf = ({ exit_post, entry_post }) => `${postName(exit_post)} → ${postName(entry_post)}`;
 

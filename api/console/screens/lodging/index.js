@@ -2,7 +2,7 @@
 
 import { Attach, Draft } from "./files.js";
 import { Amend, Copy, Lodge } from "./form.js";
-import { Declarations } from "./list.js";
+import { Declarations, preloadDeclarations } from "./list.js";
 
 export { WORDS } from "./words.js";
 
@@ -14,6 +14,7 @@ export const screens = {
   attach: Attach,
   draft: Draft,
 };
+export const preloaders = { declarations: preloadDeclarations };
 
 const list = {
   screen: "declarations",

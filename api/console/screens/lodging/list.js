@@ -1,6 +1,6 @@
 // Lists of declarations: a declarant's own, or everybody's for customs.
 
-import { useData } from "../../core/data.js";
+import { preload, useSource } from "../../core/data.js";
 import { decimal } from "../../core/format.js";
 import { get, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
@@ -100,15 +100,21 @@ export async function loadDeclarations(filter, count = STEP) {
   return { rows, hasMore: Boolean(cursor) };
 }
 
-export function Declarations({ params: [chosen = "all"], query, caller }) {
+/** Return the filters that the user has, the one that an address chooses, and the source of its rows. */
+function listOf({ params: [chosen = "all"], query, caller }) {
   const names = Object.keys(FILTERS).filter((name) => caller.seesAll || name !== "to_recognise");
   const name = names.includes(chosen) ? chosen : "all";
   const filter = FILTERS[name][1](caller.seesAll ? caller.authority : "");
   const count = Number(query.rows) || STEP;
-  const result = useData(`declarations/${name}/${count}`, {
-    load: () => loadDeclarations(filter, count),
-    every_ms: 5_000,
-  });
+  const source = { key: `declarations/${name}/${count}`, load: () => loadDeclarations(filter, count) };
+  return { names, name, count, source };
+}
+
+export const preloadDeclarations = (props) => preload(listOf(props).source);
+
+export function Declarations({ params, query, caller }) {
+  const { names, name, count, source } = listOf({ params, query, caller });
+  const result = useSource(source, 5_000);
   const lodge =
     caller.isDeclarant && html`<${Button} variant="primary" icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`;
   const tabs = names.map((each) => ({

@@ -1,6 +1,6 @@
 // The page of a movement: where the truck is, what both sides have seen, and what it carries.
 
-import { getCached, useData } from "../../core/data.js";
+import { getCached, preload, useSource } from "../../core/data.js";
 import { download, openPdf } from "../../core/files.js";
 import { dateTime, duration, mass, money } from "../../core/format.js";
 import { query } from "../../core/gateway.js";
@@ -22,12 +22,12 @@ import {
   stateName,
   toneOf,
 } from "../../ui/index.js";
-import { CorridorMap, corridorOf, loadMapLibrary, vehicleName } from "../../ui/map.js";
+import { CorridorMap, corridorOf, preloadMap, vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
 import { mayPass } from "../fleet/pass.js";
-import { eventsOfTasks, profiles } from "../records/profiles.js";
+import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { capitalised, movementHeadline, whereabouts } from "./describe.js";
 import { Amendments, Findings, Rulings, Sides } from "./evidence.js";
@@ -55,6 +55,11 @@ async function fetchDeclarations({ declarations }) {
     );
   return (await Promise.all(declarations.map(fetchOne))).filter(Boolean);
 }
+
+const declarationsSource = (record) => ({
+  key: `declarations-of/${record.declarations.map(({ ucr }) => ucr)}`,
+  load: () => fetchDeclarations(record),
+});
 
 function Journey({ record }) {
   const stage = STAGES.indexOf(STAGE_OF[record.milestone] ?? record.milestone);
@@ -107,9 +112,7 @@ function Cargo({ declaration, caller }) {
 }
 
 function Body({ view: { record, history }, caller }) {
-  const key = `declarations-of/${record.declarations.map(({ ucr }) => ucr)}`;
-  const declarations =
-    useData(key, { load: () => fetchDeclarations(record), every_ms: DECLARATIONS_MAX_AGE_MS }).data ?? [];
+  const declarations = useSource(declarationsSource(record), DECLARATIONS_MAX_AGE_MS).data ?? [];
   const breach = ({ kind, subject }) => html`<div>${capitalised(word("finding", kind))} ${subject}</div>`;
   return html`
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
@@ -208,7 +211,11 @@ profiles.set("escort", {
   offers: ({ record }, { kind }) =>
     kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position",
   preload: ({ record }) =>
-    Promise.all([fetchDeclarations(record), preloadCoverage("movements", record.mrn), loadMapLibrary()]),
+    Promise.all([
+      preload(declarationsSource(record)),
+      preloadCoverage("movements", record.mrn),
+      preloadMap([corridorOf(record)]),
+    ]),
   forms: FORMS,
   elsewhere: { plan: "plan" },
 });
@@ -217,5 +224,7 @@ export const screens = {
   movement: ({ params: [subject = ""], caller }) =>
     html`<${RecordPage} contract="escort" subject=${subject} caller=${caller} />`,
 };
+
+export const preloaders = { movement: ({ params: [subject = ""] }) => preloadRecord("escort", subject) };
 
 export const navigation = [];

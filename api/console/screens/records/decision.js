@@ -1,5 +1,7 @@
 // The form of one action on a record: the contract's own design where it has one, and generated fields for the rest.
 
+import { loadedAt, STALE_AFTER_MS } from "../../core/data.js";
+import { dateTime } from "../../core/format.js";
 import { GatewayError, get, health } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href, recordHref } from "../../core/router.js";
@@ -12,6 +14,8 @@ import { buildPayload, SchemaField, SchemaFields } from "./schema-fields.js";
 
 // The key of a draft under which it keeps the record as its author saw it.
 const SEEN = "#seen";
+// The key under which it keeps the age of the record that its author was warned about.
+const WARNED = "#warned";
 // Members that do not affect a decision: automatic reports, and other trucks' write-offs.
 const VOLATILE = /^(position|position_count|batch_count|late_reports|sightings|consignment|write_offs|used|remaining)$/;
 const FRESHNESS_TIMEOUT_MS = 3_000;
@@ -62,14 +66,23 @@ function visibleValues(form) {
   return Object.fromEntries(Object.entries(form.values).filter(([name]) => shown.has(name)));
 }
 
+/** A gateway that is only slow shows no banner at first, so say once how old the record on screen is. */
+function warnIfOld(form, view) {
+  const loaded_ms = loadedAt(viewPath(view.contract, view.subject));
+  if (Date.now() - loaded_ms <= STALE_AFTER_MS || form.values[WARNED] === loaded_ms) return;
+  form.fill(WARNED, loaded_ms);
+  throw new FormError(t("sign.unconfirmed", { time: dateTime(loaded_ms) }));
+}
+
 /** Refuse to sign if the record is no longer what the user saw. Without a connection, the ledger decides later. */
 async function ensureUnchanged(form, view, kind, onChanged) {
   const path = `${viewPath(view.contract, view.subject)}?history_from=${view.size}`;
   const latest = health.value.away
     ? view
     : await get(path, { timeout_ms: FRESHNESS_TIMEOUT_MS }).catch((error) => {
-        if (error instanceof GatewayError) return view;
-        throw error;
+        if (!(error instanceof GatewayError)) throw error;
+        warnIfOld(form, view);
+        return view;
       });
   const offer = offerOf(latest, kind);
   if (latest !== view) onChanged();

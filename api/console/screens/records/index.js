@@ -2,6 +2,7 @@
 
 import { html } from "../../ui/index.js";
 import { RecordList } from "./list.js";
+import { preloadRecord } from "./profiles.js";
 import { RecordPage, Sign } from "./record.js";
 
 export { WORDS } from "./words.js";
@@ -12,5 +13,7 @@ export const screens = {
     html`<${RecordPage} contract=${contract} subject=${subject} caller=${caller} />`,
   sign: Sign,
 };
+
+export const preloaders = { record: ({ params: [contract = "", subject = ""] }) => preloadRecord(contract, subject) };
 
 export const navigation = [];

@@ -1,6 +1,6 @@
 // What a contract may add to the generic record screen. A contract without a profile still gets a page and forms.
 
-import { cached, recall } from "../../core/data.js";
+import { cached, preload, recall } from "../../core/data.js";
 import { get, query, subjectPath } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
@@ -59,6 +59,12 @@ export async function fetchView(contract, subject) {
     if (view.history_next === null || page === MAX_HISTORY_PAGES) return { ...view, history };
     from = view.history_next;
   }
+}
+
+/** Preload a record's page. */
+export async function preloadRecord(contract, subject) {
+  const view = await preload({ key: viewPath(contract, subject), load: () => fetchView(contract, subject) });
+  await profileOf(contract).preload?.(view);
 }
 
 export const cachedView = (contract, subject, maxAge_ms = 0) =>

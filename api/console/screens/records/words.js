@@ -1,5 +1,6 @@
 // Texts of the screens that serve every contract. English, Russian, Kazakh and Chinese, as strict JSON; model-written.
 export const WORDS = {
+  "sign.unconfirmed": ["The gateway did not confirm that this record is current. Last updated at {time}. Nothing was signed: wait, or review again to sign anyway.", "Шлюз не подтвердил, что запись актуальна. Данные на {time}. Ничего не подписано: подождите или проверьте ещё раз, чтобы всё же подписать.", "Шлюз жазбаның өзекті екенін растамады. Деректер уақыты: {time}. Ештеңеге қол қойылмады: күтіңіз немесе бәрібір қол қою үшін қайта тексеріңіз.", "网关未能确认此记录为最新。数据时间：{time}。尚未签署：请稍候，或再次核对后继续签署。"],
   "contract.escort": ["Movements", "Перевозки", "Тасымалдаулар", "跨境运输"],
   "contract.declaration": ["Declarations", "Декларации", "Декларациялар", "报关单"],
   "contract.document": ["Certificates", "Сертификаты", "Сертификаттар", "证书单证"],

@@ -2,9 +2,9 @@
 
 import { profiles } from "../records/profiles.js";
 import { Enrol } from "./enrol.js";
-import { Keys } from "./keys.js";
+import { Keys, preloadKeys } from "./keys.js";
 import { Participant } from "./participant.js";
-import { Proposal, Proposals, Propose, summaryOf } from "./proposals.js";
+import { Proposal, Proposals, Propose, preloadProposals, summaryOf } from "./proposals.js";
 
 export { WORDS } from "./words.js";
 
@@ -16,6 +16,7 @@ export const screens = {
   proposal: Proposal,
   propose: Propose,
 };
+export const preloaders = { keys: preloadKeys, proposals: preloadProposals };
 
 profiles.set("governance", {
   headline: ({ record }) => summaryOf(record),

@@ -1,7 +1,7 @@
 // The registry: who asks for a key, and who is enrolled on either side.
 
 import { fromHex } from "../../core/bytes.js";
-import { useData } from "../../core/data.js";
+import { preload, useData, useSource } from "../../core/data.js";
 import { age, DAY_MS, decimal } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
@@ -180,9 +180,12 @@ function Participants({ participants, query, caller }) {
   `;
 }
 
+const PARTICIPANTS = { key: "participants", load: () => getAll("v1/participants", "participants", {}, MAX_LISTED + 1) };
+
+export const preloadKeys = () => preload(PARTICIPANTS);
+
 export function Keys({ query, caller }) {
-  const load = () => getAll("v1/participants", "participants", {}, MAX_LISTED + 1);
-  const result = useData("participants", { load, every_ms: 15_000 });
+  const result = useSource(PARTICIPANTS, 15_000);
   const enrol =
     caller.isRegistrar &&
     html`<${Button} variant="primary" icon="user-plus" href=${href("enrol")}>${t("enrol.title")}<//>`;

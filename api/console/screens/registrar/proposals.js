@@ -1,7 +1,7 @@
 // Proposals to change the shared rules: read, make, approve, reject and withdraw them.
 
 import { fromHex, hex, randomBytes } from "../../core/bytes.js";
-import { useData } from "../../core/data.js";
+import { preload, useData, useSource } from "../../core/data.js";
 import { dayOf, decimal } from "../../core/format.js";
 import { getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
@@ -126,9 +126,15 @@ function Rules({ caller }) {
   `;
 }
 
+const PROPOSALS = {
+  key: "proposals",
+  load: async () => (await getAll("v1/records/governance", "records")).map(({ record }) => record),
+};
+
+export const preloadProposals = () => preload(PROPOSALS);
+
 export function Proposals({ params: [tab = "open"], caller }) {
-  const load = async () => (await getAll("v1/records/governance", "records")).map(({ record }) => record);
-  const result = useData("proposals", { load, every_ms: 5_000 });
+  const result = useSource(PROPOSALS, 5_000);
   const isOpen = ({ state }) => state === "open" || state === "approved";
   const open = result.data
     ?.filter(isOpen)

@@ -1,11 +1,11 @@
 // Loads the figures of a period, and draws the charts that the overview and the statistics share.
 
-import { useData } from "../../core/data.js";
+import { preload, useSource } from "../../core/data.js";
 import { date, duration, MINUTE_MS, number, ownCountry } from "../../core/format.js";
 import { authorities, get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { authorityName } from "../../core/terms.js";
-import { Chart } from "../../ui/chart.js";
+import { Chart, chartLibrary } from "../../ui/chart.js";
 import { Empty, html } from "../../ui/index.js";
 import { addDays, dayCount, daysOf } from "../../ui/period.js";
 
@@ -32,19 +32,45 @@ async function inParts(path, period, maxDays) {
 }
 
 /** Dwell times. Each figure has the `report` that it is from, because percentiles of several parts cannot be added. */
-export function useDwell(period, every_ms) {
+function dwellSource(period) {
   const load = async () => {
     const reports = await inParts("v1/statistics/dwell", period, DWELL_MAX_DAYS);
     return reports.flatMap(({ figures, ...report }) => figures.map((figure) => ({ ...figure, report })));
   };
-  return useData(query("dwell", period), { load, every_ms });
+  return { key: query("dwell", period), load };
 }
 
 /** Trucks and mass by day and direction. */
-export function useTraffic(period, every_ms) {
+function trafficSource(period) {
   const load = async () =>
     (await inParts("v1/statistics/traffic", period, TRAFFIC_MAX_DAYS)).flatMap(({ figures }) => figures);
-  return useData(query("traffic", period), { load, every_ms });
+  return { key: query("traffic", period), load };
+}
+
+/** The median is read from the sorted passages, because the medians of the two directions cannot be combined. */
+function medianSource(period, post) {
+  if (!post || dayCount(period) > DWELL_MAX_DAYS) return null;
+  const path = (skip, size) =>
+    query("v1/statistics/dwell/passages", { ...period, post, interval: "border", limit: 1, skip, size });
+  const load = async () => {
+    const { count, size } = await get(path(0));
+    return count ? (await get(path(count - Math.ceil(count / 2), size))).passages[0].took_ms : null;
+  };
+  return { key: `median/${path(0)}`, load };
+}
+
+export const useDwell = (period, every_ms) => useSource(dwellSource(period), every_ms);
+export const useTraffic = (period, every_ms) => useSource(trafficSource(period), every_ms);
+
+/** Preload the charts of a period, and the median wait of `medianPeriod`. */
+export async function preloadFigures(period, medianPeriod = period) {
+  const [dwell] = await Promise.all([
+    preload(dwellSource(period)),
+    preload(trafficSource(period)),
+    chartLibrary.load(),
+  ]);
+  const median = medianSource(medianPeriod, postsOf(dwell)[0]);
+  if (median) await preload(median);
 }
 
 /** The posts that have figures, this authority's first. */
@@ -95,21 +121,11 @@ export function TrafficChart({ figures, period, height }) {
 }
 
 /**
- * The median time at the border of a post's trucks in both directions, and how it compares with the past. It is read
- * from the sorted passages, because the medians of the two directions cannot be combined.
+ * The median time at the border of a post's trucks in both directions, and how it compares with the past.
  * @returns {{ value: string, tone?: string, note?: string }} the properties of a `Stat`
  */
 export function useMedianWait(period, post, every_ms) {
-  const path = (skip, size) =>
-    query("v1/statistics/dwell/passages", { ...period, post, interval: "border", limit: 1, skip, size });
-  const load = async () => {
-    const { count, size } = await get(path(0));
-    return count ? (await get(path(count - Math.ceil(count / 2), size))).passages[0].took_ms : null;
-  };
-  const { data: median_ms } = useData(post && dayCount(period) <= DWELL_MAX_DAYS ? `median/${path(0)}` : null, {
-    load,
-    every_ms,
-  });
+  const { data: median_ms } = useSource(medianSource(period, post), every_ms);
   if (typeof median_ms !== "number") return { value: "—" };
   const change = Math.floor(100 * (1 - median_ms / FORMER_WAIT_MS));
   const note = t(change > 0 ? "figures.shorter" : "figures.longer", {

@@ -1,10 +1,10 @@
 // The screens of a head of post: the live overview, statistics, mirror statistics and the network.
 
 import { WORDS as CHAPTERS } from "./chapters/words.js";
-import { Counted, Mirror } from "./mirror.js";
+import { Counted, Mirror, preloadMirror } from "./mirror.js";
 import { Network } from "./network.js";
-import { Overview } from "./overview.js";
-import { Passages, Statistics } from "./statistics.js";
+import { Overview, preloadOverview } from "./overview.js";
+import { Passages, preloadStatistics, Statistics } from "./statistics.js";
 import { WORDS as OWN } from "./words.js";
 
 export const WORDS = { ...OWN, ...CHAPTERS };
@@ -16,6 +16,7 @@ export const screens = {
   counted: Counted,
   network: Network,
 };
+export const preloaders = { overview: preloadOverview, post: preloadStatistics, mirror: preloadMirror };
 
 const shown = (caller) => caller.seesAll;
 export const navigation = [

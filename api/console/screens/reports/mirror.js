@@ -1,6 +1,6 @@
 // Mirror statistics: what one side has declared and what the other has recognised, by heading and month.
 
-import { useData } from "../../core/data.js";
+import { preload, useData, useSource } from "../../core/data.js";
 import { date, dayOf, decimal, number } from "../../core/format.js";
 import { authorities, getAll, query as withQuery } from "../../core/gateway.js";
 import { hasWord, language, t } from "../../core/i18n.js";
@@ -110,10 +110,14 @@ function Report({ figures, months }) {
   `;
 }
 
+const mirrorSource = (months) => ({ key: withQuery("v1/statistics/mirror", { from: months[0], to: months.at(-1) }) });
+
+export const preloadMirror = ({ query }) => preload(mirrorSource(monthsOf(query)));
+
 export function Mirror({ query }) {
   const months = monthsOf(query);
   const period = { from: months[0], to: months.at(-1) };
-  const result = useData(withQuery("v1/statistics/mirror", period), { every_ms: 60_000 });
+  const result = useSource(mirrorSource(months), 60_000);
   const thisMonth = dayOf(Date.now()).slice(0, 7);
   const choices = [...new Set([...Array.from({ length: 60 }, (_, at) => addMonths(thisMonth, -at)), ...months])];
   const select = (name, label, value, options) => html`

@@ -7,10 +7,21 @@ import { href } from "../../core/router.js";
 import { postName } from "../../core/terms.js";
 import { Button, Card, html, Icon, Loaded, Page, RecordLink, Stat, stateName } from "../../ui/index.js";
 import { CorridorMap, vehicleName } from "../../ui/map.js";
-import { STAGES, troubleText, useFleet } from "../fleet/trips.js";
-import { postsOf, sum, TrafficChart, tonnes, useDwell, useMedianWait, useTraffic, WaitChart } from "./figures.js";
+import { preloadFleet, STAGES, troubleText, useFleet } from "../fleet/trips.js";
+import {
+  postsOf,
+  preloadFigures,
+  sum,
+  TrafficChart,
+  tonnes,
+  useDwell,
+  useMedianWait,
+  useTraffic,
+  WaitChart,
+} from "./figures.js";
 
 const CHART_DAYS = 14;
+const WAIT_DAYS = 7;
 const REFRESH_MS = 15_000;
 const TROUBLE_ROWS = 3;
 const board = (show) => query(href("trucks"), { show });
@@ -48,7 +59,7 @@ function Trouble({ trips }) {
 function Stats({ fleet, traffic, post }) {
   const troubled = fleet?.trips.filter(({ trouble }) => trouble).length;
   const today = traffic?.filter(({ day }) => day === lastDays(1).to);
-  const wait = useMedianWait(lastDays(7), post, REFRESH_MS);
+  const wait = useMedianWait(lastDays(WAIT_DAYS), post, REFRESH_MS);
   const perDay = (value) => t("overview.per_day", { n: value, days: CHART_DAYS });
   return html`
     <div class="stats">
@@ -66,6 +77,9 @@ function Stats({ fleet, traffic, post }) {
     </div>
   `;
 }
+
+export const preloadOverview = () =>
+  Promise.all([preloadFleet(), preloadFigures(lastDays(CHART_DAYS), lastDays(WAIT_DAYS))]);
 
 export function Overview() {
   const period = lastDays(CHART_DAYS);

@@ -11,6 +11,7 @@ import { dayCount, PeriodPicker, periodOf } from "../../ui/period.js";
 import {
   directionName,
   postsOf,
+  preloadFigures,
   sum,
   TrafficChart,
   tonnes,
@@ -20,6 +21,7 @@ import {
   WaitChart,
 } from "./figures.js";
 
+const DEFAULT_DAYS = 30;
 const REFRESH_MS = 60_000;
 const PASSAGES_PAGE = 200;
 const rangeOf = (period) => [...new Set([period.from, period.to])].map(date).join(" – ");
@@ -82,8 +84,10 @@ function Days({ figures }) {
   return html`<${Table} label=${t("statistics.days")} csv="traffic" columns=${columns} rows=${rows} pageSize=${14} empty=${noFigures()} />`;
 }
 
+export const preloadStatistics = ({ query }) => preloadFigures(periodOf(query, DEFAULT_DAYS));
+
 export function Statistics({ query }) {
-  const period = periodOf(query, 30);
+  const period = periodOf(query, DEFAULT_DAYS);
   const dwell = useDwell(period, REFRESH_MS);
   const traffic = useTraffic(period, REFRESH_MS);
   const posts = postsOf(dwell.data ?? []);
