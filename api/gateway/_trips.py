@@ -8,7 +8,7 @@ from hashlib import sha256
 from typing import Any, NamedTuple
 
 from comity.api.gateway._periods import Period, records_within
-from comity.api.gateway.access import Principal
+from comity.api.gateway.access import Principal, Viewers, named_by_movement
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.lists import viewers_of
 from comity.api.gateway.models import Model
@@ -27,7 +27,7 @@ _STAGES = {
 _STAGE_OF = {state: stage for stage, states in _STAGES.items() for state in states}
 _ENDED = "ended"
 _TROUBLED = frozenset(("held", "disputed", "overdue", "unloaded", "discrepancy", "recovery", "sent_back", "aborted"))
-# Enough for the largest board and the longest history that a console lists, at about 2 KB a row.
+# Enough for the largest board and the longest history that a console lists.
 _CACHED_ROWS = 12_000
 
 
@@ -112,13 +112,14 @@ class BoardRow(NamedTuple):
     trip: dict[str, Any]
     corridor: tuple[tuple[str, ...], int]
     is_empty: bool
+    named: Viewers
 
 
 class BoardRows:
     """Reduces records to rows, and remembers the row of each movement for as long as its record has the same bytes.
 
-    Consoles poll the same thousand movements, of which few have changed. The cache knows nothing about callers: it
-    answers only for a record that was just read, so it is never stale and grants no access.
+    Consoles poll the same thousand movements, of which few have changed. A row depends on the record's bytes
+    alone, and is returned only for a record that was just read, so it is never stale.
     """
 
     def __init__(self, capacity: int = _CACHED_ROWS) -> None:
@@ -129,16 +130,18 @@ class BoardRows:
         key, raw = listed.key, listed.value
         digest = sha256(raw).digest()
         known = self._rows.pop(key, None)
-        row = known[1] if known is not None and known[0] == digest else _board_row(view_of(raw))
+        row = known[1] if known is not None and known[0] == digest else _board_row(raw)
         self._rows[key] = (digest, row)
         if len(self._rows) > self._capacity:
             self._rows.popitem(last=False)
         return row
 
 
-def _board_row(view: Mapping[str, Any]) -> BoardRow:
+def _board_row(raw: bytes) -> BoardRow:
+    record_type, record = read_record("escort", raw)
+    view = record_type.view(record)
     places = tuple(view["route"] or (view["exit_post"], view["entry_post"]))
-    return BoardRow(trip_of(view), (places, view["corridor_m"]), bool(view["empty"]))
+    return BoardRow(trip_of(view), (places, view["corridor_m"]), bool(view["empty"]), named_by_movement(record))
 
 
 board_row = BoardRows().of

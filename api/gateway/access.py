@@ -322,7 +322,7 @@ class AccessControl:
         # Cache only ids: the cache has thousands of entries, and a record may be large.
         if contract == "escort":
             return _RecordViewers(
-                _named_by_movement(record), _SharedQuery(partial(self._declarants_of_one, record.came_with()))
+                named_by_movement(record), _SharedQuery(partial(self._declarants_of_one, record.came_with()))
             )
         if contract == "declaration":
             return _RecordViewers(
@@ -365,7 +365,7 @@ class AccessControl:
     async def movements_viewers(self, movements: Sequence[Movement]) -> list[Viewers]:
         """Return the viewers of each movement, using batched queries."""
         declarants = await self._declarants([each.came_with() for each in movements])
-        return [_with_ids(_named_by_movement(each), ids) for each, ids in zip(movements, declarants, strict=True)]
+        return [_with_ids(named_by_movement(each), ids) for each, ids in zip(movements, declarants, strict=True)]
 
     async def _declarants(self, loads: Sequence[Sequence[str]]) -> list[frozenset[str]]:
         """Return, for each list of UCRs, the declarants and their successors."""
@@ -383,7 +383,8 @@ def _with_ids(viewers: Viewers, ids: frozenset[str]) -> Viewers:
     return replace(viewers, ids=viewers.ids | ids)
 
 
-def _named_by_movement(movement: Movement) -> Viewers:
+def named_by_movement(movement: Movement) -> Viewers:
+    """Return the viewers that the record itself names. Its declarants, who see it too, are in other records."""
     members, speakers = movement_members(movement), movement_authors(movement)
     return Viewers(members, active_terminal_authorities(movement), speakers, former_devices(movement))
 

@@ -2,7 +2,8 @@
 
 Real nodes on loopback, and a headless Chromium, while the trucks keep reporting their positions. The time is taken in
 the page: from the timestamp of the mouse event until the browser has presented the first frame with the screen's
-content, that is its rows, map and charts, and nothing that is still loading. The pointer does not rest before a click.
+content, that is its rows, map and charts, and nothing that is still loading. The pointer arrives and clicks in the
+same instant, which leaves no time to preload a link; `--aim` lets it rest first, as a hand does.
 
 Each round loads the page anew, so that it holds no data, looks at the home screen for `--look` seconds, and makes every
 click twice: a first visit and a repeated one. `CPU` is the work of the page's main thread, which other processes do not
@@ -148,17 +149,20 @@ def _page_cpu_ms(session: CDPSession) -> float:
     return 1000 * next(each["value"] for each in metrics if each["name"] == "ThreadTime")
 
 
-def _click(page: Page, session: CDPSession, target: str, wanted: list[str]) -> _Click:
+def _click(page: Page, session: CDPSession, target: str, wanted: list[str], aim_ms: float = 0) -> _Click:
     x, y = page.eval_on_selector(target, _CENTRE)
     page.evaluate(_AWAIT_ANSWER, wanted)
     page.wait_for_timeout(PAUSE_MS)  # a person looks before the next click
+    if aim_ms:
+        page.mouse.move(x, y)
+        page.wait_for_timeout(aim_ms)
     cpu_ms = _page_cpu_ms(session)
     page.mouse.click(x, y)
     answer_ms = page.evaluate("window.answered")
     return _Click(answer_ms, _page_cpu_ms(session) - cpu_ms)
 
 
-def _measure(page: Page, rounds: int, look_s: float) -> dict[str, _Visits]:
+def _measure(page: Page, rounds: int, look_s: float, aim_ms: float) -> dict[str, _Visits]:
     session = page.context.new_cdp_session(page)
     session.send("Performance.enable")
     found = {name: _Visits([], []) for name in CLICKS}
@@ -169,7 +173,7 @@ def _measure(page: Page, rounds: int, look_s: float) -> dict[str, _Visits]:
         page.wait_for_timeout(look_s * 1000)
         for visit in _Visits._fields:
             for name, (target, wanted) in CLICKS.items():
-                getattr(found[name], visit).append(_click(page, session, target, wanted))
+                getattr(found[name], visit).append(_click(page, session, target, wanted, aim_ms))
     return found
 
 
@@ -204,6 +208,7 @@ def main() -> int:
     parser.add_argument("--events", type=float, default=20.0, help="Positions a second.")
     parser.add_argument("--clicks", type=int, default=5, help="Of each kind, first and repeated.")
     parser.add_argument("--look", type=float, default=2.0, help="Seconds between signing in and the first click.")
+    parser.add_argument("--aim", type=float, default=0.0, help="Milliseconds that the pointer rests before a click.")
     parser.add_argument("--history", type=int, default=2, help="Days of past traffic; at least 1, for the charts.")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="comity-console-") as folder, browsing() as browser:
@@ -215,7 +220,7 @@ def main() -> int:
                 sys.stderr.write(f"{min(first + AT_ONCE, len(trips))} trucks on the road\n")
             driving = corridor.begin(_drive(trips, arguments.events))
             page = Computers(browser).enter(corridor)
-            is_met = _report(_measure(page, arguments.clicks, arguments.look))
+            is_met = _report(_measure(page, arguments.clicks, arguments.look, arguments.aim))
             waits_ms = [_until_in_the_queue_ms(page, corridor) for _ in range(arguments.clicks)]
             if driving.done():
                 driving.result()  # figures without the load would mislead

@@ -12,7 +12,13 @@ IS_CACHED = """async (key) => {
   const { recall } = await import("./core/data.js");
   return Boolean(recall(key)) && !recall(key).isPartial;
 }"""
-LATER = "() => { const now = Date.now; Date.now = () => now() + 11_000; }"
+MAKE_OLD = """async (key) => {
+  const { recall, remember } = await import("./core/data.js");
+  const now = Date.now;
+  Date.now = () => now() - 60_000;
+  remember(key, recall(key));
+  Date.now = now;
+}"""
 
 
 def wait_until_cached(page, key):
@@ -46,7 +52,7 @@ def test_a_first_visit_needs_no_answer_says_how_old_it_is_and_is_refreshed(compu
     wait_until_cached(page, "v1/fleet")
     held = HeldRequests(page, "**/v1/fleet")
     corridor.on_the_road(later)
-    page.evaluate(LATER)
+    page.evaluate(MAKE_OLD, "v1/fleet")
 
     go(page, f"#/trucks?q={earlier.mrn}")
     expect(page.locator("tbody")).to_contain_text(earlier.mrn)
@@ -65,7 +71,7 @@ def test_a_signer_is_told_when_the_gateway_does_not_confirm_an_old_record(comput
     page = computers.enter(corridor)
     wait_until_cached(page, f"v1/view/escort/{trip.mrn}")
     page.route(f"**/v1/view/escort/{trip.mrn}*", lambda route: route.fulfill(status=504))
-    page.evaluate(LATER)
+    page.evaluate(MAKE_OLD, f"v1/view/escort/{trip.mrn}")
 
     go(page, address("sign", "escort.abort", trip.mrn))
     give_reason(page, "vehicle_fault")

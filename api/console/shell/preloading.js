@@ -35,6 +35,8 @@ async function preloadScreens(screens, caller, signal) {
   }
 }
 
+const isNavigation = (target) => target instanceof Element && target.matches(".sidebar");
+
 function watchLinks(caller, signal) {
   let timer = 0;
   const preloadLink = ({ target }) => {
@@ -45,7 +47,8 @@ function watchLinks(caller, signal) {
     clearTimeout(timer);
     timer = setTimeout(preloadLink, REST_MS, { target: event.target });
   };
-  addEventListener("pointerdown", preloadLink, { signal });
+  // The navigation's screens have data already, and a press leaves no time to refresh it.
+  addEventListener("pointerdown", (event) => event.composedPath().some(isNavigation) || preloadLink(event), { signal });
   for (const type of ["pointerover", "focusin"]) addEventListener(type, preloadAtRest, { signal });
 }
 

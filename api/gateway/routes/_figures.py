@@ -126,9 +126,10 @@ async def get_traffic(
 async def _crossed(gateway: Gateway, period: Period) -> list[dict[str, Any]]:
     trucks, mass_g = Counter[str](), Counter[str]()
     async for listed in records_within(gateway, CROSSINGS, ((),), period):
-        trip, _, is_empty = board_row(listed)
+        row = board_row(listed)
+        trip = row.trip
         trucks[trip["departure"]] += 1
-        mass_g[trip["departure"]] += 0 if is_empty else trip["mass_g"] or 0
+        mass_g[trip["departure"]] += 0 if row.is_empty else trip["mass_g"] or 0
     return [{"departure": side, "trucks": trucks[side], "mass_g": mass_g[side]} for side in sorted(trucks)]
 
 

@@ -176,7 +176,7 @@ async def _fleet(gateway: Gateway, caller: Principal) -> bytes:
     position, more = b"", True
     while more and len(rows) < MAX_FLEET_TRIPS:
         reply = await gateway.pool.listed(MOVEMENTS, facets, after=position, limit=BATCH_MAX_RECORDS)
-        rows += map(board_row, await _visible(gateway, caller, reply.records))
+        rows += await _visible(gateway, caller, reply.records)
         more = reply.more and bool(reply.records)
         position = reply.records[-1].position if more else b""
     trips = sorted((row.trip for row in rows), key=lambda trip: (trip["trouble"] is None, trip["since_ms"]))
@@ -184,14 +184,14 @@ async def _fleet(gateway: Gateway, caller: Principal) -> bytes:
     return json.dumps(document, separators=(",", ":"), ensure_ascii=False).encode()
 
 
-async def _visible(
-    gateway: Gateway, caller: Principal, records: Sequence[wire.ListedRecord]
-) -> Sequence[wire.ListedRecord]:
+async def _visible(gateway: Gateway, caller: Principal, records: Sequence[wire.ListedRecord]) -> list[BoardRow]:
     """Leave out what is listed for a former officer, or for a truck's previous owner."""
-    if caller.sees_all:
-        return records
-    viewers = await gateway.access.movements_viewers([read_record("escort", each.value)[1] for each in records])
-    return [each for each, who in zip(records, viewers, strict=True) if who.include(caller)]
+    rows = [board_row(each) for each in records]
+    # Only a record that does not name the caller is decoded again, to look up its declarants.
+    unnamed = [at for at, row in enumerate(rows) if not row.named.include(caller)]
+    viewers = await gateway.access.movements_viewers([read_record("escort", records[at].value)[1] for at in unnamed])
+    hidden = {at for at, who in zip(unnamed, viewers, strict=True) if not who.include(caller)}
+    return [row for at, row in enumerate(rows) if at not in hidden]
 
 
 def _corridors(rows: list[BoardRow]) -> list[dict[str, Any]]:

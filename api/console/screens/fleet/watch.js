@@ -1,7 +1,8 @@
 // Alerts a carrier, on every screen, when one of its trips gets into trouble.
 
 import { raiseAlert } from "../../core/alerts.js";
-import { GatewayError, get } from "../../core/gateway.js";
+import { getCached } from "../../core/data.js";
+import { GatewayError } from "../../core/gateway.js";
 import { Observable } from "../../core/observable.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
@@ -25,7 +26,7 @@ function watch() {
   };
   const poll = async () => {
     try {
-      const troubled = (await get("v1/fleet")).trips.filter(({ trouble }) => trouble);
+      const troubled = (await getCached("v1/fleet")).trips.filter(({ trouble }) => trouble);
       if (isStopped) return;
       const keyOf = ({ mrn, trouble }) => `${mrn} ${trouble}`;
       const fresh = known && troubled.find((trip) => !known?.has(keyOf(trip)));
