@@ -7,7 +7,7 @@ import io
 
 from playwright.sync_api import expect
 
-from tests.browser.console_support import downloaded, go, speak
+from tests.browser.console_support import downloaded, go, settled, speak
 from tests.browser.corridor import KZ
 
 
@@ -89,6 +89,8 @@ def test_a_figure_that_cannot_be_loaded_is_not_shown_as_zero(corridor, computers
     page = computers.enter(corridor, link={"to": "help"})
     problem = {"type": "urn:comity:problem:index-incomplete"}
     page.route("**/v1/statistics/traffic*", lambda route: route.fulfill(status=503, json=problem))
+    page.reload()  # drops what was preloaded
+    settled(page)
     go(page, "#/overview")
     expect(page.locator(".stat:has-text('Crossed today') .stat-value")).to_have_text("—")
     expect(page.locator(".card:has-text('Tonnes a day') [role=alert]")).to_be_visible()
@@ -121,5 +123,7 @@ def test_a_failed_request_is_not_shown_as_an_empty_list(corridor, computers):
     overloaded = {"type": "urn:comity:problem:overloaded"}
     for path, address in (("lookup*", "#/search/KZ-1"), ("gates", "#/decide"), ("fleet", "#/trucks")):
         page.route(f"**/v1/{path}", lambda route: route.fulfill(status=503, json=overloaded))
+        page.reload()  # drops what was preloaded
+        settled(page)
         go(page, address)
         expect(page.locator("main")).to_contain_text("The gateway is busy")
