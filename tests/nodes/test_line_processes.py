@@ -1,4 +1,4 @@
-"""Real validators and a gateway over a line of 200 ms and 2 Mbit/s, on which only Kazakhstan may dial.
+"""Real validators and gateways over a line of 200 ms and 2 Mbit/s, on which only Kazakhstan may dial.
 
 Elections and round trips are counted in `tests/simulation/test_line.py`, where a busy machine cannot cause any.
 """
@@ -7,18 +7,30 @@ from __future__ import annotations
 
 import asyncio
 import re
+import secrets
 import subprocess
 import sys
+import time
+from hashlib import sha256
 from pathlib import Path
 
 import httpx
 import pytest
 
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.attachments.kinds import ENVELOPE, GOODS
+from comity.api.attachments.sealing import seal_content
+from comity.api.client.async_http import AsyncClient
+from comity.client import TokenSigner
+from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.merkle import leaf_hash
-from comity.nodes.config import load_validator_config
+from comity.ledger.statement import sign_statement
+from comity.nodes.config import load_gateway_config, load_validator_config
+from comity.nodes.provisioning.document_exchange import enable_copying
 from tests.benchmarks.line import Ledger
+from tests.contracts import large
 from tests.nodes.line_support import Line
-from tests.nodes.network import Client, Processes, Signer, accepted, all_final, gateway_of, make_network, until
+from tests.nodes.network import ORIGIN, Client, Processes, Signer, accepted, all_final, gateway_of, make_network, until
 
 KZ, CN = "kz-kgd", "cn-gacc"
 
@@ -44,7 +56,61 @@ async def lodge_forty(processes: Processes) -> None:
     await all_final(processes.network, f"{KZ}-1", [leaf_hash(raw) for raw in raws])
 
 
-async def check_what_operators_see(processes: Processes) -> None:
+def signed(key, issuer, kind, subject, payload):
+    cti = secrets.token_bytes(16)
+    return sign_statement(key, kind=kind, iss=issuer, sub=subject, iat_s=int(time.time()), cti=cti, payload=payload)
+
+
+async def enrol(processes, side, name, key, role):
+    registrar = Signer(processes.network, side)
+    payload = {"key": key.public.cose_key, "roles": [role]}
+    async with Client(processes.network, f"{side}-1") as client:
+        id_ = await accepted(client, signed(registrar.key, registrar.issuer, "registry.enrol", name, payload))
+    await all_final(processes.network, f"{side}-1", [id_])
+
+
+async def set_up_copying(processes, line):
+    """Kazakhstan's gateway fetches and pushes files over the line. China's dials nobody."""
+    gateways = {each.authority: each for each in processes.network.gateways}
+    url = f"http://{line.relay(gateways[CN].http_address)}"
+    for side, sources in ((KZ, [{"authority": CN, "url": url, "push": True}]), (CN, [])):
+        enable_copying(gateways[side].config, sources)
+        copying = load_gateway_config(gateways[side].config).copying
+        await enrol(processes, side, copying.participant, copying.key, "auditor")
+
+
+async def lodge_999_items(processes, url, home, partner):
+    """Lodge a declaration and upload its goods list and envelope. Return the statement and the files."""
+    key, name, ucr = PrivateKey.generate(EDDSA), f"{home[:2]}/declarant/groupage", f"26{home[:2].upper()}LARGE/999"
+    await enrol(processes, home, name, key, "declarant")
+    keys = {side: EnvelopePrivateKey.generate().public for side in (KZ, CN)}
+    content = large.content(chars=300) | {"origin": home[:2].upper(), "destination": partner[:2].upper()}
+    sealed = seal_content(ucr, content, ["goods/0/value"], keys)
+    lodged = signed(key, name, "declaration.lodge", ucr, {"home": home, "partner": partner, "content": sealed.content})
+    files = {GOODS.media_type: sealed.goods.encode(), ENVELOPE.media_type: sealed.envelope.encode()}
+    async with AsyncClient(url, signer=TokenSigner(key, participant=name, origin=ORIGIN)) as client:
+        for media_type, data in files.items():
+            await client.put_attachment(media_type, data)
+        await client.submit(lodged.raw, wait="final")
+    return lodged, list(files.values())
+
+
+async def large_declarations_cross_both_ways(processes, urls):
+    lodgings = {
+        partner: await lodge_999_items(processes, urls[home], home, partner) for home, partner in ((KZ, CN), (CN, KZ))
+    }
+    for side, (lodged, files) in lodgings.items():
+        assert len(lodged.raw) < 2000 < 500_000 < len(files[0])
+        registrar = Signer(processes.network, side)
+        signer = TokenSigner(registrar.key, participant=registrar.issuer, origin=ORIGIN)
+        async with AsyncClient(urls[side], signer=signer) as client:
+            for data in files:
+                digest = sha256(data).hexdigest()
+                await until(lambda digest=digest, client=client: client.has_attachment(digest))
+                assert await client.attachment(digest, statement_id=lodged.id_hex) == data
+
+
+async def check_what_operators_see(processes: Processes, url: str) -> None:
     address = load_validator_config(processes.validator(f"{KZ}-1").config).http_address
     async with httpx.AsyncClient(base_url=f"http://{address}") as http:
         peers = {peer["validator"]: peer for peer in (await http.get("/peers")).json()}
@@ -52,9 +118,8 @@ async def check_what_operators_see(processes: Processes) -> None:
     assert (peers[f"{CN}-1"]["direction"], peers[f"{KZ}-2"]["direction"]) == ("outgoing", "both")
     assert peers[f"{CN}-1"]["round_trip_ms"] >= 190
     assert f'comity_peer_connection{{direction="incoming",peer="{CN}-1"}} 0.0' in metrics
-    async with gateway_of(processes, CN) as url:
-        command = [sys.executable, "-m", "comity.nodes.cli", "status", "--gateway", url]
-        shown = (await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True)).stdout
+    command = [sys.executable, "-m", "comity.nodes.cli", "status", "--gateway", url]
+    shown = (await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True)).stdout
     assert re.search(rf"to {KZ}-1: round trip \d{{3,}} ms, it dials, [\d.]+ MB sent, [\d.]+ MB received", shown)
     assert "cannot be reached" not in shown
 
@@ -75,7 +140,10 @@ async def test_a_network_works_over_a_slow_one_way_line_that_drops_its_connectio
 
             await until(china_leads)
             await lodge_forty(processes)
-            await check_what_operators_see(processes)
+            await set_up_copying(processes, line)
+            async with gateway_of(processes, KZ) as kz_url, gateway_of(processes, CN) as cn_url:
+                await large_declarations_cross_both_ways(processes, {KZ: kz_url, CN: cn_url})
+                await check_what_operators_see(processes, cn_url)
             for fault in (line.reset, line.drop_silently):
                 fault()
                 await final_from_both_sides(processes)
