@@ -224,3 +224,4 @@ def test_the_table_has_the_baseline_beside_each_figure():
     before = {"commit": "52e1408669bc", "final_per_s": 440.0}
     report = {"targets": targets_met({"final_per_s": 1200.0}), "ratios": {}, "baseline": before}
     assert [line.split()[-1] for line in table(report).splitlines()[:3]] == ["52e14086", "440.0", "-"]
+    assert table(report | {"final_per_s": 390.0}).splitlines()[-1].split()[-5:] == ["0.89", ">=", "0.9", "NO", "-"]
