@@ -62,11 +62,12 @@ def test_under_overload_senders_are_pushed_back_the_line_is_full_and_small_state
         sites.wait(lambda: all(errand.accepted_at is not None for errand in errands))
 
 
-def test_a_lagging_validator_catches_up_at_home() -> None:
+@pytest.mark.parametrize("declarations", [30, pytest.param(200, marks=pytest.mark.slow)], ids=["0.8 MB", "5 MB"])
+def test_a_lagging_validator_catches_up_at_home(declarations: int) -> None:
     with two_sites() as sites:
         away = sites.nodes[f"{CN}-2"]
         away.crash(keep_unsynced=True)
-        sites.lodge(KZ, 30)
+        sites.lodge(KZ, declarations)
         before, size = sites.line.carried[KZ, CN], sites.leader().validator.chain.size
         away.start()
         sites.wait(lambda: away.validator is not None and away.validator.chain.size == size)
