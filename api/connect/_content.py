@@ -28,7 +28,7 @@ _REFUSALS = ("not_yours_to_open", "envelope_key_not_held", "attachment_deleted",
 
 
 @dataclass(frozen=True, slots=True)
-class Opened:
+class OpenedContent:
     """`status`: `open` if nothing was sealed, `opened`, `opened_by_gateway`, or `sealed` with the reason in `note`."""
 
     content: Mapping[str, Any]
@@ -45,13 +45,15 @@ class ContentOpener:
     def __init__(self, client: Client, keys: Sequence[EnvelopePrivateKey]) -> None:
         self._client = client
         self._keys = keys
-        self._cache: dict[bytes, Opened] = {}
+        self._cache: dict[bytes, OpenedContent] = {}
         self._cleared_s = time.monotonic()
 
-    def open(self, ucr: str, signed: Mapping[str, Any], statement: bytes | None, *, figures: bool = False) -> Opened:
+    def open(
+        self, ucr: str, signed: Mapping[str, Any], statement: bytes | None, *, figures: bool = False
+    ) -> OpenedContent:
         """Open a content, or `figures`, of the statement with this id."""
         if ENVELOPE not in signed and LISTED not in signed:
-            return Opened(signed, "open")
+            return OpenedContent(signed, "open")
         if len(self._cache) >= _CACHED_CONTENTS or time.monotonic() - self._cleared_s > _CACHE_S:
             self._cache, self._cleared_s = {}, time.monotonic()
         key = sha256(cbor.encode([ucr, dict(signed.items())])).digest()
@@ -59,15 +61,15 @@ class ContentOpener:
             self._cache[key] = self._open(ucr, signed, statement.hex() if statement else None, figures)
         return self._cache[key]
 
-    def _open(self, ucr: str, signed: Mapping[str, Any], statement: str | None, figures: bool) -> Opened:
+    def _open(self, ucr: str, signed: Mapping[str, Any], statement: str | None, figures: bool) -> OpenedContent:
         content = signed
         try:
             goods = self._file(signed[LISTED]["sha256"], statement) if LISTED in signed else None
             content = signed if figures else unfold(ucr, signed, goods)
             if ENVELOPE not in signed:
-                return Opened(content, "open")
+                return OpenedContent(content, "open")
             if not self._keys and figures:
-                return Opened(content, "sealed", "the connector has no envelope key")
+                return OpenedContent(content, "sealed", "the connector has no envelope key")
             if not self._keys:
                 return self._by_gateway(ucr, content, statement)
             envelope = parse_envelope(self._file(signed[ENVELOPE], statement))
@@ -75,13 +77,13 @@ class ContentOpener:
                 raise BadMessageError(f"expected an envelope about {ucr}, got one about {envelope.subject}")
             openings = open_envelope(envelope, find_box(envelope.boxes, self._keys)[1])
             opened = unseal_figures(signed, openings) if figures else unseal_content(ucr, signed, openings, goods)
-            return Opened(opened, "opened")
+            return OpenedContent(opened, "opened")
         except NotCopied as error:
             raise NotYetError(f"the gateway has not copied the sealed content yet: {error.detail}") from error
         except ProblemError as error:
             if error.code not in _REFUSALS:
                 raise
-            return Opened(content, "sealed", _GONE if error.code == "not_found" else error.detail)
+            return OpenedContent(content, "sealed", _GONE if error.code == "not_found" else error.detail)
         except LedgerError as error:
             raise BadMessageError(f"the sealed content cannot be opened: {error}") from error
 
@@ -94,11 +96,11 @@ class ContentOpener:
                 raise NotYetError(f"the gateway does not have the file {digest.hex()} yet") from error
             raise
 
-    def _by_gateway(self, ucr: str, content: Mapping[str, Any], statement: str | None) -> Opened:
+    def _by_gateway(self, ucr: str, content: Mapping[str, Any], statement: str | None) -> OpenedContent:
         answer = self._client.open_content(ucr)
         if statement not in (None, answer["statement"]):
-            return Opened(content, "sealed", "the gateway opens only the present version")
+            return OpenedContent(content, "sealed", "the gateway opens only the present version")
         opened = payload_from_json(answer["content"])
         if different := differences(opened, content):
             raise BadMessageError(f"the gateway opened another content: it differs in {different[0]}")
-        return Opened(opened, "opened_by_gateway")
+        return OpenedContent(opened, "opened_by_gateway")

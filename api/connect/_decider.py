@@ -15,11 +15,11 @@ from comity.api.connect._config import ConnectorConfig, Input
 from comity.api.connect._dead_letters import DeadLetters, plain_file_name
 from comity.api.connect._documents import read_documents
 from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s, for_one_message
-from comity.api.connect._inbox import DEAD, DONE, Inbox, Received
+from comity.api.connect._inbox import DEAD, DONE, Inbox, InboxMessage
 from comity.api.connect._ledger import Ledger
 from comity.api.connect._planning import Plan, Planner
 from comity.api.connect._records import Intent, Records
-from comity.api.connect._signing import Signed, Signer
+from comity.api.connect._signing import SignedIntent, Signer
 from comity.api.connect._timing import OWN_FAULTS, is_early
 from comity.api.connect._turns import Turns
 from comity.api.formats.codes import CodeTables
@@ -37,10 +37,10 @@ _log = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True, slots=True)
-class _Outgoing:
-    message: Received
+class _OutgoingStatement:
+    message: InboxMessage
     intent: Intent
-    signed: Signed
+    signed: SignedIntent
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +55,7 @@ class Judge:
     def plan(self, source: Input, name: str, body: bytes, digest: bytes) -> Plan:
         return self.planner.plan(source, read_documents(source, name, body, self.tables), digest)
 
-    def sign(self, intent: Intent) -> Signed | None:
+    def sign(self, intent: Intent) -> SignedIntent | None:
         """Return the statement if the contracts would accept it, or None if it would change nothing."""
         signed = self.signer.sign(intent, self.records.cti(intent))
         outcome, detail = self.records.try_out(signed.statement, time.time_ns() // 1_000_000)
@@ -107,7 +107,7 @@ class Decider:
             if time.monotonic() < until_s and not self._judge.records.is_signed(intent)
         }
         ready = self._inbox.ready(_BATCH_MESSAGES)
-        batch: dict[str, _Outgoing] = {}
+        batch: dict[str, _OutgoingStatement] = {}
         consulted = self._judge.records.consulted
         for message in ready:
             consulted.clear()
@@ -120,7 +120,7 @@ class Decider:
             self._submit(list(batch.values()))
         return bool(ready)
 
-    def _prepare(self, message: Received, batch: dict[str, _Outgoing]) -> None:
+    def _prepare(self, message: InboxMessage, batch: dict[str, _OutgoingStatement]) -> None:
         source = self._inputs.get(message.input)
         if source is None:
             raise BadMessageError(f"the configuration no longer has the input {message.input}")
@@ -148,9 +148,9 @@ class Decider:
                 self._client.put_attachment(upload.kind.media_type, upload.data)
         except ProblemError as error:
             raise _refusal(error, intent) from error
-        batch[intent.key] = _Outgoing(message, intent, signed)
+        batch[intent.key] = _OutgoingStatement(message, intent, signed)
 
-    def _check_turn(self, message: Received, batch: Collection[str]) -> None:
+    def _check_turn(self, message: InboxMessage, batch: Collection[str]) -> None:
         """Raise NotTakenError if the plan rests on a record that is about to change: it may then come out otherwise."""
         for key in sorted(self._judge.records.consulted):
             if key in batch or key in self._in_flight:
@@ -165,18 +165,18 @@ class Decider:
             if records.cti(self._in_flight[key][0]) in ctis:
                 del self._in_flight[key]
 
-    def _end_turn(self, message: Received) -> None:
+    def _end_turn(self, message: InboxMessage) -> None:
         for key in self._turns.leave(message.seq):
             self._inbox.wake(key)
 
-    def _finish(self, message: Received, done: list[bytes]) -> None:
+    def _finish(self, message: InboxMessage, done: list[bytes]) -> None:
         self._end_turn(message)
         if done:
             self._inbox.add_ctis(message, done)
         self._inbox.settle(message, DONE)
         _log.info("%s: %s is done", message.input, plain_file_name(message.name))
 
-    def _submit(self, batch: list[_Outgoing]) -> None:
+    def _submit(self, batch: list[_OutgoingStatement]) -> None:
         raws = [each.signed.statement.raw for each in batch]
         results = self._client.submit_many(raws, wait="final", timeout_ms=_FINAL_WAIT_MS)
         # Also after a rejection: it may mean that the record has moved on, and is judged by the record as it is.
@@ -194,7 +194,7 @@ class Decider:
             else:
                 self._put_aside(each.message, _refusal(result, each.intent), [each.intent.key])
 
-    def _put_aside(self, message: Received, error: Exception, keys: Collection[str]) -> None:
+    def _put_aside(self, message: InboxMessage, error: Exception, keys: Collection[str]) -> None:
         if isinstance(error, NotTakenError):
             self._turns.keep(message.seq, keys)
         else:

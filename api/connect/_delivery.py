@@ -9,7 +9,7 @@ from comity.api.connect._config import Output
 from comity.api.connect._dead_letters import DeadLetters
 from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s, for_one_message
 from comity.api.connect._folders import FolderWriter
-from comity.api.connect._outbox import Outbox, Queued
+from comity.api.connect._outbox import Outbox, QueuedEvent
 from comity.api.connect._rendering import Message, Renderer
 from comity.api.connect._store import Store
 
@@ -83,7 +83,7 @@ class Delivery:
             raise failures[-1]
         return bool(ready)
 
-    def _attempt(self, queued: Queued, sent: list[tuple[int, str]]) -> None:
+    def _attempt(self, queued: QueuedEvent, sent: list[tuple[int, str]]) -> None:
         """Send one message, or give it up. Raises NotYetError if its record has to wait."""
         message = None
         try:

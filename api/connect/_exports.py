@@ -12,7 +12,7 @@ from comity.api.connect._content import ContentOpener
 from comity.api.connect._dead_letters import plain_file_name
 from comity.api.connect._documents import references_in
 from comity.api.connect._errors import BadMessageError
-from comity.api.connect._links import Linked, Links
+from comity.api.connect._links import DeclarationLink, Links
 from comity.api.connect._records import Intent, Records
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
@@ -42,7 +42,7 @@ class ExportPlanner:
         result = self._read(source, file)
         lodged = self._lodged(result)
         ucr = result.subject if lodged is None else lodged.ucr
-        self._links.add(references_in(file), Linked(ucr, result.number))
+        self._links.add(references_in(file), DeclarationLink(ucr, result.number))
         intent = Intent(result.kind, ucr, seed)
         if self._records.is_signed(intent):
             yield intent

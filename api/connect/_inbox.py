@@ -15,7 +15,7 @@ _NAME_CHARS = 200
 
 
 @dataclass(frozen=True, slots=True)
-class Received:
+class InboxMessage:
     seq: int
     input: str
     name: str
@@ -46,19 +46,19 @@ class Inbox:
                 )
             )
 
-    def ready(self, limit: int) -> list[Received]:
+    def ready(self, limit: int) -> list[InboxMessage]:
         rows = self._store.rows(
             "SELECT seq, input, name, digest, received_s, attempts FROM inbox INDEXED BY inbox_open "
             "WHERE status = ? AND not_before_s <= ? ORDER BY seq LIMIT ?",
             *(WAITING, time.time(), limit),
         )
-        return [Received(*row) for row in rows]
+        return [InboxMessage(*row) for row in rows]
 
-    def body(self, message: Received) -> bytes:
+    def body(self, message: InboxMessage) -> bytes:
         body: bytes = self._store.value("SELECT body FROM inbox WHERE seq = ?", message.seq)
         return body
 
-    def park(self, message: Received, seconds: float, reason: str, record: str) -> None:
+    def park(self, message: InboxMessage, seconds: float, reason: str, record: str) -> None:
         """Try it again after some time, or as soon as `record` changes."""
         self._store.run(
             "UPDATE inbox SET not_before_s = ?, attempts = attempts + 1, reason = ?, record = ? WHERE seq = ?",
@@ -72,14 +72,14 @@ class Inbox:
             f"UPDATE inbox SET not_before_s = 0, attempts = 0 WHERE status = ?{which[0]}", WAITING, *which[1]
         )
 
-    def add_ctis(self, message: Received, ctis: Iterable[bytes]) -> None:
+    def add_ctis(self, message: InboxMessage, ctis: Iterable[bytes]) -> None:
         """Note statements that were signed for a message, for the reconciliation."""
         known = split_ctis(self._store.value("SELECT ctis FROM inbox WHERE seq = ?", message.seq))
         self._store.run(
             "UPDATE inbox SET ctis = ? WHERE seq = ?", b"".join(dict.fromkeys((*known, *ctis))), message.seq
         )
 
-    def settle(self, message: Received, status: str) -> None:
+    def settle(self, message: InboxMessage, status: str) -> None:
         """Delete the body, and the reason that may quote it. Of its statements, keep those that reached the log."""
         store = self._store
         with store.transaction():

@@ -24,7 +24,7 @@ SELECT name FROM reached
 
 
 @dataclass(frozen=True, slots=True)
-class Linked:
+class DeclarationLink:
     ucr: str = ""
     number: str = ""
     version: int | None = None
@@ -43,7 +43,7 @@ class Links:
     def __init__(self, store: Store) -> None:
         self._store = store
 
-    def add(self, references: Collection[str], linked: Linked) -> None:
+    def add(self, references: Collection[str], linked: DeclarationLink) -> None:
         """Note that the references, and whatever `linked` has, belong together."""
         names = [_node(each) for each in references]
         facts = [f"{name}:{value}" for name in ("ucr", "number", "version") if (value := getattr(linked, name))]
@@ -63,9 +63,9 @@ class Links:
             is None
         ):
             for text in (str(reference), short_reference(reference)):
-                self.add([text], Linked(ucr, version=version))
+                self.add([text], DeclarationLink(ucr, version=version))
 
-    def resolve(self, references: Collection[str], given: Linked) -> Linked:
+    def resolve(self, references: Collection[str], given: DeclarationLink) -> DeclarationLink:
         """Complete `given` with what the references lead to. Raises BadMessageError if that is ambiguous."""
         names = {name for each in references for (name,) in self._store.rows(_CLOSURE, _node(each))}
         number = given.number or _only(names, "number")
@@ -74,7 +74,7 @@ class Links:
             names.update(name for (name,) in rows)
         ucr = _only(names | ({f"ucr:{given.ucr}"} if given.ucr else set()), "ucr")
         version = _only(names, "version")
-        return Linked(ucr, number, int(version) if version else None)
+        return DeclarationLink(ucr, number, int(version) if version else None)
 
 
 def _only(names: Collection[str], fact: str) -> str:

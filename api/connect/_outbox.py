@@ -10,7 +10,7 @@ from comity.api.connect._store import Store
 
 
 @dataclass(frozen=True, slots=True)
-class Queued:
+class QueuedEvent:
     seq: int
     queued_s: float
     attempts: int
@@ -40,15 +40,15 @@ class Outbox:
             for table in ("outbox", "delivered")
         )
 
-    def ready(self, limit: int) -> list[Queued]:
+    def ready(self, limit: int) -> list[QueuedEvent]:
         rows = self._store.rows(
             "SELECT seq, queued_s, attempts, event FROM outbox INDEXED BY outbox_order "
             "WHERE output = ? AND not_before_s <= ? ORDER BY seq LIMIT ?",
             *(self._output, time.time(), limit),
         )
-        return [Queued(seq, queued_s, attempts, RecordEvent.decode(raw)) for seq, queued_s, attempts, raw in rows]
+        return [QueuedEvent(seq, queued_s, attempts, RecordEvent.decode(raw)) for seq, queued_s, attempts, raw in rows]
 
-    def postpone(self, queued: Queued, seconds: float, reason: str) -> None:
+    def postpone(self, queued: QueuedEvent, seconds: float, reason: str) -> None:
         with self._store.transaction():
             self._store.run("UPDATE outbox SET attempts = attempts + 1, reason = ? WHERE seq = ?", reason, queued.seq)
             self._store.run(

@@ -18,7 +18,7 @@ from comity.api.connect._documents import Decision, Document, Export
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._events import side_of
 from comity.api.connect._exports import ExportPlanner
-from comity.api.connect._links import UNLINKED, Linked, Links
+from comity.api.connect._links import UNLINKED, DeclarationLink, Links
 from comity.api.connect._records import Intent, Records
 from comity.api.inbound.inputs import DeclarationFile, Group, ReceiptFile
 from comity.api.inbound.procedure import Result, plan, undecided
@@ -72,7 +72,7 @@ class Planner:
             return self._receipt(source, document, seed)
         return self._decision(source, document, seed)
 
-    def _declaration_of(self, references: Collection[str], given: Linked) -> Linked:
+    def _declaration_of(self, references: Collection[str], given: DeclarationLink) -> DeclarationLink:
         linked = self._links.resolve(references, given)
         ucr = linked.ucr or self._records.ucr_of(linked.number)
         if ucr:
@@ -92,7 +92,7 @@ class Planner:
             raise BadMessageError(f"the table of codes of {source.name} has no code {decision.code!r:.40}")
         values, subject = dict(decision.values), decision.subject
         if steps and (decision.reference or not subject):
-            given = Linked(subject, str(_canonical(parse_declaration_number, values.get("number", ""))))
+            given = DeclarationLink(subject, str(_canonical(parse_declaration_number, values.get("number", ""))))
             linked = self._declaration_of([decision.reference] if decision.reference else [], given)
             subject = linked.ucr
             values = ({"version": linked.version} if linked.version else {}) | values
@@ -118,20 +118,20 @@ class Planner:
 
     def _receipt(self, source: Input, file: ReceiptFile, seed: bytes) -> Iterator[Intent]:
         receipt, steps = file.receipt, source.codes.get(file.receipt.code)
-        self._links.add(receipt.references, Linked(number=receipt.number))
+        self._links.add(receipt.references, DeclarationLink(number=receipt.number))
         if steps is None and not receipt.decides and receipt.action not in ("none", "failure"):
             about = "a Chinese export" if receipt.is_about_export else "anything"
             raise BadMessageError(f"no table of codes says what the receipt {receipt.code} means for {about}")
         if not steps and undecided(file) is not None:
             return
-        linked = self._declaration_of(receipt.references, Linked(number=receipt.number))
+        linked = self._declaration_of(receipt.references, DeclarationLink(number=receipt.number))
         if receipt.decides:
             yield from self._procedure(linked.ucr, Group(receipt.number, None, [file]), seed, amend=False)
         values = {name: value for name, value in (("number", linked.number), ("version", linked.version)) if value}
         yield from self._steps(source, steps or (), linked.ucr, values, seed)
 
     def _import_declaration(self, source: Input, file: DeclarationFile, seed: bytes) -> Iterator[Intent]:
-        given = Linked(file.ucr, file.number)
+        given = DeclarationLink(file.ucr, file.number)
         self._links.resolve(file.references, given)  # a contradiction must not spoil what is known
         self._links.add(file.references, given)
         linked = self._declaration_of(file.references, given)

@@ -11,7 +11,7 @@ from typing import Any
 from comity.api.certificates.builder import require_valid_certificate
 from comity.api.client.errors import NotFound
 from comity.api.connect._config import CERTIFICATE_FILE, CLOUDEVENTS, Output
-from comity.api.connect._content import ContentOpener, Opened
+from comity.api.connect._content import ContentOpener, OpenedContent
 from comity.api.connect._dead_letters import plain_file_name
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._events import CERTIFICATE, RecordEvent
@@ -145,7 +145,7 @@ class Renderer:
             if part is not None
         }
 
-    def _content(self, event: RecordEvent) -> Opened | None:
+    def _content(self, event: RecordEvent) -> OpenedContent | None:
         """Return the content of the event's version, or None if this participant never saw it."""
         if event.content_statement is not None:
             signed: Any = parse_statement(event.content_statement)

@@ -28,7 +28,7 @@ from comity.api.connect._status import StatusCollector
 from comity.api.connect._store import Store
 from comity.api.connect._tables import TablesKeeper
 from comity.api.connect._webhooks import WebhookListener, WebhookSender
-from comity.api.connect._workers import Following, Part, Worker
+from comity.api.connect._workers import LedgerWorker, Part, Worker
 from comity.ledger.atomic_files import lock_exclusively
 
 _LEDGER, _DECISIONS = "ledger", "decisions"
@@ -47,7 +47,7 @@ class AlreadyRunningError(Exception):
 class _WhenCaughtUp:
     """Holds the decider back until the log has been read, so that it never judges by the state of long ago."""
 
-    def __init__(self, decider: Decider, following: Following) -> None:
+    def __init__(self, decider: Decider, following: LedgerWorker) -> None:
         self._decider = decider
         self._following = following
 
@@ -183,7 +183,7 @@ class Connector:
             Outbox(store, output.name).retry_now()
             renderer, target = session.renderer(output), _target(output)
             self._start(name, Delivery(output, store, renderer, target, self._dead_letters, config.patience_s))
-        following = Following(session, store, self._stopping, partial(self._wake, _DECISIONS, *names), once=once)
+        following = LedgerWorker(session, store, self._stopping, partial(self._wake, _DECISIONS, *names), once=once)
         reader = self._start(_LEDGER, following)
         if config.inputs:
             catch_up = partial(following.wait_past, wake=reader.wake)
@@ -197,7 +197,7 @@ class Connector:
             return False
         since_s = max(each.worked_s for each in self._workers.values())
         for each in working:
-            if isinstance(each.part, Following):
+            if isinstance(each.part, LedgerWorker):
                 since_s = max(since_s, each.part.caught_up_s or math.inf)
         return all(each.idle_since_s > since_s for each in working)
 

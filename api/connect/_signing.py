@@ -27,7 +27,7 @@ _ENVELOPE_KEYS_S = 60.0
 
 
 @dataclass(frozen=True, slots=True)
-class Signed:
+class SignedIntent:
     statement: Statement
     uploads: tuple[Upload, ...]
     openings: bytes
@@ -41,7 +41,7 @@ class Signer:
         self._keys: Mapping[str, bytes] = {}
         self._keys_until_s = 0.0
 
-    def sign(self, intent: Intent, cti: bytes) -> Signed:
+    def sign(self, intent: Intent, cti: bytes) -> SignedIntent:
         """Raises BadMessageError, and NotYetError while an authority has no envelope key."""
         try:
             sealed = self._sealed(intent)
@@ -57,7 +57,7 @@ class Signer:
             cti=cti,
             payload=dict(sealed.payload.items()),
         )
-        return Signed(statement, sealed.uploads, sealed.openings)
+        return SignedIntent(statement, sealed.uploads, sealed.openings)
 
     def _sealed(self, intent: Intent) -> Lodgement:
         payload = dict(intent.payload)

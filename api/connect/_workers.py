@@ -108,7 +108,7 @@ def start_outputs(session: Session, store: Store, progress: Progress) -> None:
             store.set_meta(f"first/{output.name}", first)
 
 
-class Following:
+class LedgerWorker:
     """The part that reads the ledger. `on_events` is called whenever the position has advanced.
 
     With `once`, it reads to the end of the log once, and then only for `wait_past`: a busy ledger has no end.

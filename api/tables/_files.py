@@ -105,7 +105,7 @@ WRITERS: dict[str, Callable[[BinaryIO, Table, Rows], None]] = {
 }
 
 
-class _Counted:
+class _CountedRows:
     def __init__(self, rows: Rows) -> None:
         self._rows = rows
         self.count = 0
@@ -131,7 +131,7 @@ def write_files(
     written = {}
     with database.transaction(write=False):
         for number, table in enumerate(TABLES.values(), 1):
-            rows, name = _Counted(database.rows(table, *period)), f"{table.name}.{file_format}"
+            rows, name = _CountedRows(database.rows(table, *period)), f"{table.name}.{file_format}"
             descriptor, partial = tempfile.mkstemp(prefix=".", suffix=".part", dir=folder)
             try:
                 with os.fdopen(descriptor, "wb") as file:

@@ -106,6 +106,8 @@ def main():
     parser.add_argument("--only", choices=TRANSPORTS, action="append")
     arguments = parser.parse_args()
     available = TRANSPORTS if rabbitmq_support.SERVER else TRANSPORTS[:2]
+    if not rabbitmq_support.SERVER:
+        sys.stderr.write("RabbitMQ is not installed, so AMQP is left out\n")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped too
     found = {}
     with tempfile.TemporaryDirectory() as name:

@@ -12,7 +12,7 @@ from comity.api.connect._errors import BadMessageError
 from comity.api.connect._inbox import Inbox
 from comity.api.connect._planning import Plan
 from comity.api.connect._records import Intent, Records
-from comity.api.connect._signing import Signed
+from comity.api.connect._signing import SignedIntent
 from comity.api.connect._store import Store
 
 
@@ -34,7 +34,7 @@ class Desk:
         return Plan(None if self.records.is_signed(intent) or set(earlier) - set(self.log) else intent)
 
     def sign(self, intent):
-        return Signed(SimpleNamespace(cti=self.records.cti(intent), raw=intent), (), b"")
+        return SignedIntent(SimpleNamespace(cti=self.records.cti(intent), raw=intent), (), b"")
 
     def submit_many(self, intents, **_):
         return [self._submit(intent) for intent in intents]

@@ -6,10 +6,14 @@ from itertools import permutations
 import pytest
 
 from comity.api.connect._errors import BadMessageError
-from comity.api.connect._links import Linked, Links, version_reference
+from comity.api.connect._links import DeclarationLink, Links, version_reference
 from comity.api.connect._store import Store
 
-CHAIN = [(["client"], Linked("UCR-1", version=2)), (["client", "Seq"], Linked()), (["seq"], Linked(number="N1"))]
+CHAIN = [
+    (["client"], DeclarationLink("UCR-1", version=2)),
+    (["client", "Seq"], DeclarationLink()),
+    (["seq"], DeclarationLink(number="N1")),
+]
 
 
 @pytest.fixture
@@ -22,21 +26,27 @@ def links(tmp_path):
 def test_a_chain_of_receipts_is_followed(links, order):
     for references, linked in order:
         links.add(references, linked)
-    assert links.resolve(["seq"], Linked()) == links.resolve(["client"], Linked()) == Linked("UCR-1", "N1", 2)
-    assert links.resolve(["unknown"], Linked()) == Linked()
+    assert (
+        links.resolve(["seq"], DeclarationLink())
+        == links.resolve(["client"], DeclarationLink())
+        == DeclarationLink("UCR-1", "N1", 2)
+    )
+    assert links.resolve(["unknown"], DeclarationLink()) == DeclarationLink()
 
 
 def test_a_reference_that_was_used_for_two_declarations_decides_neither(links):
-    links.add(["1"], Linked("UCR-1"))
+    links.add(["1"], DeclarationLink("UCR-1"))
     with pytest.raises(BadMessageError, match="more than one ucr"):
-        links.resolve(["1"], Linked("UCR-2"))
-    links.add(["1"], Linked("UCR-2"))
+        links.resolve(["1"], DeclarationLink("UCR-2"))
+    links.add(["1"], DeclarationLink("UCR-2"))
     with pytest.raises(BadMessageError, match="more than one ucr"):
-        links.resolve(["1"], Linked())
+        links.resolve(["1"], DeclarationLink())
 
 
 def test_two_versions_that_get_the_same_number_stay_apart(links):
     for version in (1, 2):
         links.add_version("UCR-1", version)
-        links.add([str(version_reference("UCR-1", version))], Linked(number="N1"))
-    assert links.resolve([str(version_reference("UCR-1", 1)).upper()], Linked()) == Linked("UCR-1", "N1", 1)
+        links.add([str(version_reference("UCR-1", version))], DeclarationLink(number="N1"))
+    assert links.resolve([str(version_reference("UCR-1", 1)).upper()], DeclarationLink()) == DeclarationLink(
+        "UCR-1", "N1", 1
+    )
