@@ -6,8 +6,8 @@ content, that is its rows, map and charts, and nothing that is still loading. Th
 same instant, which leaves no time to preload a link; `--aim` lets it rest first, as a hand does.
 
 Each round loads the page anew, so that it holds no data, looks at the home screen for `--look` seconds, and makes every
-click twice: a first visit and a repeated one. `CPU` is the work of the page's main thread, which other processes do not
-distort. `help` makes no request, so it is the baseline that tells a busy machine from a slow page.
+click twice: a first visit and a repeated one. `CPU` is the time that the page's main thread ran, without its waits for
+a core. `help` makes no request, so it is the baseline that tells a busy machine from a slow page.
 
 It also measures the time from a truck signing a broken seal until the officer's work queue shows it. The exit status
 is 1 if the median of any click, first or repeated, is longer than 100 ms.
