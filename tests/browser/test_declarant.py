@@ -11,7 +11,7 @@ import openpyxl
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.console_support import downloaded, go, sign, upload
+from tests.browser.console_support import downloaded, go, sign, speak, upload
 from tests.browser.corridor import CN, KZ
 
 DECLARANT = "kz/urzhar-meat"
@@ -50,6 +50,9 @@ def test_a_declarant_corrects_a_file_attaches_an_invoice_signs_amends_and_copies
     expect(page.locator(".goods-row.faulty .goods-number")).to_have_text(["2"])
     expect(page.locator(".error-summary")).to_contain_text("Row 2, HS code")
     expect(page.locator("[name='content.goods.1.mass_g']")).to_have_value("about 900")
+    speak(page, "zh")
+    expect(page.locator(".error-summary")).to_contain_text("第2行，商品编码")
+    speak(page, "en")
     page.fill("[name='content.goods.1.hs']", "0204 42")
     page.fill("[name='content.goods.1.mass_g']", "900")
     fill_in_the_parties(page)

@@ -165,8 +165,8 @@ def test_a_certificate_is_issued_by_one_side_and_recognised_by_the_other(compute
     kz.click("[data-sign]")
     open_action(cn, number, "document.recognise")
     expect(cn.locator(".record-body")).to_contain_text("120,000 kg")
-    (sealed,) = record_of(corridor, "documents", document_id("origin", "KZ", number))["attachments"]
     with client_of(corridor, f"{KZ}/officer") as client:
+        (sealed,) = [each["sha256"] for each in client.attachments_about(document_id("origin", "KZ", number))]
         assert b"SPSCertificate" not in client.attachment(sealed)
     # The other side's gateway copies the file a moment after the statement is final.
     with client_of(corridor, f"{CN}/officer", CN) as client:

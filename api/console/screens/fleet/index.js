@@ -2,12 +2,11 @@
 
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { vehicleName } from "../../ui/map.js";
 import { profiles } from "../records/profiles.js";
 import { Fleet, preloadTrips, Trips } from "./board.js";
 import { Pass } from "./pass.js";
 import { Plan, Request } from "./plan.js";
-import { PlanButton, preloadRequests, Requests } from "./requests.js";
+import { PlanButton, preloadRequests, RequestBody, Requests } from "./requests.js";
 import { preloadFleet } from "./trips.js";
 import { troubleCount } from "./watch.js";
 
@@ -19,8 +18,10 @@ export const preloaders = { trucks: preloadFleet, trips: preloadTrips, requests:
 profiles.set("trip", {
   title: (subject) => `${t("search.type.trip")} ${subject}`,
   list: () => ({ href: href("requests"), label: t("requests.title") }),
-  headline: ({ record: { terms } }) =>
-    `${vehicleName(terms.vehicle)} · ${terms.declarations?.join(", ") ?? t("plan.empty")}`,
+  headline: ({ record: { terms } }) => terms.declarations?.join(", ") ?? t("plan.empty"),
+  Body: RequestBody,
+  // The answer that goes forward is a plan, so declining is not put first.
+  suggested: () => [],
   Advice: PlanButton,
   QueueAction: PlanButton,
   elsewhere: { request: "request" },

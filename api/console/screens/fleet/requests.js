@@ -1,22 +1,46 @@
 // Requests for trips: a carrier follows or withdraws its own, and an officer plans or declines them.
 
 import { preload, useSource } from "../../core/data.js";
+import { dateTime } from "../../core/format.js";
 import { getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
-import { Badge, Button, Card, Empty, html, Loaded, Page, RecordLink, stateName, Table } from "../../ui/index.js";
+import {
+  Badge,
+  Button,
+  Card,
+  Empty,
+  html,
+  Loaded,
+  Page,
+  Payload,
+  RecordLink,
+  stateName,
+  Table,
+} from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 
 const RECENT_REQUESTS = 200;
 const TONES = { requested: "info", planned: "success", declined: "danger" };
 
 /** A request is answered by a plan, which is a statement about another record. */
-export function PlanButton({ view: { record }, small }) {
+export function PlanButton({ view: { record }, small, variant = "primary" }) {
   const { caller } = session.value;
   if (record.state !== "requested" || !caller?.isOfficer || record.departure !== caller.authority) return null;
   const address = query(href("plan"), { request: record.subject });
-  return html`<div><${Button} small=${small} variant="primary" data-plan href=${address}>${t("movement.do.plan")}<//></div>`;
+  return html`<div class="decisions"><${Button} small=${small} variant=${variant} data-plan href=${address}>${t("movement.do.plan")}<//></div>`;
+}
+
+export function RequestBody({ view: { record } }) {
+  const { carrier, terms, state, due_s, mrn, reason } = record;
+  const shown = { carrier, ...terms, vehicle: vehicleName(terms.vehicle), mrn, reason };
+  const lapse = state === "requested" && due_s && t("request.lapses", { time: dateTime(due_s * 1000) });
+  return html`
+    <${Card} id="details" title=${t("record.details")}>
+      <div class="stack"><${Payload} value=${shown} />${lapse && html`<p class="small muted">${lapse}</p>`}</div>
+    <//>
+  `;
 }
 
 function Actions({ request, caller }) {

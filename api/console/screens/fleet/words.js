@@ -52,6 +52,7 @@ export const WORDS = {
   "request.departure": ["Departure", "Отправление", "Жөнелту", "启运"],
   "request.one_side": ["Choose declarations that leave the same country", "Выберите декларации из одной страны", "Бір елден шығатын декларацияларды таңдаңыз", "请选择同一启运国的报关单"],
   "request.sent": ["Customs has your request. Once it is planned, the trip is on your board.", "Заявка у таможни. Когда рейс создадут, он появится на табло.", "Өтінім кеденде. Рейс құрылғанда ол тақтада көрінеді.", "海关已收到申请，建立运输后将显示在看板上。"],
+  "request.lapses": ["Unless customs answers, the request expires on {time}.", "Без ответа таможни заявка истечёт {time}.", "Кеден жауап бермесе, өтінімнің мерзімі {time} аяқталады.", "如海关未答复，申请将于{time}失效。"],
   "requests.title": ["Trip requests", "Заявки на рейсы", "Рейс өтінімдері", "运输申请"],
   "requests.empty": ["No requests yet", "Заявок пока нет", "Әзірге өтінім жоқ", "暂无申请"],
   "requests.changed": ["Last change", "Изменено", "Өзгертілді", "最近更新"],

@@ -67,7 +67,8 @@ function DraftOf({ ucr, country }) {
     {
       title: t("draft.element"),
       value: ({ element }) => element,
-      cell: ({ element }) => html`<span class="draft-element small muted">${element}</span>`,
+      cell: ({ element }) =>
+        html`<span class="draft-element small muted">${element.split(/(?<=\/)/).map((step) => html`${step}<wbr />`)}</span>`,
     },
   ];
   const shown = ({ draft, media_type: type, missing, notes }) => {

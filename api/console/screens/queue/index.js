@@ -89,7 +89,7 @@ function RowActions({ item }) {
   const isSigned = useObservable(outbox).some((entry) => entry.subject === item.subject && isUnsettled(entry));
   if (isSigned) return html`<${Badge} tone="info">${t("queue.signed")}<//>`;
   const { QueueAction } = profileOf(item.contract);
-  if (QueueAction) return html`<${QueueAction} small view=${item} />`;
+  if (QueueAction) return html`<${QueueAction} small variant="" view=${item} />`;
   const [first] = actionsOf(item).due;
   return (
     first &&

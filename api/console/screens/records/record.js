@@ -29,7 +29,7 @@ import { actionHref, actionsOf, contractName, eventOf, fetchView, profileOf, vie
 const FEW_ACTIONS = 5;
 const REFRESH_MS = 2_000;
 // Members of a view that the page shows in another form.
-const SHOWN_ELSEWHERE = ["pending", "flagged", "state"];
+const SHOWN_ELSEWHERE = ["pending", "flagged", "state", "subject", "statement", "due_s"];
 
 export const listOf = (contract) =>
   profileOf(contract).list?.() ?? { href: href("records", contract), label: contractName(contract) };
