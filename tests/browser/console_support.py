@@ -106,7 +106,8 @@ def go(page: Page, address: str) -> None:
 
 
 def speak(page: Page, language: str) -> None:
-    page.select_option("#language", language)
+    # The control is set directly, so that it also works behind a dialog.
+    page.select_option("#language", language, force=True)
     expect(page.locator("html")).to_have_attribute("lang", language)
 
 

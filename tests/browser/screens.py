@@ -1,6 +1,7 @@
 """Every screen of the console, for the accessibility test and for looking at.
 
-`python -m tests.browser.screens FOLDER [LANGUAGES] [PATTERN]` saves a picture of each, at both sizes.
+`python -m tests.browser.screens FOLDER [LANGUAGES] [PATTERN]` saves a picture of each, at both sizes. Hand-made forms
+are taken from the console's own table. A test fails if one of its routes has no address here.
 """
 
 from __future__ import annotations
@@ -9,18 +10,37 @@ import datetime
 import re
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
 from comity.api.attachments.documents import Document
+from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.reference.json_schema import payload_schema
+from comity.ledger.algorithms import ES256, PrivateKey
 from tests.browser import scenes
-from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, Computers, browsing, give_reason, go, speak
+from tests.browser.console_support import (
+    DESKTOP,
+    LANGUAGES,
+    PHONE,
+    Computers,
+    browsing,
+    give_reason,
+    go,
+    settled,
+    speak,
+    upload,
+)
 from tests.browser.corridor import CN, KZ, Corridor
 from tests.browser.scenes import address
 
 SIZES = {"desktop": DESKTOP, "phone": PHONE}
+EXAMPLES = Path(__file__).parents[2] / "docs/examples"
+DESIGNED_FORMS = """() => import("./screens/records/profiles.js").then(({ profiles }) =>
+  [...profiles].flatMap(([contract, { forms = {} }]) => Object.keys(forms).map((event) => [contract, event])))"""
 
 
 def officers_screens(corridor: Corridor) -> dict[str, str]:
@@ -45,7 +65,10 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
         "certificate": address("sign", "document.recognise", certificate),
         "issue": "#/sign/document.issue/new",
         "generic": address("record", "registry", f"{CN}/officer"),
+        "records": address("records", "registry"),
         "search": address("search", "bkt"),
+        "nothing-found": address("search", "zzz999"),
+        "no-record": address("movement", "26KZ00000000000000"),
         "erasures": "#/erasures",
         "erasure": address("erasure", held.mrn),
         "signed": "#/signed",
@@ -61,27 +84,28 @@ def _plain(*names: str) -> dict[str, str]:
 
 def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[str, str]]]:
     """Return each role with the rest of its demonstration link, and its screens' addresses by name."""
-    corridor.crossed(corridor.trip())
+    crossed = corridor.trip()
+    corridor.crossed(crossed)
     trip, ready = corridor.trip(), corridor.trip()
     corridor.on_the_road(trip)
     corridor.do(ready.declare())
-    proposal = f"{CN}/screens-{corridor.serial()}"
-    change = {"parameter": {"name": "pass_minutes", "from": 30, "to": 45}}
-    corridor.do(
-        trip.traffic.say(
-            f"{CN}/registrar", CN, "governance.propose", proposal, {"title": "Passes", "changes": [change]}
-        )
-    )
+    request = scenes.request_trip(corridor, corridor.trip())
+    proposal = scenes.propose_longer_passes(corridor)
     today = datetime.datetime.now(datetime.UTC).date()
     reports = {
         **_plain("overview", "post", "mirror", "trucks", "network", "plan"),
+        "requested": "#/requests",
+        "trip-request": address("record", "trip", request),
         "passages": f"#/passages/border/destination//{today - datetime.timedelta(days=2)}/{today}/0",
         "counted": f"#/counted/{today:%Y-%m}/{trip.goods.goods[0].hs[:4]}/{KZ}/{CN}/all",
     }
     carrier = {"board": "#/trucks", **_plain("trips", "request", "requests"), "pass": address("pass", trip.mrn)}
+    carrier |= {"delivered": address("movement", crossed.mrn), "no-pass": address("pass", crossed.mrn)}
     declarant = {
         **_plain("declarations", "lodge"),
-        **{name: address(name, trip.ucr) for name in ("amend", "attach", "draft")},
+        **{name: address(name, trip.ucr) for name in ("amend", "attach", "copy", "draft")},
+        "draft-r055": address("draft", trip.ucr, "KZ"),
+        "own-declaration": address("declaration", trip.ucr),
     }
     registrar = {
         **_plain("proposals", "keys", "enrol"),
@@ -102,6 +126,15 @@ def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[
 def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
     """Signing in, a form's errors, the review and the result."""
     trip = corridor.sealed_and_broken()
+    page = computers.open(f"{corridor.running.console(KZ)}#try=carrier")
+    expect(page.locator("#try")).to_be_visible()
+    yield "demonstration", page
+    # The demonstration enrols everybody at once, unless the request does not reach it.
+    page.route("**/v1/enrolments", lambda route: route.fulfill(status=202, json={}))
+    page.click("#try")
+    expect(page.locator(".digits")).to_be_visible()
+    yield "awaiting-registrar", page
+    page.close()
     page = computers.open(corridor.running.console(KZ) + address("sign", "escort.abort", trip.mrn))
     page.fill("[name=name]", "Ерлан Садыков")
     page.fill("[name=id]", f"{KZ}/officer-{corridor.serial()}")
@@ -122,9 +155,92 @@ def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterat
     page.click("#lock")
     expect(page.locator("#unlock")).to_be_visible()
     yield "locked", page
+    page.click("#forget")
+    yield "forget-key", page
+    page.keyboard.press("Escape")
     page.click("#change-user")
     expect(page.locator("#new-person")).to_be_visible()
     yield "people", page
+    page.close()
+
+
+def _opened(page: Page, name: str, selector: str) -> Iterator[tuple[str, Page]]:
+    page.locator(selector).first.click()
+    expect(page.locator("dialog[open]")).to_be_visible()
+    yield name, page
+    page.keyboard.press("Escape")
+
+
+def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+    """What opens over a screen, and what a dropped file turns a screen into."""
+    trip, proposal = corridor.disputed(), scenes.propose_longer_passes(corridor)
+    page = computers.enter(corridor, "customs.registrar")
+    go(page, address("proposal", proposal))
+    for event in ("approve", "reject"):
+        yield from _opened(page, f"dialog-{event}", f"[data-do={event}]")
+    go(page, address("participant", trip.truck.id))
+    yield from _opened(page, "dialog-revoke", "[data-do=revoke]")
+    public = PrivateKey.generate(ES256).public
+    key = public.cose_key.hex()
+    request = {"participant": f"{KZ}/officer-18", "key": key, "thumbprint": public.kid.hex(), "enrolled": False}
+    request |= {"roles": ["customs.officer"], "description": "Ночная смена", "since_ms": int(time.time() * 1000)}
+    # The demonstration grants every request at once, so none would stay long enough to be seen.
+    page.route("**/v1/enrolments*", lambda route: route.fulfill(json={"asked": [request]}))
+    go(page, "#/keys")
+    yield from _opened(page, "dialog-enrol", "[data-enrol]")
+    go(page, "#/enrol")
+    upload(page, "#list", "trucks.csv", f"id;key\nkz/truck/t-201;{key}\nkz/truck/t-202;0123".encode())
+    expect(page.locator(".stat-value")).to_have_count(3)
+    yield "enrol-list", page
+    page.close()
+
+    page = computers.enter(corridor, link={"to": f"movement/{trip.mrn}"})
+    yield from _opened(page, "dialog-photo", ".photo button")
+    page.close()
+
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    upload(page, "#import", "goods.csv", b"HS code;Description;Net weight, kg\n020230;Beef;12000\n02O442;Mutton;many")
+    expect(page.locator(".goods-row.faulty")).to_be_visible()
+    yield "lodge-faulty", page
+    upload(page, "#import", "wheat.xml", (EXAMPLES / "wheat-r055.xml").read_bytes())
+    page.click("[data-add=quantity]")
+    page.fill("[name$='quantities.0.amount']", "33")
+    page.select_option("[name$='quantities.0.unit']", "TNE")
+    yield "lodge-national", page
+    page.fill("[name=subject]", f"KZ26-SCREENS-{corridor.serial()}")
+    page.click("[data-review]")
+    expect(page.locator(".review")).to_be_visible()
+    yield "lodge-review", page
+    page.close()
+
+
+def _offer_everything(route: Route) -> None:
+    view = route.fetch().json()
+    contract = CONTRACTS[max(key for key in CONTRACTS if key[0] == view["contract"])]
+    view["possible"] = [
+        {"kind": f"{view['contract']}.{event}", "json_schema": payload_schema(contract, event)}
+        for event in contract.schemas
+    ]
+    route.fulfill(json=view)
+
+
+def designed_forms(computers: Computers, corridor: Corridor, **options: Any) -> Iterator[tuple[str, Page]]:
+    """Every hand-made form, beside a real record that is made to offer all of its contract's actions."""
+    subjects = {
+        "escort": scenes.weighed_short(corridor),
+        "declaration": scenes.declare_import(corridor, scenes.lodge_wheat(corridor, f"KZ26-{corridor.serial()}")),
+        "document": scenes.issue_certificate(corridor, f"2026/{corridor.serial()}"),
+    }
+    page = computers.enter(corridor, link={"to": "help"}, **options)
+    page.route("**/v1/view/**", _offer_everything)
+    for contract, event in page.evaluate(DESIGNED_FORMS):
+        go(page, address("sign", f"{contract}.{event}", "new" if event == "issue" else subjects[contract]))
+        expect(page.locator("[data-review]")).to_be_visible()
+        if event == "issue":
+            page.select_option("[name='#kind']", "origin")
+        settled(page)
+        yield f"form-{contract}-{event}", page
+    page.unroute_all(behavior="ignoreErrors")
     page.close()
 
 
@@ -145,7 +261,8 @@ def every_screen(computers: Computers, corridor: Corridor, pattern: str = "") ->
     for role, link, addresses in screens_by_role(corridor):
         if chosen := {name: each for name, each in addresses.items() if wanted(name)}:
             yield from screens_of(computers, corridor, role, link, chosen)
-    yield from ((name, page) for name, page in steps_without_an_address(computers, corridor) if wanted(name))
+    for steps in (steps_without_an_address, dialogs_and_files, designed_forms):
+        yield from ((name, page) for name, page in steps(computers, corridor) if wanted(name))
 
 
 def save_pictures(folder: Path, languages: str = ",".join(LANGUAGES), pattern: str = "") -> None:

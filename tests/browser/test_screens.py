@@ -5,14 +5,38 @@ import re
 import pytest
 
 from tests.browser.console_support import DESKTOP, LANGUAGES, PHONE, accessibility_faults, overflows, speak
-from tests.browser.screens import SIZES, every_screen, screens_by_role, screens_of, steps_without_an_address
+from tests.browser.corridor import KZ
+from tests.browser.screens import (
+    SIZES,
+    designed_forms,
+    dialogs_and_files,
+    every_screen,
+    screens_by_role,
+    screens_of,
+    steps_without_an_address,
+)
 
 # A translation's key, a placeholder, or a value that was never meant for people.
 UNFINISHED = re.compile(r"(?<![\w/.-])[a-z]+\.[a-z_]{4,}(?![\w/-])|\{\w+\}|\b(?:undefined|null|NaN)\b|\[object")
 
 
+# Keys without a translation, and text that its box cuts off or that can only be reached by scrolling sideways.
+UNTRANSLATED_OR_CLIPPED = """async () => {
+  const { untranslated } = await import("./core/i18n.js");
+  const faults = [...untranslated].map((key) => `untranslated: ${key}`);
+  untranslated.clear();
+  for (const each of document.querySelectorAll("main *:not(input, .tabs)")) {
+    if (each.scrollWidth <= each.clientWidth + 1 || each.closest(".leaflet-container, .sr-only")) continue;
+    if (getComputedStyle(each).overflowX !== "visible") faults.push(`clipped: ${each.outerHTML.slice(0, 120)}`);
+  }
+  return faults;
+}"""
+ROUTES = """() => import("./screens/index.js").then(({ FOLDERS }) =>
+  FOLDERS.flatMap(({ screens }) => Object.keys(screens)))"""
+
+
 def faults_of(page):
-    faults = UNFINISHED.findall(page.inner_text("body"))
+    faults = UNFINISHED.findall(page.inner_text("body")) + page.evaluate(UNTRANSLATED_OR_CLIPPED)
     return [*faults, "wider than the window"] if overflows(page) else faults
 
 
@@ -49,6 +73,24 @@ def test_every_screen_is_finished_and_accessible_in_both_themes(computers, corri
 
 def test_signing_in_and_signing_are_finished_and_accessible(computers, corridor):
     check(steps_without_an_address(computers, corridor))
+
+
+def test_dialogs_and_imported_files_are_finished_and_accessible(computers, corridor):
+    check(dialogs_and_files(computers, corridor))
+
+
+def test_every_hand_made_form_is_finished(computers, corridor):
+    # There are about fifty, made of the same fields as those above. Only the long test shows them in every way.
+    forms = designed_forms(computers, corridor, language="ru", viewport=PHONE)
+    found = {name: faults_of(page) for name, page in forms}
+    assert found
+    assert {name: faults for name, faults in found.items() if faults} == {}
+
+
+def test_no_route_of_the_console_is_left_out(computers, corridor, by_role):
+    routes = computers.open(corridor.running.console(KZ)).evaluate(ROUTES)
+    visited = {re.split("[/?]", each)[1] for _, addresses in by_role.values() for each in addresses.values()}
+    assert visited == set(routes)
 
 
 @pytest.mark.soak
