@@ -117,8 +117,9 @@ def _json_decision(source: Input, data: bytes) -> Decision:
         raise BadMessageError(f"too large: expected JSON of at most {MAX_DECISION_BYTES} bytes")
     document = parse_json_text(data)
     if isinstance(document, dict) and "specversion" in document and isinstance(document.get("data"), dict):
-        identity = {"id": f"{document.get('source')} {document['id']}"} if "id" in document else {}
-        document = identity | document["data"]
+        has_id = document.get("id") not in (None, "")
+        identity = {"id": f"{document.get('source')} {document['id']}"} if has_id else {}
+        document = identity | _without_nulls(document["data"])
     if not isinstance(document, dict):
         raise BadMessageError("expected one JSON object, got a list: send each decision as a message of its own")
     if source.paths and (code := source.paths.get("code")) and _json_value(document, code) is not None:
@@ -161,8 +162,8 @@ def _xml_value(root: xml.Element, path: str) -> str | None:
     """Return the text at a path such as `Head/Code`, `Head/@code` or `/Root/ns:Head/Code`. Prefixes are ignored."""
     steps, _, attribute = _PREFIX.sub("", path).partition("@")
     names = [name for name in steps.split("/") if name]
-    if path.startswith("/") and names[:1] == [root.name]:
-        del names[0]
+    if path.startswith("/") and names and names.pop(0) != root.name:
+        return None  # another kind of message, which may quote a decision
     elements = root.find_all("/".join(names)) if names else [root]
     if len(elements) > 1:
         raise BadMessageError(f"{path}: expected one value, got {len(elements)}: send one decision in each message")

@@ -23,7 +23,7 @@ def decision(message, **paths):
     return found
 
 
-@pytest.mark.parametrize("head", ["Head", "/Head", "a:Head", "/Answer/Head", "/other:Answer/other:Head"])
+@pytest.mark.parametrize("head", ["Head", "a:Head", "/Answer/Head", "/other:Answer/other:Head"])
 def test_a_path_may_be_absolute_and_have_prefixes(head):
     found = decision(XML, code=f"{head}/@a:code", number=f"{head}/No")
     assert (found.code, found.values) == ("OK", {"number": "1"})
@@ -56,3 +56,20 @@ def test_values_take_the_types_and_characters_of_their_fields():
     payload = _payload(CodeStep("declaration.recognise"), values, {"legal_basis": basis}, None, "declaration/KZ-1")
     assert payload == {"version": 1, "number": NUMBER, "reason": "checked: weight\nand seals", "legal_basis": basis}
     validate_payload("declaration.recognise", payload)
+
+
+@pytest.mark.parametrize("inner", [{}, {"id": None}])
+def test_a_cloud_event_keeps_its_id_so_that_a_second_delivery_is_the_same_message(inner):
+    event = {"specversion": "1.0", "source": "customs", "id": "7", "data": {"code": "OK", "subject": "KZ-1", **inner}}
+    assert decision(event).id == "customs 7"
+
+
+@pytest.mark.parametrize("absent", [None, ""])
+def test_cloud_events_without_an_id_do_not_share_one(absent):
+    event = {"specversion": "1.0", "source": "customs", "id": absent, "data": {"code": "OK", "subject": "KZ-1"}}
+    assert decision(event).id == ""
+
+
+def test_an_absolute_path_does_not_read_a_decision_that_another_message_quotes():
+    with pytest.raises(BadMessageError, match="a decision with a code at /Answer/Head/@code"):
+        decision(b"<Revocation>" + XML + b"</Revocation>", code="/Answer/Head/@code")
