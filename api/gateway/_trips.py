@@ -27,8 +27,11 @@ _STAGES = {
 _STAGE_OF = {state: stage for stage, states in _STAGES.items() for state in states}
 _ENDED = "ended"
 _TROUBLED = frozenset(("held", "disputed", "overdue", "unloaded", "discrepancy", "recovery", "sent_back", "aborted"))
-# Enough for the largest board and the longest history that a console lists.
-_CACHED_ROWS = 12_000
+# About 12,000 usual rows: enough for the largest board and the longest history that a console lists.
+_CACHE_BYTES = 52 * 1024 * 1024
+# The memory that a row takes, and that each place, declaration or participant in it adds.
+_ROW_BYTES = 2_600
+_NAME_BYTES = 130
 
 
 class TripPosition(Model):
@@ -114,6 +117,12 @@ class BoardRow(NamedTuple):
     is_empty: bool
     named: Viewers
 
+    def estimated_bytes(self) -> int:
+        """A sender chooses the length of these lists, and can make a row several times its usual size."""
+        named = self.named
+        lists = (self.trip["declarations"], self.corridor[0], named.ids, named.speakers, named.parted)
+        return _ROW_BYTES + _NAME_BYTES * sum(map(len, lists))
+
 
 class BoardRows:
     """Reduces records to rows, and remembers the row of each movement for as long as its record has the same bytes.
@@ -122,19 +131,29 @@ class BoardRows:
     alone, and is returned only for a record that was just read, so it is never stale.
     """
 
-    def __init__(self, capacity: int = _CACHED_ROWS) -> None:
-        self._capacity = capacity
+    def __init__(self, max_bytes: int = _CACHE_BYTES) -> None:
+        self._room_bytes = max_bytes
         self._rows: OrderedDict[str, tuple[bytes, BoardRow]] = OrderedDict()
 
     def of(self, listed: wire.ListedRecord) -> BoardRow:
         key, raw = listed.key, listed.value
         digest = sha256(raw).digest()
-        known = self._rows.pop(key, None)
-        row = known[1] if known is not None and known[0] == digest else _board_row(raw)
+        known = self._rows.get(key)
+        if known is not None and known[0] == digest:
+            self._rows.move_to_end(key)
+            return known[1]
+        row = _board_row(raw)
+        if known is not None:
+            self._forget(key)
         self._rows[key] = (digest, row)
-        if len(self._rows) > self._capacity:
-            self._rows.popitem(last=False)
+        self._room_bytes -= row.estimated_bytes()
+        while self._room_bytes < 0:
+            self._forget(next(iter(self._rows)))
         return row
+
+    def _forget(self, key: str) -> None:
+        _, row = self._rows.pop(key)
+        self._room_bytes += row.estimated_bytes()
 
 
 def _board_row(raw: bytes) -> BoardRow:
