@@ -45,6 +45,8 @@ class _Signers:
     registrar_keys: tuple[Path, Path]
     seed: int
     iat_s: int
+    # Statements are bound to the ledger, as this release's clients do it.
+    genesis_sha256: bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +87,7 @@ def _sign(signers: _Signers, step: _Step, number: str) -> bytes:
         iat_s=signers.iat_s,
         cti=hashlib.sha256(f"{signers.seed}/{number}".encode()).digest()[:16],
         payload=step.payload,
+        genesis_sha256=signers.genesis_sha256,
     ).raw
 
 
@@ -250,6 +253,7 @@ class Workload:
             (kz.key("registrar"), cn.key("registrar")),
             seed,
             int(time.time()),
+            hashlib.sha256(network.genesis.read_bytes()).digest(),
         )
 
     def _map(self, work: Callable[[Any], Any], items: list[Any]) -> list[Any]:
