@@ -13,8 +13,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from comity.nodes.config import ConfigError
-from comity.nodes.provisioning.rehearsal_network import contracts_of
 from tests.benchmarks import baseline, cometbft, line
 from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
 from tests.benchmarks.report import checks_a_statement, ratios, table, targets_met
@@ -43,9 +41,6 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--ledger", type=int, help="entries, and records of the state, to catch up with and start on")
     parser.add_argument("--validators", type=int, default=2, help="of each authority; 2 if not given")
     parser.add_argument("--majority", action="store_true", help="more than half of each authority has to cosign")
-    parser.add_argument(
-        "--contract", action="append", default=[], metavar="escort:3", help="run the network with this version"
-    )
     parser.add_argument("--per-s", type=int, help="statements a second whose way to finality is measured")
     parser.add_argument("--seconds", type=int, help="for how long")
     parser.add_argument("--streams", action="store_true", help="these go over gRPC streams, as a gate's do, not HTTP")
@@ -70,7 +65,6 @@ def _arguments() -> argparse.Namespace:
     if arguments.keep is not None and arguments.keep.exists() and any(arguments.keep.iterdir()):
         parser.error(f"{arguments.keep} is not empty")
     try:
-        arguments.contracts = contracts_of(arguments.contract)
         if arguments.line:
             arguments.line = line.LineSpec.parse(arguments.line)
             arguments.baseline = arguments.baseline or (None if arguments.quick else line.RELEASE)
@@ -78,7 +72,7 @@ def _arguments() -> argparse.Namespace:
             arguments.baseline = baseline.commit_of(arguments.baseline)
         if arguments.beside:
             cometbft.build()
-    except (baseline.NoBaseline, cometbft.NotAvailable, ConfigError, ValueError) as error:
+    except (baseline.NoBaseline, cometbft.NotAvailable, ValueError) as error:
         parser.error(str(error))
     return arguments
 
@@ -168,7 +162,6 @@ def main() -> int:
         majority=arguments.majority,
         streams=arguments.streams,
         mixed=arguments.mixed,
-        contracts=arguments.contracts,
         shares=tuple(arguments.share),
         latency_per_s=arguments.per_s or scale.latency_per_s,
         latency_s=arguments.seconds or scale.latency_s,

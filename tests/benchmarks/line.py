@@ -156,10 +156,12 @@ class Ledger:
 
 
 @contextlib.asynccontextmanager
-async def running(program: Path | None, directory: Path, line: Line) -> AsyncIterator[Ledger]:
-    """Run the validators and gateways of a release, or of this checkout, over a line."""
-    network = await asyncio.to_thread(network_made_by, program, directory)
-    line.connect(network)
+async def running(
+    program: Path | None, directory: Path, configure: Callable[[Network], None], contracts: dict[str, int] | None = None
+) -> AsyncIterator[Ledger]:
+    """Run the validators and gateways of a release, or of this checkout. `configure` may change their files first."""
+    network = await asyncio.to_thread(network_made_by, program, directory, contracts)
+    configure(network)
     processes, gateways = Processes(network), []
     processes.start(program=program)
     try:
@@ -183,6 +185,12 @@ async def running(program: Path | None, directory: Path, line: Line) -> AsyncIte
         for process in gateways:
             process.kill()
             await process.wait()
+
+
+def make_runnable(program: Path) -> None:
+    """Prepare a checked-out commit, so that `running` can start it."""
+    if (program / "comity" / "old_names.py").exists():
+        install_old_names(program)
 
 
 async def _idle_bytes_per_s(line: Line) -> float:
@@ -251,7 +259,7 @@ async def _lost(ledger: Ledger) -> int:
 
 async def measure_release(program: Path | None, directory: Path, spec: LineSpec, seconds: int) -> dict[str, Any]:
     with Line(spec.round_trip_ms, spec.bits_per_s) as line:
-        async with running(program, directory, line) as ledger:
+        async with running(program, directory, line.connect) as ledger:
             near = await ledger.leaders_side()
             far = next(side for side in ledger.gateways if side != near)
             term = (await ledger.status()).term
@@ -293,8 +301,7 @@ def measure(
     if commit is not None:
         program = directory / "release"
         baseline.check_out(commit, program)
-        if (program / "comity" / "old_names.py").exists():
-            install_old_names(program)
+        make_runnable(program)
         others = {
             commit[:8]: lambda: measure_release(program, directory / "baseline", spec, seconds),
             "CometBFT": lambda: measure_cometbft(directory / "cometbft", spec, seconds),

@@ -53,7 +53,6 @@ class RunningNetwork:
         *,
         validators: int = 2,
         majority: bool = False,
-        contracts: Mapping[str, int] | None = None,
     ) -> None:
         """`validators`: of each authority. `majority`: whether more than half of them have to cosign, not any one."""
         self.directory = directory
@@ -64,7 +63,6 @@ class RunningNetwork:
             parameters=parameters,
             validators_per_authority=validators,
             majority=majority,
-            contracts=contracts,
         )
         lift_limits(self.network)
         self._processes: dict[str, subprocess.Popen[bytes]] = {}

@@ -36,8 +36,6 @@ TARGETS: Mapping[str, tuple[float, bool]] = {
     "catching_up.network.ratio_p99": (2.0, False),
     "catching_up.start_of_a_million.seconds_to_started": (10.0, False),
 }
-# The share of the baseline's throughput that this commit must reach.
-BASELINE_SHARE = 0.9
 
 
 def value_of(figures: Mapping[str, Any], name: str) -> float | None:
@@ -126,10 +124,6 @@ def table(report: Mapping[str, Any]) -> str:
     if checks is not None:
         ratio = report["ratios"].get("signature_checks_per_s", 0.0)
         rows.append(_Row("signature_checks_per_s", f"{checks:,.0f}", "-", "-", f"{ratio:.2f}"))
-    ours, theirs = value_of(report, "final_per_s"), value_of(baseline, "final_per_s")
-    if ours is not None and theirs:
-        verdict = "yes" if ours / theirs >= BASELINE_SHARE else "NO"
-        rows.append(_Row("final_per_s, to the baseline", f"{ours / theirs:.2f}", f">= {BASELINE_SHARE}", verdict, "-"))
     if "check_meanwhile_us" in report:
         name = "check_meanwhile_us"
         rows.append(_Row(name, f"{report[name]:,.1f}", "-", "-", "-", before(name)))

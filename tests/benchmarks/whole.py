@@ -17,7 +17,7 @@ import asyncio
 import json
 import random
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -68,8 +68,6 @@ class Scale:
     mixed: bool = False
     # After `half`, the same at these other parts of saturation.
     shares: tuple[float, ...] = ()
-    # The network's contract versions; by default, the newest.
-    contracts: Mapping[str, int] | None = None
 
     def with_entries(self, entries: int) -> Scale:
         return replace(self, entries=entries)
@@ -94,7 +92,7 @@ class _Run:
 
 async def measure_whole(scale: Scale, wanted: set[str], directory: Path, progress: Progress) -> dict[str, Any]:
     """Measure the wanted stages. Raises NodeFailed or LoadFailed."""
-    network = RunningNetwork(directory, validators=scale.validators, majority=scale.majority, contracts=scale.contracts)
+    network = RunningNetwork(directory, validators=scale.validators, majority=scale.majority)
     report: dict[str, Any] = {}
     try:
         progress(f"network of {2 * scale.validators} validators and two gateways")

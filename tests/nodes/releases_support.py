@@ -19,8 +19,8 @@ def install_old_names(program: Path) -> None:
     (program / "sitecustomize.py").write_text("import comity.old_names; comity.old_names.install()")
 
 
-def network_made_by(program: Path | None, directory: Path) -> Network:
+def network_made_by(program: Path | None, directory: Path, contracts: dict[str, int] | None = None) -> Network:
     """Create a network with the sources in `program`, or with those of this checkout."""
-    options = json.dumps({"origin": ORIGIN, "authorities": AUTHORITIES})
+    options = json.dumps({"origin": ORIGIN, "authorities": AUTHORITIES, "contracts": contracts})
     subprocess.run([sys.executable, "-c", MAKE, str(directory), options], **sources_in(program), check=True, timeout=60)
     return load_network(directory)

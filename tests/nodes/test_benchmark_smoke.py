@@ -101,6 +101,14 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
 
 @pytest.mark.soak
 @pytest.mark.processes
+def test_every_network_gets_every_turn_of_the_throughput_comparison():
+    systems = report_of("throughput", "--lanes", "20", "--steps", "2", "--turns", "2")["systems"]
+    assert [len(each["by_turn"]) for each in systems.values()] == [2, 2, 2]
+    assert systems["3ab2e4ef"]["to_release"] == 1
+
+
+@pytest.mark.soak
+@pytest.mark.processes
 def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -> None:
     out = tmp_path / "bench.json"
     options = ["--quick", "--only", "half", "--mixed", "--share", "0.25", "--out", str(out)]
@@ -224,4 +232,3 @@ def test_the_table_has_the_baseline_beside_each_figure():
     before = {"commit": "52e1408669bc", "final_per_s": 440.0}
     report = {"targets": targets_met({"final_per_s": 1200.0}), "ratios": {}, "baseline": before}
     assert [line.split()[-1] for line in table(report).splitlines()[:3]] == ["52e14086", "440.0", "-"]
-    assert table(report | {"final_per_s": 390.0}).splitlines()[-1].split()[-5:] == ["0.89", ">=", "0.9", "NO", "-"]
