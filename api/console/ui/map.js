@@ -26,6 +26,8 @@ const NAMED_TRUCKS = 6;
 
 /** @param {Fix} fix */
 const pointOf = (fix) => [fix.latitude_udeg / UDEG, fix.longitude_udeg / UDEG];
+/** @param {Truck} truck */
+const markerInputs = ({ mrn, vehicle, trouble, position }) => [mrn, vehicle, trouble, position && pointOf(position)];
 const codeOf = (place) => place.split("@")[0];
 
 /** @returns {Corridor} the corridor of a movement's record */
@@ -105,6 +107,7 @@ class MapView {
     this.layers = L.layerGroup().addTo(this.map);
     /** @type {Record<string, any[]>} */
     this.scene = { roads: [], posts: [], trucks: [], track: [] };
+    this.shown = "";
     this.fitted = "";
     this.isMoved = false;
     this.drawnZoom = null;
@@ -122,6 +125,10 @@ class MapView {
   }
 
   show(scene) {
+    // A screen renders again for many reasons, such as a sorted table, and a redraw replaces every marker.
+    const shown = JSON.stringify({ ...scene, trucks: scene.trucks.map(markerInputs) });
+    if (shown === this.shown) return;
+    this.shown = shown;
     this.scene = scene;
     const posts = JSON.stringify(scene.posts);
     const isInView = posts === this.fitted && this.map.getBounds().contains(this.bounds());
