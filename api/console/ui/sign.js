@@ -160,7 +160,7 @@ export function SignForm({ form, build, review, beforeSign, done, onSigned, canc
       <div class="actions form-actions">
         <${Button} type="submit" variant="primary" data-review>${t("review.open")}<//>
         ${cancel && html`<${Button} variant="quiet" href=${cancel} onClick=${() => form.discard()}>${t("cancel")}<//>`}
-        ${form.isSaved && html`<span class="muted small draft-note">${t("form.draft_saved")}</span>`}
+        ${form.draft && html`<span class="muted small ${form.isSaved ? "draft-note" : "no-draft-note"}">${t("form.draft_saved")}</span>`}
       </div>
     <//>
   `;
