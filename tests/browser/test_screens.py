@@ -10,7 +10,6 @@ from tests.browser.screens import (
     SIZES,
     designed_forms,
     dialogs_and_files,
-    every_screen,
     screens_by_role,
     screens_of,
     steps_without_an_address,
@@ -93,13 +92,25 @@ def test_no_route_of_the_console_is_left_out(computers, corridor, by_role):
     assert visited == set(routes)
 
 
-@pytest.mark.soak
-def test_axe_finds_nothing_in_any_language_at_either_size(computers, corridor):
+def check_in_every_size(screens, language):
     found = {}
-    for name, page in every_screen(computers, corridor):
+    for name, page in screens:
+        speak(page, language)
         for size, viewport in SIZES.items():
             page.set_viewport_size(viewport)
-            for language in LANGUAGES:
-                speak(page, language)
-                found[name, size, language] = faults_of(page) + accessibility_faults(page)
+            found[name, size] = faults_of(page) + accessibility_faults(page)
+    assert found
     assert {place: faults for place, faults in found.items() if faults} == {}
+
+
+# Together these take longer than one test may.
+@pytest.mark.soak
+@pytest.mark.parametrize("language", LANGUAGES)
+class TestInEveryLanguageAndSize:
+    @pytest.mark.parametrize("role", dict.fromkeys(role for role, _ in PARTS))
+    def test_the_screens_of_a_role(self, computers, corridor, by_role, role, language):
+        check_in_every_size(screens_of(computers, corridor, role, *by_role[role]), language)
+
+    @pytest.mark.parametrize("steps", [steps_without_an_address, dialogs_and_files, designed_forms])
+    def test_steps_dialogs_and_forms(self, computers, corridor, steps, language):
+        check_in_every_size(steps(computers, corridor), language)
