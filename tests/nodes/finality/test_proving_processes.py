@@ -65,6 +65,10 @@ class Cast:
         escorting = [self.sign(f"escort.{event}", by, c.MRN, what) for _, event, by, what in c.ESCORT_STEPS[:4]]
         statements = [*enrolments, *declaring, *escorting]
         await self.play(*statements)
+        # A pass is as of a whole second, and names only the keys that were valid when that second began.
+        played_s = int(time.time())
+        while int(time.time()) <= played_s:
+            await asyncio.sleep(0.05)
         return statements
 
 
