@@ -66,9 +66,7 @@ class Cast:
         statements = [*enrolments, *declaring, *escorting]
         await self.play(*statements)
         # A pass is as of a whole second, and names only the keys that were valid when that second began.
-        played_s = int(time.time())
-        while int(time.time()) <= played_s:
-            await asyncio.sleep(0.05)
+        await asyncio.sleep(1)
         return statements
 
 
