@@ -203,6 +203,11 @@ async def test_a_statement_that_came_back_in_a_block_is_forwarded_again_only_to_
     desk.proposals.leadership_changed()
     await desk.run(0.01)
     assert desk.sent[-1] == ("cn-gacc-2", [b"appended", b"lost"], 0)
+    # The new leader may have replaced that block, so a new connection must carry the statement again.
+    desk.sent.clear()
+    desk.proposals.connected("cn-gacc-2")
+    await desk.run(0.01)
+    assert desk.sent[0] == ("cn-gacc-2", [b"appended", b"lost"], 0)
 
 
 async def test_a_statement_whose_block_is_never_executed_here_is_forwarded_again_in_the_end(
