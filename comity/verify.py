@@ -1,7 +1,7 @@
 """Public API for verifying proofs, passes, certificates and archives offline. Needs no extra."""
 
-from comity.contracts.documents.file_verifier import verify_file
-from comity.contracts.documents.verifier_types import Context, Verification
+from comity.contracts.proofs.file_verifier import verify_file
+from comity.contracts.proofs.verifier_types import Context, Verification
 from comity.contracts.replay import ContractReplay
 from comity.ledger.audit.report import AuditReport
 from comity.ledger.audit.run import audit_archive

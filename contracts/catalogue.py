@@ -16,7 +16,7 @@ from typing import Any
 from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.declaration.v2.contract import DECLARATION_2
 from comity.contracts.declaration.v3.contract import DECLARATION_3
-from comity.contracts.document_contract.v1.contract import DOCUMENT
+from comity.contracts.document.v1.contract import DOCUMENT
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.escort.v4.contract import ESCORT_4
@@ -30,7 +30,7 @@ from comity.contracts.phytosanitary.v2 import PHYTOSANITARY_2
 from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2
 from comity.contracts.registry.v3.contract import REGISTRY_3
 from comity.contracts.registry.v4.contract import REGISTRY_4
-from comity.contracts.trip_contract.v1 import TRIP
+from comity.contracts.trip.v1 import TRIP
 
 # Present in every network, in version 1 unless the genesis record names another. Existing ledgers depend on this.
 MANDATORY_CONTRACTS = ("registry", "declaration", "escort")

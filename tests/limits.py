@@ -33,54 +33,54 @@ SUBJECTS: dict[str, str] = {
     " contracts.declaration.v3._crossings",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",
-    "private fields": "contracts.declaration.commitments contracts.documents.disclosure",
+    "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
     "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards"
     " contracts.escort.v4.* contracts.escort.course",
     "notes on a record": "contracts.kernel.notes",
-    "official document": "contracts.document_contract.* contracts.official_documents.*"
-    " api.gateway.routes._official_documents",
+    "official document": "contracts.document.* contracts.official_documents.*"
+    " api.gateway.routes._files.official_documents",
     "phytosanitary certificate": "contracts.phytosanitary.*",
     "participant": "contracts.registry.*",
     "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time"
     " contracts.kernel.goods_tolerances",
     "record in the state": "ledger.state.statemap:MAX_STATE_KEY_BYTES,MAX_STATE_VALUE_BYTES",
     "rejected statements of one participant": "nodes.intake.rejection_limits:REJECTIONS_MAX,WAIT_MAX_S",
-    "HTTP": "api.gateway.http api.gateway.connections api.gateway.routes.statements",
-    "gRPC": "api.gateway.grpc_service:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
+    "HTTP": "api.gateway._server.http api.gateway._server.connections api.gateway.routes._log.statements",
+    "gRPC": "api.gateway._server.grpc_service:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
     "token": "api.tokens",
-    "queries": "api.gateway.routes.records api.gateway.routes.reference"
-    " api.gateway.routes.contracts api.gateway.routes.statistics contracts.identify",
-    "boards and downloads of the console": "api.gateway.routes._fleet api.gateway.routes._bundles"
-    " api.gateway.routes._figures api.gateway.routes._log_browser api.gateway.routes._sealing",
+    "queries": "api.gateway.routes._records.records api.gateway.routes._network.reference"
+    " api.gateway.routes._records.contracts api.gateway.routes._reports.statistics contracts.identify",
+    "boards and downloads of the console": "api.gateway.routes._records.fleet api.gateway.routes._proofs.bundles"
+    " api.gateway.routes._reports.figures api.gateway.routes._log.browser api.gateway.routes._files.sealing",
     "list of participants to enrol": "api.formats._enrolment_list",
-    "look-up": "api.gateway.lookup",
+    "look-up": "api.gateway._records.lookup",
     "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",
     "EPCIS or WCO export of one subject": "api.history:MAX_HISTORY_ENTRIES",
-    "requests for enrolment": "api.gateway.enrolments api.gateway.routes.enrolments",
-    "reports of gates": "api.gateway.gate_alerts api.gateway.routes.gates",
+    "requests for enrolment": "api.gateway.enrolments api.gateway.routes._network.enrolments",
+    "reports of gates": "api.gateway.gate_alerts api.gateway.routes._records.gates",
     "photo and telemetry": "api.attachments.kinds contracts.telemetry:MAX_TELEMETRY_BYTES",
     "attached document": "api.attachments.documents",
     "envelope": "api.attachments.envelope",
     "attachments in transfer": "api.gateway.files.service",
     "erasures and legal holds": "api.attachments.erasure api.attachments.holds api.attachments.off_ledger"
     " api.gateway.files.erasures",
-    "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes.formats"
+    "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes._records.formats"
     " nodes.cli.declarations.imports",
     "national XML": "api.formats.xml",
     "Chinese declaration and receipt": "api.formats.decmessage.*",
     "EAEU declaration": "api.formats.r055.*",
     "spreadsheet or CSV invoice": "api.formats.tabular._[cghnvw]*",
-    "WCO XML": "api.wco.xml_reader api.wco.units api.wco.schemas",
+    "WCO XML": "api.formats.wco.xml_reader api.formats.wco.units api.formats.wco.schemas",
     "reference table (CSV)": "api.gateway.reference_tables",
     "MQTT message": "api.bridge.report",
-    "camera's post": "api.bridge._cameras.capture",
-    "weighbridge": "api.bridge.weighbridge",
-    "bridge": "nodes.bridge_config nodes.lane_config api.bridge.recording",
+    "camera's post": "api.bridge._drivers.cameras.capture",
+    "weighbridge": "api.bridge._drivers.weighbridge",
+    "bridge": "nodes.config._bridge nodes.config._lane api.bridge._fleet.recording",
     "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",
-    "crossing certificate (beyond this it is abridged)": "contracts.documents.certificate:MAX_CERTIFICATE_BYTES"
-    " contracts.documents.certificate_selection",
-    "crossing pass": "contracts.documents.crossing_pass contracts.documents.pass_code",
+    "crossing certificate (beyond this it is abridged)": "contracts.proofs.certificate:MAX_CERTIFICATE_BYTES"
+    " contracts.proofs.certificate_selection",
+    "crossing pass": "contracts.proofs.crossing_pass contracts.proofs.pass_code",
     "proof and receipt": "ledger.tlog.proof ledger.tlog.receipt ledger.state.status_proof:MAX_STATUS_PROOF_BYTES",
     "checkpoint": "ledger.tlog.note",
     "evidence": "ledger.evidence.bundle",
@@ -93,23 +93,24 @@ SUBJECTS: dict[str, str] = {
     " nodes.config:MAX_CONFIG_BYTES ledger.parsing.*",
     "between gateways": "api.gateway.files.copying",
     "between validators": "nodes.transport._link:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
-    "connector": "api.connect.* nodes._connect_config",
+    "connector": "api.connect.* nodes.config._connect",
 }
 # Limits on queues, output and stored data, on what nodes of one authority send each other, and copies of limits above.
 INTERNAL = """
-    api.bridge.counters api.bridge.fleet api.bridge.fleet_runner api.bridge.intervals api.bridge.mqtt
-    api.bridge.pictures api.certificates.* api.client.* api.formats.tabular._totals api.gateway.cache.*
-    api.gateway.files._copy_queue api.gateway.files.store api.gateway.lists
-    api.gateway.reference_check api.gateway.routes.events api.gateway.routes.governance api.gateway.routes.log
-    api.gateway.upstream.* api.runtime.* contracts.documents.file_verifier contracts.escort.record_extension
-    contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.queries.audit_figures ledger.algorithms
-    ledger.algorithms.eddsa ledger.algorithms.es256 ledger.algorithms.mldsa44 ledger.archive.* ledger.audit.*
-    ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.* ledger.tlog.attestation
-    ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
-    nodes.cli.declarations._import_run nodes.cli.declarations._inbound_recorder nodes.cli.files.attachments
-    nodes.cli.files.documents nodes.cli.proofs.evidence nodes.demo.* nodes.docgen.* nodes.execution.* nodes.finality.*
-    nodes.intake.* nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.*
-    nodes.storage.* nodes.transport.*
+    api.bridge._drivers.mqtt api.bridge._fleet.fleet api.bridge._fleet.intervals api.bridge._fleet.runner
+    api.bridge._lane.pictures api.bridge.counters api.certificates.* api.client.* api.formats.tabular._totals
+    api.gateway._records.lists api.gateway.cache.* api.gateway.files._copy_queue api.gateway.files.store
+    api.gateway.reference_check api.gateway.routes._log.events api.gateway.routes._log.log
+    api.gateway.routes._network.governance api.gateway.upstream.* api.runtime.* contracts.escort.record_extension
+    contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.proofs.file_verifier
+    contracts.queries.audit_figures ledger.algorithms ledger.algorithms.eddsa ledger.algorithms.es256
+    ledger.algorithms.mldsa44 ledger.archive.* ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle
+    ledger.state.* ledger.store.* ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles
+    ledger.tlog.witness_protocol nodes.cli.archives.* nodes.cli.declarations._import_run
+    nodes.cli.declarations._inbound_recorder nodes.cli.files.attachments nodes.cli.files.documents
+    nodes.cli.proofs.evidence nodes.demo.* nodes.docgen.* nodes.execution.* nodes.finality.* nodes.intake.*
+    nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.*
+    nodes.transport.*
 """.split()  # noqa: SIM905
 # Where the name makes no clear label.
 _LABELS = {

@@ -4,7 +4,7 @@ import re
 from fnmatch import fnmatchcase
 
 from comity.api.attachments.kinds import KINDS
-from comity.api.gateway.routes.formats import IMPORT_MAX_BYTES
+from comity.api.gateway.routes._records.formats import IMPORT_MAX_BYTES
 from tests import limits
 
 

@@ -7,22 +7,17 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import Any, Final, TypeVar
 
-from comity.api.client.exchange import ClientError, Unreachable
+from comity.api.client.exchange import Unreachable
 from comity.api.runtime._redaction import redact
-from comity.ledger.keys.token import KeyUnavailable
-
-if TYPE_CHECKING:
-    from comity.api.bridge.presence import Passage
 
 T = TypeVar("T")
 # A gateway that does not respond in this time counts as unreachable. This also detects a silently dropped connection.
 RESPONSE_TIMEOUT_S: Final = 10.0
 ALERT_INTERVAL_S: Final = 30.0
-# The limits of `api.gateway.routes.gates.Need`.
+# The limits of `api.gateway.routes._records.gates.Need`.
 _DETAIL_CHARS, _WORD_CHARS, _WORDS = 500, 200, 50
 
 
@@ -91,49 +86,6 @@ class Halt:
 
 # Publishes an alert for the named lane, or clears it when given None. It may raise.
 AlertPublisher = Callable[[str, LaneAlert | None], Awaitable[None]]
-
-
-class LaneAlerter:
-    """Raises and clears the alert for the vehicle in a lane, once it has waited for `patience_s`."""
-
-    def __init__(self, lane: str, patience_s: float, say: Callable[[str], None], tell: AlertPublisher) -> None:
-        self._lane = lane
-        self._patience_ms = patience_s * 1000
-        self._log = say
-        self._publish = tell
-        # The vehicle that the current alert is about, and when the alert was last sent.
-        self._alerted_passage: Passage | None = None
-        self._alerted_ms = 0
-        self._alerted_why = ""
-
-    async def halted(self, passage: Passage, halt: Halt, now_ms: int) -> None:
-        # If the clock was set back, the waiting time is unknown: alert too early rather than never.
-        if 0 <= now_ms - passage.began_ms < self._patience_ms:
-            return
-        is_new = not self._alerted_ms or halt.why != self._alerted_why
-        if not is_new and 0 <= now_ms - self._alerted_ms < ALERT_INTERVAL_S * 1000:
-            return
-        if is_new:
-            parts = [HALT_REASONS[halt.why], *filter(None, (halt.detail, "; ".join(halt.missing)))]
-            self._log(f"a person is needed: {': '.join(parts)}")
-        self._alerted_passage, self._alerted_ms, self._alerted_why = passage, now_ms, halt.why
-        since_ms = min(passage.began_ms, now_ms)
-        there = tuple(passage.seen.there())
-        await self.tell("", LaneAlert(since_ms, halt.why, halt.detail, passage.movement, there, halt.missing))
-
-    async def only_for(self, passage: Passage | None) -> None:
-        """Clear the alert unless it is about `passage`: any other vehicle has left or was let through."""
-        if self._alerted_passage is not None and self._alerted_passage is not passage:
-            self._alerted_passage, self._alerted_ms = None, 0
-            await self.tell("", None)
-
-    async def tell(self, beside: str, row: LaneAlert | None) -> None:
-        """Publish an alert, or clear it if `row` is None.
-
-        `beside` is empty for the lane's own alert, or the MRN of a departed vehicle that gets a separate alert.
-        """
-        with suppress(ClientError, KeyUnavailable):  # alerts are repeated later
-            await with_timeout(self._publish(f"{self._lane}: {beside}" if beside else self._lane, row))
 
 
 async def with_timeout(asking: Awaitable[T]) -> T:

@@ -1,4 +1,4 @@
-"""The validated settings of a bridge. `nodes.bridge_config` reads them from the configuration file."""
+"""The validated settings of a bridge. `nodes.config._bridge` reads them from the configuration file."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from comity.api.bridge.barrier import Barrier
-from comity.api.bridge.fleet import MessageSource, TruckConfig
-from comity.api.bridge.lane import LaneRules
-from comity.api.bridge.local_map import LocalMap
-from comity.api.bridge.mqtt import Broker
-from comity.api.bridge.readings import ReaderConfig
-from comity.api.bridge.truck import FleetRules
-from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource
+from comity.api.bridge._drivers.barrier import Barrier
+from comity.api.bridge._drivers.local_map import LocalMap
+from comity.api.bridge._drivers.mqtt import Broker
+from comity.api.bridge._drivers.weighbridge import OpcUaSource, TcpLineSource
+from comity.api.bridge._fleet.fleet import MessageSource, TruckConfig
+from comity.api.bridge._fleet.truck import FleetRules
+from comity.api.bridge._lane.lane import LaneRules
+from comity.api.bridge._lane.readings import ReaderConfig
 from comity.ledger.keys.loader import KeyLocation
 
 

@@ -19,7 +19,7 @@ from comity.contracts.kernel.identifiers import MAX_LATITUDE_UDEG, MAX_LONGITUDE
 
 MAX_MESSAGE_BYTES = 1024 * 1024
 MAX_NAME_CHARS = 200
-# The `at_ms` of a report without a usable time. `api.bridge.fleet` dates it by its arrival.
+# The `at_ms` of a report without a usable time. `api.bridge._fleet.fleet` dates it by its arrival.
 UNDATED = 0
 # A Unix time below this is in seconds: as milliseconds it would be in 1973.
 _SECONDS_BELOW = 1e11
@@ -207,3 +207,15 @@ def speed_of(metres_per_s: float) -> int | None:
     """Convert a speed to mm/s. Return None if it is implausible, since the position may still be valid."""
     speed_mm_s = abs(metres_per_s) * 1000
     return round(speed_mm_s) if speed_mm_s <= MAX_SPEED_MM_S else None
+
+
+def value_at(value: Any, field: str) -> Any:
+    """Return the JSON value at a dotted path such as "result.0.plate". Raises Unreadable."""
+    for name in filter(None, field.split(".")):
+        if isinstance(value, list) and name.isascii() and name.isdigit() and int(name) < len(value):
+            value = value[int(name)]
+        elif isinstance(value, dict) and name in value:
+            value = value[name]
+        else:
+            raise Unreadable(f"{field}: field is missing")
+    return value

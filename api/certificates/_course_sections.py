@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from comity.api.certificates.translations import labelled, mass, translate, utc, word
-from comity.contracts.documents._course_history import CourseHistory, SupportingDocument
 from comity.contracts.escort.course import GRAMS, Amendment, Breach, Finding, Reading, Ruling
 from comity.contracts.kernel.notes import Note
+from comity.contracts.proofs._course_history import CourseHistory, SupportingDocument
 
 # Shorter delays between an event and its entry are transmission time, and are not printed.
 _NOTABLE_DELAY_MS = 60_000

@@ -5,7 +5,7 @@ record of a movement before `escort` 4. For later ones the archive is executed, 
 All entries of an archive are checked against the checkpoint's root, so no entry about the movement is missed.
 Each certificate is verified before it is handed out.
 
-`api.gateway.routes.certificates` decides who may have a certificate.
+`api.gateway.routes._proofs.certificates` decides who may have a certificate.
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator,
 from pathlib import Path
 
 from comity.contracts.declaration.record import declaration_key
-from comity.contracts.documents._course_history import document_row_keys, documents_of
-from comity.contracts.documents.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
-from comity.contracts.documents.certificate_check import check_certificate
-from comity.contracts.documents.certificate_selection import CourseSelector, SelectedStatement, StatementSelector
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.proofs._course_history import document_row_keys, documents_of
+from comity.contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
+from comity.contracts.proofs.certificate_check import check_certificate
+from comity.contracts.proofs.certificate_selection import CourseSelector, SelectedStatement, StatementSelector
 from comity.contracts.queries._courses import may_introduce_courses
 from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.archive.export import CHECKPOINT, MAX_BUNDLE_BYTES

@@ -6,8 +6,8 @@ The texts come from the verification page (`api/verify/words.js`). The English o
 from __future__ import annotations
 
 from comity.api.certificates.translations import translate, utc, word
-from comity.contracts.documents._course_history import CourseHistory
-from comity.contracts.documents.certificate_check import CertificateReport
+from comity.contracts.proofs._course_history import CourseHistory
+from comity.contracts.proofs.certificate_check import CertificateReport
 from comity.ledger.errors import Misuse
 from comity.ledger.time_format import time_text
 from comity.ledger.tlog.policy import Policy

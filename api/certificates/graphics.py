@@ -14,7 +14,7 @@ from reportlab.platypus import Flowable
 
 from comity.api.certificates.translations import duration, join_translations, translate, utc
 from comity.api.certificates.typography import FAINT, FONT, INK, make_paragraph
-from comity.contracts.documents.crossing_history import CrossingHistory
+from comity.contracts.proofs.crossing_history import CrossingHistory
 
 # One colour per authority. Each bar is also labelled, so it is readable without colour.
 AUTHORITY_COLORS = (HexColor("#1f6f8b"), HexColor("#b5532a"), HexColor("#5b6b2f"), HexColor("#6a4a8c"))

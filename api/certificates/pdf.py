@@ -88,12 +88,12 @@ from comity.api.certificates.typography import (
 from comity.api.certificates.typography import BOLD as BOLD  # released here
 from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
-from comity.contracts.documents._course_history import CourseHistory
-from comity.contracts.documents.certificate import Certificate
-from comity.contracts.documents.certificate_check import CertificateReport, check_certificate
-from comity.contracts.documents.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
-from comity.contracts.documents.disclosure import commitments_in, parse_disclosure
 from comity.contracts.escort.incidents import INCIDENTS, SAME
+from comity.contracts.proofs._course_history import CourseHistory
+from comity.contracts.proofs.certificate import Certificate
+from comity.contracts.proofs.certificate_check import CertificateReport, check_certificate
+from comity.contracts.proofs.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
+from comity.contracts.proofs.disclosure import commitments_in, parse_disclosure
 from comity.ledger.errors import Misuse, Untrue
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.note import encode_base64

@@ -16,8 +16,8 @@ from importlib.resources import files
 from typing import Any
 
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
-from comity.contracts.documents.certificate_check import CertificateReport
-from comity.contracts.documents.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
+from comity.contracts.proofs.certificate_check import CertificateReport
+from comity.contracts.proofs.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
 
 # In the order in which an entry of `words.js` has them.
 LANGUAGES = ("en", "ru", "kk", "zh")

@@ -241,7 +241,7 @@ def check_status_proof_subject(data: bytes, key: str) -> bytes:
 
 def check_pass_subject(data: bytes, mrn: str) -> bytes:
     """Return a crossing pass, unverified, after checking that it is for the movement `mrn`."""
-    from comity.contracts.documents.crossing_pass import parse_pass
+    from comity.contracts.proofs.crossing_pass import parse_pass
 
     _require_subject("crossing pass: movement", mrn, lambda: parse_pass(data).facts.mrn)
     return data
@@ -249,7 +249,7 @@ def check_pass_subject(data: bytes, mrn: str) -> bytes:
 
 def check_certificate_subject(data: bytes, mrn: str) -> bytes:
     """Return a crossing certificate, unverified, after checking that it is for the movement `mrn`."""
-    from comity.contracts.documents.certificate import parse_certificate
+    from comity.contracts.proofs.certificate import parse_certificate
 
     _require_subject("certificate: movement", mrn, lambda: parse_certificate(data).mrn)
     return data

@@ -1,4 +1,4 @@
-"""The settings of a connector. `nodes._connect_config` reads them from a TOML file."""
+"""The settings of a connector. `nodes.config._connect` reads them from a TOML file."""
 
 from __future__ import annotations
 

@@ -8,13 +8,13 @@ from functools import partial
 from hashlib import sha256
 
 from comity.api.connect._config import Folder, Input
-from comity.api.connect._decider import Judge
 from comity.api.connect._errors import BadMessageError, NotYetError
-from comity.api.connect._events import RecordEvent
-from comity.api.connect._folders import read_limited, waiting_files
+from comity.api.connect._followers.events import RecordEvent
+from comity.api.connect._inputs.decider import Judge
 from comity.api.connect._review import Progress, scratch_store
 from comity.api.connect._session import Session
 from comity.api.connect._store import FILE_NAME, Store
+from comity.api.connect._transports.folders import read_limited, waiting_files
 from comity.api.connect._workers import start_outputs
 
 

@@ -9,11 +9,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from comity.api.connect._config import Output
-from comity.api.connect._events import RecordEvent
-from comity.api.connect._follower import NOTE, EventSink
-from comity.api.connect._inbox import DONE, split_ctis
-from comity.api.connect._log_follower import LogFollower
-from comity.api.connect._outbox import Outbox
+from comity.api.connect._followers.events import RecordEvent
+from comity.api.connect._followers.follower import NOTE, EventSink
+from comity.api.connect._followers.log_follower import LogFollower
+from comity.api.connect._inputs.inbox import DONE, split_ctis
+from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._session import Session
 from comity.api.connect._store import Store
 from comity.ledger.archive.proofs import ArchiveFolder

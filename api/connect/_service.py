@@ -14,20 +14,20 @@ from functools import partial
 from prometheus_client import CollectorRegistry, start_http_server
 
 from comity.api.client.errors import ClientError
-from comity.api.connect._amqp import AmqpReader, AmqpSender
 from comity.api.connect._config import Amqp, ConnectorConfig, Folder, Input, Listener, Output
 from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._decider import Decider
-from comity.api.connect._delivery import Delivery, Sender
 from comity.api.connect._errors import backoff_s
-from comity.api.connect._folders import FolderReader, FolderWriter
-from comity.api.connect._inbox import Inbox
-from comity.api.connect._outbox import Outbox
+from comity.api.connect._inputs.decider import Decider
+from comity.api.connect._inputs.inbox import Inbox
+from comity.api.connect._outputs.delivery import Delivery, Sender
+from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._session import Secrets, Session
 from comity.api.connect._status import StatusCollector
 from comity.api.connect._store import Store
 from comity.api.connect._tables import TablesKeeper
-from comity.api.connect._webhooks import WebhookListener, WebhookSender
+from comity.api.connect._transports.amqp import AmqpReader, AmqpSender
+from comity.api.connect._transports.folders import FolderReader, FolderWriter
+from comity.api.connect._transports.webhooks import WebhookListener, WebhookSender
 from comity.api.connect._workers import LedgerWorker, Part, Worker
 from comity.ledger.atomic_files import lock_exclusively
 

@@ -8,21 +8,21 @@ from dataclasses import dataclass
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.connect._config import ConnectorConfig, Output
 from comity.api.connect._content import ContentOpener
-from comity.api.connect._decider import Judge
-from comity.api.connect._events import RecordEvent, is_wanted
-from comity.api.connect._exports import ExportPlanner
-from comity.api.connect._follower import EventSink
-from comity.api.connect._inbox import Inbox
+from comity.api.connect._followers.events import RecordEvent, is_wanted
+from comity.api.connect._followers.follower import EventSink
+from comity.api.connect._followers.log_follower import LogFollower
+from comity.api.connect._followers.records import Records
+from comity.api.connect._followers.stream_follower import StreamFollower
+from comity.api.connect._inputs.decider import Judge
+from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.inbox import Inbox
+from comity.api.connect._inputs.planning import Planner
+from comity.api.connect._inputs.signing import Signer
 from comity.api.connect._ledger import Ledger, reads_whole_log
 from comity.api.connect._links import Links
-from comity.api.connect._log_follower import LogFollower
-from comity.api.connect._outbox import Outbox
-from comity.api.connect._planning import Planner
-from comity.api.connect._records import Records
-from comity.api.connect._rendering import Renderer
-from comity.api.connect._signing import Signer
+from comity.api.connect._outputs.outbox import Outbox
+from comity.api.connect._outputs.rendering import Renderer
 from comity.api.connect._store import DataMismatchError, Store
-from comity.api.connect._stream_follower import StreamFollower
 from comity.api.formats.codes import CodeTables
 from comity.contracts.registry.record import Participant
 from comity.ledger.algorithms import PrivateKey

@@ -12,7 +12,7 @@ from prometheus_client.registry import Collector
 
 from comity.api.connect._config import ConnectorConfig
 from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._inbox import DONE, WAITING
+from comity.api.connect._inputs.inbox import DONE, WAITING
 from comity.api.connect._store import Store
 
 _SHOWN_REASONS = 10

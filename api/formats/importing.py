@@ -19,8 +19,8 @@ from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.ucr import derived_ucrs
-from comity.api.wco import importer as wco
-from comity.api.wco.xml_reader import XmlRefused
+from comity.api.formats.wco import importer as wco
+from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.goods_list import check_full_content, fold_if_large
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.identify import require_canonical

@@ -12,8 +12,8 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
+from comity.api.formats.wco.xml_reader import XmlRefused, read_document
 from comity.api.formats.xml import looks_like_xml
-from comity.api.wco.xml_reader import XmlRefused, read_document
 
 # Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
 _ATTACH = "attach it to a declaration with --attach"
@@ -53,7 +53,7 @@ def document_table(country: str, tables: CodeTables) -> CodeTable | None:
 
 
 def is_wco(file: InputFile) -> bool:
-    """Whether a file is WCO XML, which `api.wco` reads."""
+    """Whether a file is WCO XML, which `api.formats.wco` reads."""
     return any(namespace.startswith("urn:wco:datamodel:") for namespace, _ in file.xml_outline[:1])
 
 

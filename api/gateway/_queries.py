@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity.api.gateway.access import AccessControl, Principal
+from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire

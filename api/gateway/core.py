@@ -21,14 +21,14 @@ from nacl.secret import SecretBox
 
 from comity.api.attachments.kinds import ENVELOPE, GOODS, references_of
 from comity.api.formats.codes import CodeTables
+from comity.api.gateway._access.access import CACHE_TTL_S, AccessControl, Principal
+from comity.api.gateway._access.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
-from comity.api.gateway.access import CACHE_TTL_S, AccessControl, Principal
 from comity.api.gateway.cache._reports import ReportCache
 from comity.api.gateway.cache.proofs import ProofCache
 from comity.api.gateway.cache.tiles import TileCache
-from comity.api.gateway.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.counts import StateCountCache
 from comity.api.gateway.enrolments import EnrolmentQueue

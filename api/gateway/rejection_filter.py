@@ -11,8 +11,8 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
+from comity.api.gateway._access.access import AccessControl
 from comity.api.gateway._queries import fetch_skew_hard_s
-from comity.api.gateway.access import AccessControl
 from comity.api.gateway.upstream.channel import Callback
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Rejected, Unavailable

@@ -116,7 +116,7 @@ const hashesOf = (bytes) => {
 };
 
 // A pass scanned from a QR code is base45 (RFC 9285) and is decoded; other input is unchanged
-// (contracts/documents/pass_code.py).
+// (contracts/proofs/pass_code.py).
 const ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:";
 const CODE_START = ":FR";
 const START_IN_RUSSIAN = "ЖАК"; // the same keys on a Russian layout

@@ -1,5 +1,5 @@
 // The history of a crossing as its proven record has it, for `escort` 4 and later
-// (contracts/documents/_course_history.py). Nothing is replayed.
+// (contracts/proofs/_course_history.py). Nothing is replayed.
 
 import { decode, hex } from "./cbor.js";
 import { Said, said } from "./languages.js";

@@ -142,7 +142,7 @@ export const hasKey = (keys, time_ms) =>
   );
 
 // --- replay of a movement's statements against its contract's transition table
-// (contracts/documents/crossing_history.py), for `escort` 1 to 3
+// (contracts/proofs/crossing_history.py), for `escort` 1 to 3
 
 export class Order {
   state = "-";

@@ -43,7 +43,7 @@ def _private_key(current: _Current, path: Any) -> Any:
 # Gateways
 
 
-@adapts("comity.api.gateway.lookup:movement_identifiers")
+@adapts("comity.api.gateway._records.lookup:movement_identifiers")
 def _movement_identifiers(current: _Current, record: Any, caller: Any, declarations: Any) -> Any:
     visible = {
         key: each
@@ -65,17 +65,17 @@ def _batch(current: _Current, self: Any, pool: Any, statements: Any, *, until_fi
     current(self, pool, statements, pool.streams.submit, until_final=until_final)
 
 
-@adapts("comity.api.gateway.network_models:EndingDocument.__init__", when=_always)
+@adapts("comity.api.gateway._models.network:EndingDocument.__init__", when=_always)
 def _ending_document(current: _Current, self: Any, *, what: str, ends_ms: int, within_days: int) -> None:
     current(self, what=what, code="", whose="", ends_ms=ends_ms, within_days=within_days)
 
 
-@adapts("comity.api.gateway.models:FoundRecord.__init__", when=_always)
+@adapts("comity.api.gateway._models.records:FoundRecord.__init__", when=_always)
 def _found_record(current: _Current, self: Any, **fields: Any) -> None:
     current(self, **{"began_ms": None, "since_ms": None, **fields})
 
 
-@adapts("comity.api.gateway.network_models:NetworkStatus.__init__", when=_always)
+@adapts("comity.api.gateway._models.network:NetworkStatus.__init__", when=_always)
 def _network_status(current: _Current, self: Any, **fields: Any) -> None:
     current(self, **{"state_code": "ready" if fields.get("ready") else "unknown", "unreachable": [], **fields})
 
@@ -86,18 +86,21 @@ def _plain_request() -> Any:
     return Request({"type": "http", "headers": []})
 
 
-@adapts("comity.api.gateway.routes.certificates:get_certificate", when=lambda given: isinstance(given["mrn"], str))
+@adapts(
+    "comity.api.gateway.routes._proofs.certificates:get_certificate", when=lambda given: isinstance(given["mrn"], str)
+)
 def _get_certificate(current: _Current, mrn: str, gateway: Any, caller: Any, declarations: bool = True) -> Any:
     return current(_plain_request(), mrn, gateway, caller, declarations)
 
 
-@adapts("comity.api.gateway.routes.proofs:get_participant_status_proof")
+@adapts("comity.api.gateway.routes._proofs.proofs:get_participant_status_proof")
 def _get_participant_status_proof(current: _Current, id: str, gateway: Any, caller: Any) -> Any:
     return current(_plain_request(), id, gateway, caller)
 
 
 @adapts(
-    "comity.api.gateway.routes.records:list_movements", when=lambda given: not isinstance(given.get("cursor"), bool)
+    "comity.api.gateway.routes._records.records:list_movements",
+    when=lambda given: not isinstance(given.get("cursor"), bool),
 )
 def _list_movements(
     current: _Current,
@@ -112,7 +115,8 @@ def _list_movements(
 
 
 @adapts(
-    "comity.api.gateway.routes.statistics:get_dwell_times", when=lambda given: isinstance(given.get("post", ""), str)
+    "comity.api.gateway.routes._reports.statistics:get_dwell_times",
+    when=lambda given: isinstance(given.get("post", ""), str),
 )
 def _get_dwell_times(
     current: _Current,
@@ -123,7 +127,7 @@ def _get_dwell_times(
     to: Any = None,
     size: int | None = None,
 ) -> Any:
-    from comity.api.gateway.routes.statistics import _within
+    from comity.api.gateway.routes._reports.statistics import _within
 
     return current(gateway, caller, _within(post, first, to, size=size))
 

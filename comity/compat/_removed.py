@@ -24,7 +24,7 @@ DESCRIBED: dict[str, dict[str, Any]] = {
 def mass_in(line: bytes, value: str = "Gross") -> int | None:
     """Return the stable gross or net mass in grams from a weighbridge line, or None for any other line."""
     # Imported here so that the other names in this module do not load the bridge.
-    from comity.api.bridge.weighbridge import read_line
+    from comity.api.bridge._drivers.weighbridge import read_line
 
     found = read_line(line)
     return found.mass_g if found is not None and found.which in ("", {"Gross": "GS", "Net": "NT"}[value]) else None

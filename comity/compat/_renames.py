@@ -1,16 +1,54 @@
-"""Modules and names of release 0.2.0 that have moved or been renamed. All module names are relative to `comity`."""
+"""Modules and names of releases 0.2.0 and 0.3.0 that have moved or been renamed. Module names omit `comity.`."""
 
 from typing import Final
 
 # Released module -> current module.
 MODULES: Final[dict[str, str]] = {
+    "api.bridge._blocked": "api.bridge._lane.blocked",
+    "api.bridge._cameras": "api.bridge._drivers.cameras",
+    "api.bridge._cameras.capture": "api.bridge._drivers.cameras.capture",
+    "api.bridge._cameras.dahua": "api.bridge._drivers.cameras.dahua",
+    "api.bridge._cameras.hikvision": "api.bridge._drivers.cameras.hikvision",
+    "api.bridge._datum": "api.bridge._drivers.datum",
+    "api.bridge._fleet_watch": "api.bridge._fleet.watch",
+    "api.bridge._indicators": "api.bridge._drivers.indicators",
+    "api.bridge._indicators.a_and_d": "api.bridge._drivers.indicators.a_and_d",
+    "api.bridge._indicators.cas": "api.bridge._drivers.indicators.cas",
+    "api.bridge._indicators.driver": "api.bridge._drivers.indicators.driver",
+    "api.bridge._indicators.mt_sics": "api.bridge._drivers.indicators.mt_sics",
+    "api.bridge._indicators.toledo": "api.bridge._drivers.indicators.toledo",
+    "api.bridge._indicators.xk3190": "api.bridge._drivers.indicators.xk3190",
+    "api.bridge._mqtt_connection": "api.bridge._drivers.mqtt_connection",
+    "api.bridge._opcua": "api.bridge._drivers.opcua",
+    "api.bridge._plates": "api.bridge._lane.plates",
+    "api.bridge.barrier": "api.bridge._drivers.barrier",
     "api.bridge.calling": "api.bridge.alerts",
     "api.bridge.counting": "api.bridge.counters",
-    "api.bridge.let_through": "api.bridge.offline_passages",
-    "api.bridge.made_up": "api.bridge.synthetic",
-    "api.bridge.running": "api.bridge.fleet_runner",
-    "api.bridge.stretches": "api.bridge.intervals",
-    "api.bridge.weighing": "api.bridge.weighbridge",
+    "api.bridge.fleet": "api.bridge._fleet.fleet",
+    "api.bridge.fleet_runner": "api.bridge._fleet.runner",
+    "api.bridge.inbox": "api.bridge._fleet.inbox",
+    "api.bridge.intake": "api.bridge._lane.intake",
+    "api.bridge.intervals": "api.bridge._fleet.intervals",
+    "api.bridge.jt808": "api.bridge._drivers.jt808",
+    "api.bridge.lane": "api.bridge._lane.lane",
+    "api.bridge.let_through": "api.bridge._lane.offline_passages",
+    "api.bridge.local_map": "api.bridge._drivers.local_map",
+    "api.bridge.made_up": "api.bridge._fleet.synthetic",
+    "api.bridge.mqtt": "api.bridge._drivers.mqtt",
+    "api.bridge.offline_passages": "api.bridge._lane.offline_passages",
+    "api.bridge.passage": "api.bridge._lane.passage",
+    "api.bridge.pictures": "api.bridge._lane.pictures",
+    "api.bridge.presence": "api.bridge._lane.presence",
+    "api.bridge.readings": "api.bridge._lane.readings",
+    "api.bridge.recording": "api.bridge._fleet.recording",
+    "api.bridge.running": "api.bridge._fleet.runner",
+    "api.bridge.seals": "api.bridge._drivers.seals",
+    "api.bridge.stretches": "api.bridge._fleet.intervals",
+    "api.bridge.synthetic": "api.bridge._fleet.synthetic",
+    "api.bridge.truck": "api.bridge._fleet.truck",
+    "api.bridge.vda5050": "api.bridge._drivers.vda5050",
+    "api.bridge.weighbridge": "api.bridge._drivers.weighbridge",
+    "api.bridge.weighing": "api.bridge._drivers.weighbridge",
     "api.certificates.certifying": "api.certificates.builder",
     "api.certificates.checked": "api.certificates.check_summary",
     "api.certificates.drawn": "api.certificates.graphics",
@@ -21,30 +59,109 @@ MODULES: Final[dict[str, str]] = {
     "api.client.mirroring": "api.client.attachment_mirror",
     "api.client.over_http": "api.client.httpx_transport",
     "api.collection": "api.runtime.gc",
+    "api.connect._amqp": "api.connect._transports.amqp",
+    "api.connect._decider": "api.connect._inputs.decider",
+    "api.connect._delivery": "api.connect._outputs.delivery",
+    "api.connect._documents": "api.connect._inputs.documents",
+    "api.connect._events": "api.connect._followers.events",
+    "api.connect._exports": "api.connect._inputs.exports",
+    "api.connect._folders": "api.connect._transports.folders",
+    "api.connect._follower": "api.connect._followers.follower",
+    "api.connect._inbox": "api.connect._inputs.inbox",
+    "api.connect._log_follower": "api.connect._followers.log_follower",
+    "api.connect._outbox": "api.connect._outputs.outbox",
+    "api.connect._planning": "api.connect._inputs.planning",
+    "api.connect._records": "api.connect._followers.records",
+    "api.connect._rendering": "api.connect._outputs.rendering",
+    "api.connect._signing": "api.connect._inputs.signing",
+    "api.connect._stream_follower": "api.connect._followers.stream_follower",
+    "api.connect._timing": "api.connect._inputs.timing",
+    "api.connect._turns": "api.connect._inputs.retry_order",
+    "api.connect._webhooks": "api.connect._transports.webhooks",
+    "api.epcis": "api.formats.epcis",
+    "api.epcis.crossing": "api.formats.epcis.crossing",
+    "api.epcis.document": "api.formats.epcis.document",
+    "api.epcis.hashing": "api.formats.epcis.hashing",
+    "api.epcis.mapping": "api.formats.epcis.mapping",
+    "api.epcis.names": "api.formats.epcis.names",
+    "api.gateway._admission": "api.gateway._server.admission",
+    "api.gateway._document_models": "api.gateway._models.official_documents",
+    "api.gateway._periods": "api.gateway._records.periods",
+    "api.gateway._preflight": "api.gateway._server.preflight",
+    "api.gateway._summaries": "api.gateway._records.summaries",
+    "api.gateway._trips": "api.gateway._records.trips",
+    "api.gateway.access": "api.gateway._access.access",
     "api.gateway.answers": "api.gateway.upstream.submit_results",
     "api.gateway.asking": "api.gateway.enrolments",
     "api.gateway.attended": "api.gateway.gate_alerts",
-    "api.gateway.device": "api.gateway.grpc_service",
+    "api.gateway.capacity": "api.gateway._access.capacity",
+    "api.gateway.connections": "api.gateway._server.connections",
+    "api.gateway.device": "api.gateway._server.grpc_service",
+    "api.gateway.examples": "api.gateway._models.examples",
+    "api.gateway.fast_path": "api.gateway._server.fast_path",
     "api.gateway.feed": "api.gateway.upstream.feed",
     "api.gateway.files.attaching": "api.gateway.files.service",
     "api.gateway.files.attachments": "api.gateway.files.store",
     "api.gateway.files.erasing": "api.gateway.files.erasures",
     "api.gateway.files.holding": "api.gateway.files.legal_holds",
     "api.gateway.finality": "api.gateway.upstream.finality",
-    "api.gateway.frequent": "api.gateway.fast_path",
+    "api.gateway.frequent": "api.gateway._server.fast_path",
     "api.gateway.given_proofs": "api.gateway.cache.proofs",
     "api.gateway.given_tiles": "api.gateway.cache.tiles",
+    "api.gateway.grpc_service": "api.gateway._server.grpc_service",
+    "api.gateway.http": "api.gateway._server.http",
     "api.gateway.http_reference": "nodes.docgen.http_reference",
     "api.gateway.lanes": "api.gateway.upstream.channel",
-    "api.gateway.listed": "api.gateway.lists",
+    "api.gateway.listed": "api.gateway._records.lists",
     "api.gateway.listing": "api.gateway.reference_check",
+    "api.gateway.lists": "api.gateway._records.lists",
+    "api.gateway.lookup": "api.gateway._records.lookup",
+    "api.gateway.models": "api.gateway._models.records",
+    "api.gateway.network_models": "api.gateway._models.network",
     "api.gateway.parts": "api.gateway.supervisor",
     "api.gateway.proof_questions": "api.gateway.upstream.proof_batcher",
     "api.gateway.refusals": "api.gateway.rejection_filter",
+    "api.gateway.routes._any_contract": "api.gateway.routes._records.any_contract",
+    "api.gateway.routes._bundles": "api.gateway.routes._proofs.bundles",
+    "api.gateway.routes._enrolment_lists": "api.gateway.routes._network.enrolment_lists",
+    "api.gateway.routes._figures": "api.gateway.routes._reports.figures",
+    "api.gateway.routes._fleet": "api.gateway.routes._records.fleet",
+    "api.gateway.routes._log_browser": "api.gateway.routes._log.browser",
+    "api.gateway.routes._official_documents": "api.gateway.routes._files.official_documents",
+    "api.gateway.routes._sealing": "api.gateway.routes._files.sealing",
+    "api.gateway.routes._wanted_attachments": "api.gateway.routes._files.wanted_attachments",
+    "api.gateway.routes.attachments": "api.gateway.routes._files.attachments",
+    "api.gateway.routes.certificates": "api.gateway.routes._proofs.certificates",
+    "api.gateway.routes.console": "api.gateway.routes._pages.console",
+    "api.gateway.routes.contracts": "api.gateway.routes._records.contracts",
+    "api.gateway.routes.documents": "api.gateway.routes._files.documents",
+    "api.gateway.routes.enrolments": "api.gateway.routes._network.enrolments",
+    "api.gateway.routes.erasures": "api.gateway.routes._files.erasures",
+    "api.gateway.routes.events": "api.gateway.routes._log.events",
+    "api.gateway.routes.evidence": "api.gateway.routes._log.evidence",
+    "api.gateway.routes.formats": "api.gateway.routes._records.formats",
+    "api.gateway.routes.gates": "api.gateway.routes._records.gates",
+    "api.gateway.routes.governance": "api.gateway.routes._network.governance",
+    "api.gateway.routes.holds": "api.gateway.routes._files.holds",
+    "api.gateway.routes.inbound": "api.gateway.routes._records.inbound",
+    "api.gateway.routes.log": "api.gateway.routes._log.log",
+    "api.gateway.routes.lookup": "api.gateway.routes._records.lookup",
+    "api.gateway.routes.membership": "api.gateway.routes._network.membership",
+    "api.gateway.routes.pages": "api.gateway.routes._pages.static",
+    "api.gateway.routes.proofs": "api.gateway.routes._proofs.proofs",
+    "api.gateway.routes.records": "api.gateway.routes._records.records",
+    "api.gateway.routes.reference": "api.gateway.routes._network.reference",
+    "api.gateway.routes.statements": "api.gateway.routes._log.statements",
+    "api.gateway.routes.statistics": "api.gateway.routes._reports.statistics",
+    "api.gateway.routes.status": "api.gateway.routes._network.status",
+    "api.gateway.routes.verify": "api.gateway.routes._pages.verify",
+    "api.gateway.routes.work": "api.gateway.routes._records.work",
+    "api.gateway.serve": "api.gateway._server.serve",
     "api.gateway.streams": "api.gateway.upstream.submit_streams",
     "api.gateway.submission": "api.gateway.upstream.submission",
     "api.gateway.traces": "api.gateway.upstream.traces",
     "api.gateway.validators": "api.gateway.upstream.pool",
+    "api.gateway.viewers": "api.gateway._access.viewers",
     "api.log_output": "api.runtime.log_output",
     "api.logs": "api.runtime.logs",
     "api.proxies": "api.runtime.proxies",
@@ -53,11 +170,21 @@ MODULES: Final[dict[str, str]] = {
     "api.tracing": "api.runtime.tracing",
     "api.unreachable": "api.runtime.connection_errors",
     "api.verify_tables": "nodes.docgen.verify_tables",
-    "api.wco.importing": "api.wco.importer",
-    "api.wco.leaves": "api.wco.import_report",
-    "api.wco.places": "api.wco.field_locations",
-    "api.wco.reading": "api.wco.xml_reader",
+    "api.wco": "api.formats.wco",
+    "api.wco.content": "api.formats.wco.content",
+    "api.wco.field_locations": "api.formats.wco.field_locations",
+    "api.wco.import_report": "api.formats.wco.import_report",
+    "api.wco.importer": "api.formats.wco.importer",
+    "api.wco.importing": "api.formats.wco.importer",
+    "api.wco.leaves": "api.formats.wco.import_report",
+    "api.wco.mapping": "api.formats.wco.mapping",
+    "api.wco.notifications": "api.formats.wco.notifications",
+    "api.wco.places": "api.formats.wco.field_locations",
+    "api.wco.reading": "api.formats.wco.xml_reader",
     "api.wco.reference": "nodes.docgen.tables",
+    "api.wco.schemas": "api.formats.wco.schemas",
+    "api.wco.units": "api.formats.wco.units",
+    "api.wco.xml_reader": "api.formats.wco.xml_reader",
     "contracts.archived_state": "contracts.state_from_archive",
     "contracts.audit_figures": "contracts.queries.audit_figures",
     "contracts.corridor": "contracts.queries.route_deviation",
@@ -66,11 +193,35 @@ MODULES: Final[dict[str, str]] = {
     "contracts.declaration.payloads": "contracts.declaration.v1.payloads",
     "contracts.declaration.payloads_2": "contracts.declaration.v2.payloads",
     "contracts.declaration.sealed": "contracts.declaration.sealed_field_rules",
-    "contracts.documents.crossing_story": "contracts.documents.crossing_history",
-    "contracts.documents.verification": "contracts.documents.verifier_types",
-    "contracts.documents.verifying": "contracts.documents.file_verifier",
-    "contracts.documents.verifying_evidence": "contracts.documents.evidence_verifier",
-    "contracts.documents.verifying_kinds": "contracts.documents.proof_verifiers",
+    "contracts.document_contract": "contracts.document",
+    "contracts.document_contract.listing": "contracts.document.listing",
+    "contracts.document_contract.v1": "contracts.document.v1",
+    "contracts.document_contract.v1.contract": "contracts.document.v1.contract",
+    "contracts.document_contract.v1.effects": "contracts.document.v1.effects",
+    "contracts.document_contract.v1.guards": "contracts.document.v1.guards",
+    "contracts.document_contract.v1.payloads": "contracts.document.v1.payloads",
+    "contracts.document_contract.v1.validity": "contracts.document.v1.validity",
+    "contracts.documents": "contracts.proofs",
+    "contracts.documents._course_history": "contracts.proofs._course_history",
+    "contracts.documents._retired_keys": "contracts.proofs._retired_keys",
+    "contracts.documents.certificate": "contracts.proofs.certificate",
+    "contracts.documents.certificate_check": "contracts.proofs.certificate_check",
+    "contracts.documents.certificate_facts": "contracts.proofs.certificate_facts",
+    "contracts.documents.certificate_selection": "contracts.proofs.certificate_selection",
+    "contracts.documents.crossing_history": "contracts.proofs.crossing_history",
+    "contracts.documents.crossing_pass": "contracts.proofs.crossing_pass",
+    "contracts.documents.crossing_story": "contracts.proofs.crossing_history",
+    "contracts.documents.disclosure": "contracts.proofs.disclosure",
+    "contracts.documents.evidence_verifier": "contracts.proofs.evidence_verifier",
+    "contracts.documents.file_verifier": "contracts.proofs.file_verifier",
+    "contracts.documents.pass_code": "contracts.proofs.pass_code",
+    "contracts.documents.pass_facts": "contracts.proofs.pass_facts",
+    "contracts.documents.proof_verifiers": "contracts.proofs.proof_verifiers",
+    "contracts.documents.verification": "contracts.proofs.verifier_types",
+    "contracts.documents.verifier_types": "contracts.proofs.verifier_types",
+    "contracts.documents.verifying": "contracts.proofs.file_verifier",
+    "contracts.documents.verifying_evidence": "contracts.proofs.evidence_verifier",
+    "contracts.documents.verifying_kinds": "contracts.proofs.proof_verifiers",
     "contracts.dwell": "contracts.queries.dwell",
     "contracts.escort.contract": "contracts.escort.v1_2.contract",
     "contracts.escort.effects": "contracts.escort.v1_2.effects",
@@ -105,6 +256,9 @@ MODULES: Final[dict[str, str]] = {
     "contracts.registry.companies": "contracts.registry.v3.contract",
     "contracts.registry.contract": "contracts.registry.v1_2.contract",
     "contracts.trade": "contracts.queries.trade",
+    "contracts.trip.record": "contracts.escort.trip_request",
+    "contracts.trip_contract": "contracts.trip",
+    "contracts.trip_contract.v1": "contracts.trip.v1",
     "ledger.archive.proving": "ledger.archive.proofs",
     "ledger.audit.course": "ledger.audit.run",
     "ledger.audit.kept_states": "ledger.audit.saved_states",
@@ -134,6 +288,11 @@ MODULES: Final[dict[str, str]] = {
     "ledger.tlog.witnessing": "ledger.tlog.witness_protocol",
     "ledger.whole_files": "ledger.atomic_files",
     "moved": "compat._layout_0_1",
+    "nodes._config_url": "nodes.config._url",
+    "nodes._connect_config": "nodes.config._connect",
+    "nodes._device_settings": "nodes.config._device_settings",
+    "nodes._map_config": "nodes.config._map",
+    "nodes.bridge_config": "nodes.config._bridge",
     "nodes.cli.archive_lookup": "nodes.cli.archives.archive_lookup",
     "nodes.cli.attachments": "nodes.cli.files.attachments",
     "nodes.cli.audit": "nodes.cli.archives.audit",
@@ -197,6 +356,7 @@ MODULES: Final[dict[str, str]] = {
     "nodes.demo.told": "nodes.demo.authoring.custom_stories",
     "nodes.intake.confirmed": "nodes.intake.freshness_check",
     "nodes.intake.wrong_in_itself": "nodes.intake.precheck",
+    "nodes.lane_config": "nodes.config._lane",
     "nodes.membership.keys_in_force": "nodes.membership.active_keys",
     "nodes.monitoring.metrics_reference": "nodes.docgen.metrics_reference",
     "nodes.ordering.order_tail": "nodes.ordering.log_retention",
@@ -223,14 +383,15 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "api.bridge.alerts": {
         "ANSWER_S": "RESPONSE_TIMEOUT_S",
-        "Calling": "LaneAlerter",
+        "Calling": "api.bridge._lane.alerter:LaneAlerter",
+        "LaneAlerter": "api.bridge._lane.alerter:LaneAlerter",
         "PERSON_TOLD_EVERY_S": "ALERT_INTERVAL_S",
         "Row": "LaneAlert",
         "Tell": "AlertPublisher",
         "WHY": "HALT_REASONS",
         "answered": "with_timeout",
     },
-    "api.bridge.barrier": {
+    "api.bridge._drivers.barrier": {
         "ANSWER_S": "RESPONSE_TIMEOUT_S",
         "ByMessage": "MqttBarrier",
         "ByRequest": "HttpBarrier",
@@ -243,7 +404,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Counts": "BridgeCounters",
         "TOLD_MAX": "MAX_LOGGED_TEXTS",
     },
-    "api.bridge.fleet": {
+    "api.bridge._fleet.fleet": {
         "HELD_AT_ONCE": "HELD_BATCH_SIZE",
         "NEVER_SET_MS": "UNSET_CLOCK_LAG_MS",
         "OVER_ASKED_MS": "ENDED_RECHECK_MS",
@@ -251,12 +412,12 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Source": "MessageSource",
         "Truck": "TruckConfig",
     },
-    "api.bridge.fleet_runner": {
+    "api.bridge._fleet.runner": {
         "ASK_EVERY_S": "QUERY_INTERVAL_S",
         "LOOK_S": "POLL_INTERVAL_S",
         "Sending": "OutboxSender",
     },
-    "api.bridge.inbox": {
+    "api.bridge._fleet.inbox": {
         "FORGET_EVERY": "PRUNE_EVERY_MESSAGES",
         "PutOff": "SigningDeferred",
         "REMEMBERED_FACTS_S": "FACT_RETENTION_S",
@@ -266,12 +427,12 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Taken": "ProcessedMessage",
         "Unsigned": "UnsignedEntry",
     },
-    "api.bridge.intake": {
+    "api.bridge._lane.intake": {
         "Intake": "ReadingReceiver",
         "NOT_NOW": "SERVICE_UNAVAILABLE",
         "Server": "ReadingServer",
     },
-    "api.bridge.intervals": {
+    "api.bridge._fleet.intervals": {
         "HOLE_MS": "GAP_MS",
         "STRETCHES_MAX": "MAX_INTERVALS",
         "Stretch": "ConditionInterval",
@@ -280,7 +441,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "lasted": "mark_lasting_condition",
         "put": "insert_report",
     },
-    "api.bridge.lane": {
+    "api.bridge._lane.lane": {
         "AGAIN_S": "RETRY_DELAY_S",
         "ASK_EVERY_S": "QUERY_INTERVAL_S",
         "AWAY_HOLDS_S": "OUTAGE_VALID_S",
@@ -288,42 +449,42 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "OFF_S": "SAME_VEHICLE_S",
         "REFUSED_S": "REFUSAL_RETRY_S",
     },
-    "api.bridge.local_map": {
+    "api.bridge._drivers.local_map": {
         "PointsDoNotFit": "ReferencePointError",
     },
-    "api.bridge.mqtt": {
+    "api.bridge._drivers.mqtt": {
         "AGAIN_S": "RETRY_DELAY_S",
         "GATHER_S": "BATCH_DELAY_S",
         "Listener": "MqttListener",
     },
-    "api.bridge.offline_passages": {
+    "api.bridge._lane.offline_passages": {
         "Gone": "RefusedPassage",
         "LetThrough": "OfflinePassageLog",
         "TOLD_FOR_MS": "ALERT_DURATION_MS",
     },
-    "api.bridge.passage": {
+    "api.bridge._lane.passage": {
         "Seen": "LaneReadings",
         "Standing": "MovementStatus",
         "WAITED_FOR": "EXPECTING_STATES",
         "missing": "missing_readings",
         "passed": "has_passed_lane",
     },
-    "api.bridge.pictures": {
+    "api.bridge._lane.pictures": {
         "AGAIN_MS": "RETRY_DELAY_MS",
         "Pictures": "PhotoStore",
     },
-    "api.bridge.presence": {
+    "api.bridge._lane.presence": {
         "CLEARS_S": "CLEARANCE_S",
         "NOTED_MS": "PRESENCE_REFRESH_MS",
         "Presence": "VehicleTracker",
         "alike": "plates_are_similar",
     },
-    "api.bridge.readings": {
+    "api.bridge._lane.readings": {
         "Read": "DeviceReading",
         "Reading": "ReaderConfig",
         "together": "merge_readings",
     },
-    "api.bridge.recording": {
+    "api.bridge._fleet.recording": {
         "ANSWER_S": "ACK_TIMEOUT_S",
         "NotARecording": "InvalidRecording",
         "Recorded": "RecordedMessage",
@@ -333,13 +494,13 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "moment_ms": "parse_time_ms",
         "object_of": "parse_json_object",
     },
-    "api.bridge.seals": {
+    "api.bridge._drivers.seals": {
         "Fields": "SealFieldPaths",
     },
-    "api.bridge.synthetic": {
+    "api.bridge._fleet.synthetic": {
         "Vehicle": "SyntheticVehicle",
     },
-    "api.bridge.truck": {
+    "api.bridge._fleet.truck": {
         "ANSWER_HOLDS_MS": "ASSIGNMENT_VALID_MS",
         "CLOCK_OFF_MS": "CLOCK_LAG_MS",
         "Fact": "PendingStatement",
@@ -348,7 +509,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Rules": "FleetRules",
         "take": "process_report",
     },
-    "api.bridge.weighbridge": {
+    "api.bridge._drivers.weighbridge": {
         "AGAIN_S": "RETRY_DELAY_S",
         "ANSWER_S": "RESPONSE_TIMEOUT_S",
         "LOOK_S": "POLL_INTERVAL_S",
@@ -428,13 +589,13 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "status_proof_about": "check_status_proof_subject",
         "transparent_about": "check_transparent_statement_id",
     },
-    "api.epcis.crossing": {
+    "api.formats.epcis.crossing": {
         "Crossing": "MovementTracker",
     },
-    "api.epcis.mapping": {
+    "api.formats.epcis.mapping": {
         "Row": "EventMapping",
     },
-    "api.gateway.access": {
+    "api.gateway._access.access": {
         "Access": "AccessControl",
         "OPEN_KINDS": "PUBLIC_KINDS",
         "RECORDS_AT_ONCE": "RECORDS_PER_QUERY",
@@ -476,7 +637,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "file_endings": "file_expiries",
         "nearing": "expiring_soon",
     },
-    "api.gateway.fast_path": {
+    "api.gateway._server.fast_path": {
         "Answer": "Handler",
         "Frequent": "FastPathMiddleware",
         "Operation": "FastPathOperation",
@@ -515,20 +676,20 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "KEPT_S": "TTL_S",
         "MAX_LANES_OF_TERMINAL": "MAX_LANES_PER_TERMINAL",
     },
-    "api.gateway.grpc_service": {
+    "api.gateway._server.grpc_service": {
         "HALF_CLOSED_PATIENCE_S": "HALF_CLOSED_TIMEOUT_S",
         "TAKE_AT_ONCE_STATEMENTS": "INTAKE_BATCH_STATEMENTS",
         "UNFETCHED_PATIENCE_S": "UNREAD_TIMEOUT_S",
     },
-    "api.gateway.http": {
+    "api.gateway._server.http": {
         "Measured": "AdmissionMiddleware",
     },
-    "api.gateway.lists": {
+    "api.gateway._records.lists": {
         "LOOKED_AT_MAX": "SCAN_MAX_RECORDS",
         "MORE_AT_ONCE_MAX": "BATCH_MAX_RECORDS",
         "SUCCESSIONS_LOOKED_AT": "SUCCESSIONS_SCAN_LIMIT",
     },
-    "api.gateway.lookup": {
+    "api.gateway._records.lookup": {
         "ASKED": "INDEX_KINDS",
         "Ledger": "RecordSource",
         "Page": "LookupResults",
@@ -548,32 +709,32 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "api.gateway.rejection_filter": {
         "Refusals": "RejectionFilter",
     },
-    "api.gateway.routes.certificates": {
+    "api.gateway.routes._proofs.certificates": {
         "HEARD_S": "CHECKPOINT_WAIT_S",
     },
     "api.gateway.routes.common": {
         "body_within": "read_body",
         "identified": "validate_identifier",
     },
-    "api.gateway.routes.console": {
+    "api.gateway.routes._pages.console": {
         "described": "render_api_docs",
     },
-    "api.gateway.routes.enrolments": {
+    "api.gateway.routes._network.enrolments": {
         "ask_to_be_enrolled": "request_enrolment",
     },
-    "api.gateway.routes.events": {
+    "api.gateway.routes._log.events": {
         "first_of": "first_event_index",
     },
-    "api.gateway.routes.formats": {
+    "api.gateway.routes._records.formats": {
         "DESCRIBED": "compat._removed:DESCRIBED",
         "FIRST_HEARD_S": "FIRST_CHECKPOINT_WAIT_S",
         "preferred": "preferred_media_type",
     },
-    "api.gateway.routes.gates": {
+    "api.gateway.routes._records.gates": {
         "ask_for_person": "report_gate_alert",
         "go_on_without_person": "clear_gate_alert",
     },
-    "api.gateway.routes.log": {
+    "api.gateway.routes._log.log": {
         "A_MINUTE": "CACHE_ONE_MINUTE",
         "FOR_EVER": "CACHE_IMMUTABLE",
         "is_known": "etag_matches",
@@ -584,19 +745,19 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "POSITIONS": "POSITION_FORMAT_VERSION",
         "page_items": "page_size",
     },
-    "api.gateway.routes.records": {
+    "api.gateway.routes._records.records": {
         "CURSOR_CHECK_BYTES": "api.gateway.routes.paging:CURSOR_CHECK_BYTES",
         "DUE_AT_FIRST": "DUE_FIRST_BATCH",
         "DUE_LOOKED_AT": "DUE_SCAN_LIMIT",
         "page_items": "page_size",
     },
-    "api.gateway.routes.status": {
+    "api.gateway.routes._network.status": {
         "for_everybody": "redact_state",
     },
-    "api.gateway.routes.work": {
+    "api.gateway.routes._records.work": {
         "get_beginnings": "get_creating_actions",
     },
-    "api.gateway.serve": {
+    "api.gateway._server.serve": {
         "Listening": "ListenAddresses",
     },
     "api.gateway.upstream.channel": {
@@ -626,7 +787,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "GATHER_PART": "BATCH_DELAY_FRACTION",
         "STREAMS_DOWN_PATIENCE_S": "STREAMS_DOWN_TIMEOUT_S",
     },
-    "api.gateway.viewers": {
+    "api.gateway._access.viewers": {
         "RECORDS_AT_ONCE": "RECORDS_PER_QUERY",
         "SOLD": "RESALABLE_ROLES",
         "parted": "former_devices",
@@ -659,28 +820,28 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "api.tokens": {
         "TAKEN_NAMES": "ACCEPTED_ALGORITHM_NAMES",
     },
-    "api.wco.content": {
+    "api.formats.wco.content": {
         "identified": "checked_identifier",
     },
-    "api.wco.field_locations": {
+    "api.formats.wco.field_locations": {
         "SEVERAL": "REPEATABLE_ELEMENTS",
     },
-    "api.wco.import_report": {
+    "api.formats.wco.import_report": {
         "Leaves": "ValueTracker",
     },
-    "api.wco.importer": {
+    "api.formats.wco.importer": {
         "Given": "WcoImportOptions",
         "Imported": "WcoImportResult",
         "undeclared": "unused_file_problems",
     },
-    "api.wco.mapping": {
+    "api.formats.wco.mapping": {
         "Fate": "ValueDisposition",
         "Row": "ElementMapping",
     },
-    "api.wco.notifications": {
+    "api.formats.wco.notifications": {
         "Row": "ResponseType",
     },
-    "api.wco.schemas": {
+    "api.formats.wco.schemas": {
         "Schemas": "SchemaValidator",
     },
     "compat._finder": {
@@ -770,10 +931,10 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "MAX_LISTED_DANGERS": "contracts.declaration.content_schemas:MAX_LISTED_DANGERS",
         "MAX_LISTED_ITEMS": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS",
     },
-    "contracts.documents.certificate": {
+    "contracts.proofs.certificate": {
         "belongs": "belongs_in_certificate",
     },
-    "contracts.documents.crossing_history": {
+    "contracts.proofs.crossing_history": {
         "BESIDE": "REPORT_EVENTS",
         "CustodyTold": "CustodyPeriod",
         "DeclarationTold": "DeclarationHistory",
@@ -784,25 +945,25 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "tell": "replay_history",
         "told_in_a_certificate": "is_certificate_kind",
     },
-    "contracts.documents.crossing_pass": {
+    "contracts.proofs.crossing_pass": {
         "PassedDeclaration": "PassDeclaration",
     },
-    "contracts.documents.file_verifier": {
+    "contracts.proofs.file_verifier": {
         "Checks": "CheckList",
         "Kind": "FileKind",
     },
-    "contracts.documents.pass_code": {
+    "contracts.proofs.pass_code": {
         "WrongKeyboard": "WrongKeyboardLayout",
         "code_of": "encode_pass_code",
         "pass_of": "decode_pass_code",
     },
-    "contracts.documents.proof_verifiers": {
+    "contracts.proofs.proof_verifiers": {
         "BAD": "VERIFICATION_ERRORS",
         "OF_A_PASS": "PASS_NOT_CHECKED",
         "OF_A_STATUS": "STATUS_NOT_CHECKED",
         "OF_RECEIPTS": "RECEIPT_NOT_CHECKED",
     },
-    "contracts.documents.verifier_types": {
+    "contracts.proofs.verifier_types": {
         "Checks": "CheckList",
     },
     "contracts.escort.incidents": {
@@ -1839,7 +2000,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
 
 # Current module -> current class -> released name of a method or attribute -> its current name.
 MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
-    "api.gateway.access": {
+    "api.gateway._access.access": {
         "AccessControl": {
             "still": "refresh_principal",
         },
@@ -1869,7 +2030,7 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
             "said_to_be_final": "reported_final_size",
         },
     },
-    "api.gateway.viewers": {
+    "api.gateway._access.viewers": {
         "Principal": {
             "came_after": "has_key_newer_than",
         },

@@ -1,1 +1,1 @@
-"""The record of a requested trip, which `escort` closes. `contracts.trip_contract` has the transitions."""
+"""The `trip` contract: a carrier asks for a trip, and customs of departure plans it as a movement or declines."""

@@ -1,7 +1,7 @@
 """Checks validators' COSE signatures against a policy: who signed, and whether that meets the quorum.
 
 A validator has one signing key, which every policy lists as a witness. The same key signs cosignatures, COSE receipts
-(`ledger.tlog.receipt`) and crossing passes (`contracts.documents.crossing_pass`). So the policy alone decides who is
+(`ledger.tlog.receipt`) and crossing passes (`contracts.proofs.crossing_pass`). So the policy alone decides who is
 trusted, and how many of each side are needed. The three uses are domain-separated: the signed bytes begin with
 `cosignature/v1`, or are a Sig_structure with context `Signature1` (receipts) or `Signature` (passes; RFC 9052 section
 4.4). Their content types differ too.

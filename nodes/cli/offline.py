@@ -77,7 +77,7 @@ def read_scanned(path: Path) -> bytes:
 
     If the scanner used the wrong keyboard layout, exit with a usage error: that does not make the pass invalid.
     """
-    from comity.contracts.documents.pass_code import WrongKeyboardLayout, check_keyboard
+    from comity.contracts.proofs.pass_code import WrongKeyboardLayout, check_keyboard
 
     data = read_small_file(path)
     try:

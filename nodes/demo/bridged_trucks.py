@@ -17,9 +17,9 @@ from typing import Final
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
-from comity.api.bridge.local_map import LocalMap, ReferencePoint
+from comity.api.bridge._drivers.local_map import LocalMap, ReferencePoint
+from comity.api.bridge._fleet.synthetic import SyntheticVehicle
 from comity.api.bridge.report import Place
-from comity.api.bridge.synthetic import SyntheticVehicle
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.nodes.demo.broker import mosquitto_program

@@ -12,9 +12,9 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from comity.api.gateway._server.http import create_app
 from comity.api.gateway.config import GatewayConfig, RequestLimits
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.http import create_app
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import CONTENT_TYPE, PROBLEMS, TYPE_PREFIX, type_of
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from comity.api.epcis import mapping as epcis
+from comity.api.formats.epcis import mapping as epcis
+from comity.api.formats.wco.mapping import ROWS, UNNAMED
+from comity.api.formats.wco.notifications import DOCUMENTARY_CONTROL
+from comity.api.formats.wco.notifications import ROWS as NOTIFICATIONS
 from comity.api.tables._schema import SOURCE_COLUMNS, TABLES
-from comity.api.wco.mapping import ROWS, UNNAMED
-from comity.api.wco.notifications import DOCUMENTARY_CONTROL
-from comity.api.wco.notifications import ROWS as NOTIFICATIONS
 
 
 def elements() -> Iterator[str]:

@@ -8,12 +8,6 @@ from typing import Any
 
 from comity.api.certificates.translations import EVENTS
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.documents.crossing_history import (
-    ESCORT,
-    IRREVERSIBLE_EVENTS,
-    LAST_REPLAYED_VERSION,
-    REPORT_EVENTS,
-)
 from comity.contracts.escort.course import Amendment, Breach, Course, CustodyPeriod, Finding, Reading, Ruling, Step
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
@@ -21,6 +15,12 @@ from comity.contracts.escort.record_extension import MovementExtension
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity.contracts.kernel.notes import Note
 from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.proofs.crossing_history import (
+    ESCORT,
+    IRREVERSIBLE_EVENTS,
+    LAST_REPLAYED_VERSION,
+    REPORT_EVENTS,
+)
 
 _HEAD = """\
 // Generated from the contracts (nodes/docgen/verify_tables.py): `make generate` writes this file.

@@ -26,7 +26,7 @@ from typing import TypeVar
 
 import structlog
 
-from comity.contracts.documents.crossing_pass import (
+from comity.contracts.proofs.crossing_pass import (
     MAX_PASS_BYTES,
     CrossingPass,
     PassFacts,
@@ -35,7 +35,7 @@ from comity.contracts.documents.crossing_pass import (
     pass_message,
     sign_pass,
 )
-from comity.contracts.documents.pass_facts import pass_facts
+from comity.contracts.proofs.pass_facts import pass_facts
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.keys.token import KeyUnavailable, TokenSigner

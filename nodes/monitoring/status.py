@@ -192,7 +192,7 @@ class StatusReport:
         return ready, "; ".join([state, *ahead])
 
     def _readiness(self) -> tuple[bool, str, str]:
-        """Return whether the validator is ready, its state code (`api.gateway.models.StateCode`), and a description."""
+        """Return whether the validator is ready, its state code (the gateway's `StateCode`), and a description."""
         sources = self._sources
         if sources.halt_reason() is not None:
             return False, "halted", f"halted: {sources.halt_reason()}"

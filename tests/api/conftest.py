@@ -14,11 +14,11 @@ import jwt
 import pytest
 from fastapi import FastAPI
 
-from comity.api.gateway import serve
+from comity.api.gateway._server import serve
+from comity.api.gateway._server.http import create_app
+from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.http import create_app
-from comity.api.gateway.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.upstream import channel
 from comity.api.gateway.upstream import pool as validators_module
 from comity.api.gateway.upstream import submit_streams as streams

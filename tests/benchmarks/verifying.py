@@ -18,7 +18,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from comity.contracts.documents.file_verifier import Context, verify_file
+from comity.contracts.proofs.file_verifier import Context, verify_file
 from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.proof import Proof, format_proof
 from comity.nodes.environment import Environment

@@ -10,17 +10,17 @@ from functools import cache
 from hashlib import sha256, sha512
 from typing import Any
 
-from comity.contracts.documents.crossing_history import is_certificate_kind
-from comity.contracts.documents.crossing_pass import CrossingPass
-from comity.contracts.documents.file_verifier import Context, Verification, verify_file
-from comity.contracts.documents.pass_code import encode_pass_code
+from comity.contracts.proofs.crossing_history import is_certificate_kind
+from comity.contracts.proofs.crossing_pass import CrossingPass
+from comity.contracts.proofs.file_verifier import Context, Verification, verify_file
+from comity.contracts.proofs.pass_code import encode_pass_code
 from comity.ledger.tlog.checkpoint import checkpoint_body
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, NoteSigner, format_note, parse_note
 from comity.ledger.tlog.proof import format_proof
 from comity.ledger.tlog.receipt import format_transparent
 from comity.ledger.tlog.trust import TrustFile
-from tests.api.epcis.document_support import TALES, TALES_3
+from tests.api.formats.epcis.document_support import TALES, TALES_3
 from tests.contracts import corridor as c
 from tests.contracts.crossings import (
     DECLARED,

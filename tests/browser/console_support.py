@@ -14,7 +14,7 @@ from urllib.parse import urlencode, urlsplit
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, Route, expect, sync_playwright
 
-from comity.api.gateway.routes.pages import MEDIA_TYPES, pages_of
+from comity.api.gateway.routes._pages.static import MEDIA_TYPES, pages_of
 from tests.browser.corridor import KZ, PATIENCE_S, Corridor
 
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")

@@ -8,8 +8,8 @@ import subprocess
 import sys
 import time
 
-from comity.api.gateway.routes.verify import pages
-from tests.nodes.documented_commands_support import ROOT, documented_commands
+from comity.api.gateway.routes._pages.verify import pages
+from tests.docs.documented_commands_support import ROOT, documented_commands
 
 
 def test_the_page_is_served_by_the_command_that_the_document_gives() -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from comity.api.certificates.builder import certificate_of_archive
-from comity.contracts.documents.certificate import MAX_CERTIFICATE_BYTES
+from comity.contracts.proofs.certificate import MAX_CERTIFICATE_BYTES
 from comity.ledger import cbor
 from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import Case, good, on_the_way, tampered

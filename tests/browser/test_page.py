@@ -21,8 +21,8 @@ from typing import Any
 import pytest
 import segno
 
-from comity.api.gateway.routes.verify import HEADERS, MEDIA_TYPES, pages
-from comity.contracts.documents.pass_code import encode_pass_code
+from comity.api.gateway.routes._pages.verify import HEADERS, MEDIA_TYPES, pages
+from comity.contracts.proofs.pass_code import encode_pass_code
 from comity.ledger.evidence.bundle import Claim
 from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import POLICY, Case, good, spoilt, tampered, under_trust

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from tests.browser.corridor import KZ, Corridor
+from tests.docs.client_page_support import DOCUMENTED_GATEWAY, PAGE, PRACTICE, TRUCK, blocks
 from tests.nodes.cli_support import run
-from tests.nodes.client_page_support import DOCUMENTED_GATEWAY, PAGE, PRACTICE, TRUCK, blocks
 
 DOCUMENTED_GRPC = "127.0.0.1:7007"
 DOCUMENTED_MOVEMENT = "26KZ000000000001J9"

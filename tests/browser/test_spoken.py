@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from comity.api.bridge._lane.passage import LaneReadings
 from comity.api.bridge.alerts import DEVICE_REASONS, HALT_REASONS
-from comity.api.bridge.passage import LaneReadings
 from comity.api.problems import PROBLEMS
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS

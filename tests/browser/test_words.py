@@ -10,8 +10,8 @@ from typing import Any, get_args
 
 from comity.api.formats import _enrolment_list
 from comity.api.formats.decmessage import _writer
-from comity.api.gateway.network_models import StateCode
-from comity.api.gateway.routes.pages import pages_of
+from comity.api.gateway._models.network import StateCode
+from comity.api.gateway.routes._pages.static import pages_of
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort import record as movement
 from comity.contracts.escort.course import FINDING_KINDS

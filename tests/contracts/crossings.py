@@ -10,9 +10,9 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Any
 
-from comity.contracts.documents.certificate import belongs_in_certificate, make_certificate
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.proofs.certificate import belongs_in_certificate, make_certificate
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.archive.export import export_archive
 from comity.ledger.chain.chain import Chain

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from functools import cache
 
-from comity.contracts.documents.certificate import make_certificate
-from comity.contracts.documents.certificate_selection import StatementSelector
 from comity.contracts.escort.record import decode_movement
+from comity.contracts.proofs.certificate import make_certificate
+from comity.contracts.proofs.certificate_selection import StatementSelector
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry
 from tests.contracts import corridor as c

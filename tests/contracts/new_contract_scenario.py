@@ -132,7 +132,7 @@ async def get(gateway: Any, path: str, who: str) -> Any:
 
 
 async def check_routes(gateway: Any, number: str) -> None:
-    from comity.api.gateway.models import RecordPage, RecordView, WorkPage
+    from comity.api.gateway._models.records import RecordPage, RecordView, WorkPage
 
     key, officer = f"licence/{number}", "cn-gacc/officer"
     (item,) = WorkPage(**await get(gateway, "/v1/work", officer)).work

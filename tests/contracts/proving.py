@@ -8,9 +8,9 @@ from dataclasses import replace
 from functools import cache
 from hashlib import sha256
 
-from comity.contracts.documents.crossing_pass import CrossingPass, PassFacts, sign_pass
-from comity.contracts.documents.pass_facts import pass_facts
 from comity.contracts.escort.record import movement_key
+from comity.contracts.proofs.crossing_pass import CrossingPass, PassFacts, sign_pass
+from comity.contracts.proofs.pass_facts import pass_facts
 from comity.ledger import merkle
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.state.stateproof import StateProof, digit, state_path
@@ -103,7 +103,7 @@ def signed(facts: PassFacts, signers: tuple[str, ...] = SIGNERS) -> CrossingPass
 
 def forged(facts: PassFacts, signers: tuple[str, ...] = SIGNERS) -> CrossingPass:
     """Signed whatever it says, as only validators that lie would."""
-    from comity.contracts.documents.crossing_pass import pass_message
+    from comity.contracts.proofs.crossing_pass import pass_message
 
     payload = facts.encode()
     signatures = []

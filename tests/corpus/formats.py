@@ -15,9 +15,9 @@ from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 from comity.api.attachments.documents import Document, open_document, parse_document_header
 from comity.api.attachments.envelope import EnvelopePrivateKey, parse_envelope
 from comity.contracts.declaration.commitments import Opening
-from comity.contracts.documents.certificate import parse_certificate
-from comity.contracts.documents.crossing_pass import parse_pass, verify_pass
-from comity.contracts.documents.disclosure import Disclosure, parse_disclosure
+from comity.contracts.proofs.certificate import parse_certificate
+from comity.contracts.proofs.crossing_pass import parse_pass, verify_pass
+from comity.contracts.proofs.disclosure import Disclosure, parse_disclosure
 from comity.contracts.telemetry import Fix, encode_telemetry, parse_telemetry
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey, PublicKey

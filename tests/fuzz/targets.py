@@ -17,13 +17,13 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.exporting import export_draft, format_names
 from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile, WriteOptions
+from comity.api.formats.wco.importer import WcoImportOptions, import_declaration
+from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.api.problems import Problem
 from comity.api.tokens import parse_token
-from comity.api.wco.importer import WcoImportOptions, import_declaration
-from comity.api.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.commitments import SALT_BYTES, Opening, encode_openings, parse_openings
-from comity.contracts.documents.file_verifier import Context, verify_file
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr, parse_vehicle
+from comity.contracts.proofs.file_verifier import Context, verify_file
 from comity.ledger import cbor
 from comity.ledger.errors import Malformed, UnknownDurableState, Untrue
 from comity.ledger.parsing.json_text import parse_json_text

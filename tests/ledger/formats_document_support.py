@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from comity.contracts.documents import crossing_pass
+from comity.contracts.proofs import crossing_pass
 from comity.contracts.registry.record import EnrolledKey, Participant, participant_key
 from comity.ledger import merkle
 from comity.ledger.algorithms import EDDSA, PrivateKey

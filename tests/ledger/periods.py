@@ -6,9 +6,9 @@ from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
 
-from comity.contracts.documents.certificate import make_certificate
-from comity.contracts.documents.crossing_pass import CrossingPass, parse_pass, sign_pass
-from comity.contracts.documents.pass_facts import pass_facts
+from comity.contracts.proofs.certificate import make_certificate
+from comity.contracts.proofs.crossing_pass import CrossingPass, parse_pass, sign_pass
+from comity.contracts.proofs.pass_facts import pass_facts
 from comity.ledger.archive.export import export_archive
 from comity.ledger.state.status_proof import parse_status_proof
 from comity.ledger.statement import Statement

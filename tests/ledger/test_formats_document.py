@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from comity.contracts.documents import certificate, crossing_pass
 from comity.contracts.payloads import validate_signable
+from comity.contracts.proofs import certificate, crossing_pass
 from comity.ledger import cbor, merkle, statement
 from comity.ledger.archive import export as archive
 from comity.ledger.audit import saved_audit as audit_saved

@@ -13,8 +13,8 @@ from comity.nodes._doctor.support_bundle import filtered_log
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.transport.certificates import NODE_LIFETIME, issue, load_authority
+from tests.docs.documented_commands_support import free_base_port
 from tests.nodes.cli_support import run
-from tests.nodes.documented_commands_support import free_base_port
 
 
 @pytest.fixture

@@ -17,11 +17,11 @@ from comity.api.bridge.config import LaneConfig
 from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.bridges.lane import run_lane
-from comity.nodes.lane_config import load_lane_config
-from tests.api.bridge.lane_support import GATE, JPEG, VEHICLE, Link
+from comity.nodes.config._lane import load_lane_config
+from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
 from tests.contracts import corridor as c
 from tests.contracts.proving import POLICY
-from tests.nodes.lane_config_support import written
+from tests.nodes.config.lane_config_support import written
 
 
 class Said:

@@ -11,9 +11,9 @@ from comity.contracts.queries.dwell import INTERVALS
 from comity.ledger.audit.report import AuditCheck
 from comity.nodes.cli.archives import _audit_words
 from tests.benchmarks.auditing import make_archives
+from tests.docs.documented_commands_support import documented_commands
 from tests.installed import ROOT
 from tests.nodes.cli_support import run, run_light
-from tests.nodes.documented_commands_support import documented_commands
 
 
 @pytest.fixture(scope="module")

@@ -24,7 +24,7 @@ from comity.nodes import run
 from comity.nodes.config import load_validator_config
 from comity.nodes.docgen.metrics_reference import registries
 from comity.nodes.monitoring.health_server import HealthServer
-from tests.documents_support import anchors
+from tests.docs.documents_support import anchors
 from tests.nodes.network import make_network
 
 ROOT = Path(__file__).resolve().parents[2]

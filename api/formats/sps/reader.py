@@ -15,7 +15,7 @@ from comity.api.formats import xml
 from comity.api.formats.errors import FormatError
 from comity.api.formats.report import Report
 from comity.api.formats.xml import Element
-from comity.contracts.document_contract.v1.payloads import MAX_GOODS_LINES
+from comity.contracts.document.v1.payloads import MAX_GOODS_LINES
 from comity.contracts.kernel.schema import MAX_TEXT_CHARS
 
 # UN/EDIFACT 1001. 657 is the certificate for re-export; 856 is used for the EU's animal health certificates.

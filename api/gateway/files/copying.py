@@ -33,8 +33,8 @@ from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import ClientError, NotFound, ProblemError, UnexpectedAnswer
 from comity.api.client.exchange import Retry
 from comity.api.client.request_driver import TokenSigner
+from comity.api.gateway._access.access import AccessControl
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import AccessControl
 from comity.api.gateway.config import CopySettings, CopySource, GatewayConfig
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile

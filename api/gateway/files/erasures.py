@@ -16,8 +16,8 @@ from contextlib import suppress
 from typing import Any
 
 from comity.api.attachments.erasure import parse_erasure
+from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import require_store
 from comity.api.gateway.files.legal_holds import LegalHolds

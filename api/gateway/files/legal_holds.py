@@ -18,8 +18,8 @@ from typing import Any
 
 from comity.api.attachments.holds import MAX_HOLDS, HoldStatement, parse_hold
 from comity.api.attachments.kinds import TELEMETRY, references_of
+from comity.api.gateway._access.access import RECORDS_PER_QUERY, AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import RECORDS_PER_QUERY, AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import FileReferences, require_store
 from comity.api.gateway.files.signed_records import StoredRequest

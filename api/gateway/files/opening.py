@@ -32,7 +32,7 @@ from comity.api.attachments.documents import (
 from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, AttachmentKind
 from comity.api.attachments.sealing import unseal_content, unseal_figures
-from comity.api.gateway.access import AccessControl, Principal
+from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
 from comity.api.gateway.files.notices import disk_problem

@@ -24,8 +24,8 @@ from typing import Any
 from comity.api.attachments.documents import DECLARANT, parse_document_header
 from comity.api.attachments.envelope import RecipientBox, parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, TELEMETRY, AttachmentKind, references_of
+from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._queries import fetch_skew_hard_s, fetch_visible_statement
-from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.files._references import FileReferences, require_store
 from comity.api.gateway.files.copying import AttachmentCopier
 from comity.api.gateway.files.legal_holds import LegalHolds

@@ -14,8 +14,8 @@ import time
 from pathlib import Path
 from typing import Any
 
+from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.signed_records import SignedRecords, StoredRequest
 from comity.api.gateway.upstream.pool import ValidatorPool

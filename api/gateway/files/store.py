@@ -9,7 +9,7 @@ file is moved to `damaged/`, counted, and may be uploaded again. Total space, sp
 are limited. Space is counted in disk blocks, so many small files cannot fill the disk or memory unnoticed. A file that
 was deleted or has expired is not accepted again.
 
-`api.gateway.files.copying` copies files between gateways, and `api.gateway.access` decides who may read what.
+`api.gateway.files.copying` copies files between gateways, and `api.gateway._access.access` decides who may read what.
 
 Only one process may use the folder: a second one is refused.
 """

@@ -1,5 +1,5 @@
 """The operations of the HTTP interface, one small module per subject.
 
 Each operation declares an example and all its problems, and `docs/http.md` is generated from these.
-`api.gateway.access` decides who may see what.
+`api.gateway._access.access` decides who may see what.
 """

@@ -9,8 +9,8 @@ from typing import NamedTuple
 from comity.api.gateway.core import STATE_RETRY_AFTER_MS, Gateway
 from comity.api.history import RecordedStatement, ruling_statements
 from comity.api.problems import Problem
-from comity.contracts.documents.certificate import ProvenState
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
+from comity.contracts.proofs.certificate import ProvenState
 from comity.ledger.state.status_proof import StatusProof, parse_status_proof
 from comity.ledger.statement import parse_statement
 

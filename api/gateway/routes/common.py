@@ -12,9 +12,9 @@ from fastapi import Depends, Query, Request
 from fastapi.responses import Response
 from starlette.requests import ClientDisconnect
 
-from comity.api.gateway.access import Principal
+from comity.api.gateway._access.access import Principal
+from comity.api.gateway._models.records import ProblemDocument
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.models import ProblemDocument
 from comity.api.problems import CONTENT_TYPE, PROBLEMS, Problem, type_of
 from comity.contracts.identify import require_canonical
 from comity.contracts.kernel.identifiers import IdentifierError

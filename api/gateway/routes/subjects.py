@@ -6,9 +6,9 @@ from typing import Annotated
 
 from fastapi import Path
 
-from comity.api.gateway.access import Principal
+from comity.api.gateway._access.access import Principal
+from comity.api.gateway._models.examples import EXAMPLE_MRN, EXAMPLE_UCR
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.examples import EXAMPLE_MRN, EXAMPLE_UCR
 from comity.api.gateway.routes.common import validate_identifier
 from comity.api.problems import Problem
 from comity.contracts.kernel.identifiers import parse_mrn, parse_participant_id, parse_ucr

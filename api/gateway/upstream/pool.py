@@ -21,6 +21,7 @@ import grpc
 import grpc.aio
 import structlog
 
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.supervisor import keep_running, task_is_cancelled
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, ValidatorChannel, channel_to
@@ -29,11 +30,10 @@ from comity.api.gateway.upstream.proof_batcher import ProofBatcher
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
 from comity.api.gateway.upstream.submit_streams import SubmitStreams
 from comity.api.gateway.upstream.traces import StatementTraces
-from comity.api.gateway.viewers import RECORDS_PER_QUERY
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.api.runtime.connection_errors import ReachabilityTracker, detail_of
-from comity.contracts.documents.crossing_pass import parse_pass
+from comity.contracts.proofs.crossing_pass import parse_pass
 
 if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
     from comity.api.runtime.spans import Tracer

@@ -23,6 +23,7 @@ from comity.contracts.escort.changeover import course_of
 from comity.contracts.escort.course import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
 from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.trip_request import mark_planned, request_is_open
 from comity.contracts.escort.v1_2 import guards as guard_2
 from comity.contracts.escort.v1_2 import sides as by
 from comity.contracts.escort.v3 import guards as guard_3
@@ -59,7 +60,6 @@ from comity.contracts.kernel.machine import (
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.trip.record import mark_planned, request_is_open
 
 _Change = Callable[[Context, Draft], None]
 

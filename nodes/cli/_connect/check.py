@@ -9,7 +9,6 @@ from contextlib import closing
 from pathlib import Path
 
 from comity.api.client.errors import ClientError
-from comity.api.connect import _amqp
 from comity.api.connect._config import (
     CERTIFICATE_FILE,
     CLOUDEVENTS,
@@ -21,7 +20,8 @@ from comity.api.connect._config import (
     Webhook,
 )
 from comity.api.connect._session import Secrets, Session
-from comity.api.connect._webhooks import WebhookSender
+from comity.api.connect._transports import amqp as _amqp
+from comity.api.connect._transports.webhooks import WebhookSender
 from comity.contracts.catalogue import contract_of, kind_parts
 from comity.contracts.kernel.machine import OFFICER, SYSTEM
 from comity.contracts.payloads import SCHEMAS

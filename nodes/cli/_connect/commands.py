@@ -46,8 +46,8 @@ def connect() -> None:
 
 
 def _load_config(file: Path) -> ConnectorConfig:
-    from comity.nodes._connect_config import load_connector_config
     from comity.nodes.config import ConfigError
+    from comity.nodes.config._connect import load_connector_config
 
     try:
         return load_connector_config(file)

@@ -14,8 +14,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from comity.api.gateway.lookup import LookupPosition, look_up, parse_queries
-from comity.api.gateway.viewers import Principal, Viewers
+from comity.api.gateway._access.viewers import Principal, Viewers
+from comity.api.gateway._records.lookup import LookupPosition, look_up, parse_queries
 from comity.api.problems import Problem
 from comity.contracts.queries import search
 from comity.contracts.queries.mentions import Mention, search_terms
@@ -32,7 +32,7 @@ _READER = Principal("", "", frozenset(), sees_all=True, kid=b"")
 
 
 class ArchiveMatch(NamedTuple):
-    """A matching record, like `api.gateway.lookup.FoundRecord`. `position` sorts records in order of creation."""
+    """A matching record, like the gateway's `FoundRecord`. `position` sorts records in order of creation."""
 
     position: bytes
     key: str

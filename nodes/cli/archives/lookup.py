@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from comity.api.client.http import Client
     from comity.nodes.cli.archives.archive_lookup import ArchiveLookup
 
-# A copy of the gateway's list in api.gateway.lookup, which the light install cannot import. A test compares the two.
+# A copy of the list in api.gateway._records.lookup, which the light install cannot import. A test compares the two.
 KINDS = ("ucr", "number", "kz_number", "cn_number", "mrn", "container", "seal", "vehicle", "truck", "participant")
 MAX_RESULTS = 100_000
 _DAY_MS = 86_400_000

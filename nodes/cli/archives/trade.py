@@ -123,7 +123,7 @@ def _tonnes(mass_g: int) -> str:
 
 
 def _money(amount: int, currency: str) -> str:
-    from comity.api.wco.units import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+    from comity.api.formats.wco.units import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 
     digits = MINOR_UNIT_DIGITS.get(currency, USUAL_MINOR_UNIT_DIGITS)
     whole, rest = divmod(amount, 10**digits)

@@ -24,8 +24,8 @@ from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
+    from comity.api.bridge._fleet.inbox import ProcessedMessage, SignedEntry, UnsignedEntry
     from comity.api.bridge.config import FleetConfig
-    from comity.api.bridge.inbox import ProcessedMessage, SignedEntry, UnsignedEntry
     from comity.api.client.onboard import OnboardDevice
 
 T = TypeVar("T")
@@ -71,7 +71,7 @@ def check(file: Path, as_json: bool) -> None:
     """
     from comity.api.bridge.config import LaneConfig
     from comity.nodes.cli.bridges.check import check_fleet, check_lane
-    from comity.nodes.lane_config import load_bridge_config
+    from comity.nodes.config._lane import load_bridge_config
 
     config = _load_config(load_bridge_config, file)
     found = check_lane(config) if isinstance(config, LaneConfig) else check_fleet(config)
@@ -133,9 +133,9 @@ def made_up(file: Path, recording: Path, movements: tuple[str, ...], minutes: fl
     The messages are VDA 5050. `comity bridge play` plays the recording.
     """
     from comity.contracts.kernel.identifiers import parse_mrn
-    from comity.nodes.bridge_config import load_fleet_config
     from comity.nodes.cli.bridges.recordings import write_synthetic_recording
     from comity.nodes.cli.offline import canonical_identifier
+    from comity.nodes.config._bridge import load_fleet_config
 
     config = _load_config(load_fleet_config, file)
     orders = [canonical_identifier(parse_mrn, each, "--movement") for each in movements]
@@ -159,8 +159,8 @@ def play(file: Path, recording: Path, speed: float) -> None:
     With --speed 10, ten minutes of the recording take one minute. The timestamps are shifted so that the last message
     has the current time.
     """
-    from comity.nodes.bridge_config import load_fleet_config
     from comity.nodes.cli.bridges.recordings import play_recording
+    from comity.nodes.config._bridge import load_fleet_config
 
     config = _load_config(load_fleet_config, file)
     click.echo(f"{play_recording(config.broker, recording, speed)} messages played")
@@ -180,7 +180,7 @@ def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None
     Each message is written to disk before it is acknowledged to the broker, and each statement is resent until it is
     final. After a restart, the bridge resumes in order with the messages that the broker has queued.
     """
-    from comity.nodes.bridge_config import load_fleet_config
+    from comity.nodes.config._bridge import load_fleet_config
 
     config = _load_config(load_fleet_config, file)
     output = _BridgeOutput(as_json)
@@ -211,7 +211,7 @@ def lane(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
     alerts an officer. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
     """
     from comity.nodes.cli.bridges.lane import run_lane
-    from comity.nodes.lane_config import load_lane_config
+    from comity.nodes.config._lane import load_lane_config
 
     config = _load_config(load_lane_config, file)
 
@@ -305,13 +305,13 @@ async def _run(
 ) -> None:
     import sqlite3
 
-    from comity.api.bridge._fleet_watch import BROKER_GRACE_S, FleetWatch
+    from comity.api.bridge._drivers.mqtt import MqttListener
+    from comity.api.bridge._fleet.fleet import Fleet, InboxSigner
+    from comity.api.bridge._fleet.inbox import Inbox
+    from comity.api.bridge._fleet.runner import Bridge, OutboxSender
+    from comity.api.bridge._fleet.watch import BROKER_GRACE_S, FleetWatch
     from comity.api.bridge._health import DeviceHealth
     from comity.api.bridge.counters import BridgeCounters
-    from comity.api.bridge.fleet import Fleet, InboxSigner
-    from comity.api.bridge.fleet_runner import Bridge, OutboxSender
-    from comity.api.bridge.inbox import Inbox
-    from comity.api.bridge.mqtt import MqttListener
     from comity.api.client.http import AsyncClient, TokenSigner
     from comity.nodes.cli.bridges.check import learn_ledger
 
@@ -387,10 +387,10 @@ class _CounterReporter:
 
 async def _dry_run(config: FleetConfig, output: _BridgeOutput, for_s: float | None) -> None:
     """Do a dry run: process messages without signing, in a temporary session that leaves a running bridge alone."""
+    from comity.api.bridge._drivers.mqtt import MqttListener, without_share
+    from comity.api.bridge._fleet.fleet import Fleet
+    from comity.api.bridge._fleet.inbox import Inbox
     from comity.api.bridge.counters import BridgeCounters
-    from comity.api.bridge.fleet import Fleet
-    from comity.api.bridge.inbox import Inbox
-    from comity.api.bridge.mqtt import MqttListener, without_share
     from comity.nodes.cli.bridges.check import beside_bridge
 
     def new_facts(truck: str, taken: ProcessedMessage) -> None:

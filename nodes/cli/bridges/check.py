@@ -24,8 +24,8 @@ from comity.nodes.cli.offline import progress_bar, read_policy, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
+    from comity.api.bridge._drivers.mqtt import Broker
     from comity.api.bridge.config import FleetConfig, LaneConfig, LedgerConfig
-    from comity.api.bridge.mqtt import Broker
     from comity.api.client.http import AsyncClient
     from comity.api.client.onboard import OnboardDevice
     from comity.ledger.algorithms import PrivateKey
@@ -105,7 +105,7 @@ def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
 
 def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
     """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the devices."""
-    from comity.api.bridge.weighbridge import try_weighbridge
+    from comity.api.bridge._drivers.weighbridge import try_weighbridge
 
     read_policy(config.policy)
     found = [
@@ -141,9 +141,9 @@ def _check_listening(host: str, port: int) -> BridgeCheckResult:
 
 def _check_barrier(config: LaneConfig) -> BridgeCheckResult:
     """Do everything that opening the barrier takes, except for sending the command."""
-    from comity.api.bridge._mqtt_connection import MQTT_5
-    from comity.api.bridge.barrier import BarrierFailed, HttpBarrier, MqttBarrier, OpcUaBarrier
-    from comity.api.bridge.mqtt import BrokerRefused, try_broker
+    from comity.api.bridge._drivers.barrier import BarrierFailed, HttpBarrier, MqttBarrier, OpcUaBarrier
+    from comity.api.bridge._drivers.mqtt import BrokerRefused, try_broker
+    from comity.api.bridge._drivers.mqtt_connection import MQTT_5
 
     barrier = config.barrier
     try:
@@ -226,7 +226,7 @@ def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey) -> str:
 
 
 def check_broker(broker: Broker, topics: list[str]) -> BridgeCheckResult:
-    from comity.api.bridge.mqtt import BrokerRefused, try_broker
+    from comity.api.bridge._drivers.mqtt import BrokerRefused, try_broker
 
     what = f"broker {broker.host}:{broker.port}"
     try:

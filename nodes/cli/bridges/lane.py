@@ -27,18 +27,18 @@ from comity.nodes.cli.offline import read_policy, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
+    from comity.api.bridge._drivers.barrier import Barrier
+    from comity.api.bridge._drivers.mqtt import Message, MqttListener
     from comity.api.bridge._health import DeviceHealth
+    from comity.api.bridge._lane.intake import ReadingReceiver
+    from comity.api.bridge._lane.lane import Signer
+    from comity.api.bridge._lane.readings import DeviceReading
     from comity.api.bridge.alerts import LaneAlert
-    from comity.api.bridge.barrier import Barrier
     from comity.api.bridge.config import LaneConfig
-    from comity.api.bridge.intake import ReadingReceiver
-    from comity.api.bridge.lane import Signer
-    from comity.api.bridge.mqtt import Message, MqttListener
-    from comity.api.bridge.readings import DeviceReading
     from comity.api.client.http import AsyncClient
     from comity.api.client.onboard import SendResult
 
-# The limit of `api.gateway.routes.gates` for the name under which an alert is stored.
+# The limit of `api.gateway.routes._records.gates` for the name under which an alert is stored.
 _ALERT_NAME_CHARS = 64
 
 
@@ -117,12 +117,12 @@ def _lock_folder(folder: Path) -> Iterator[None]:
 async def _run(
     config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, stopping: asyncio.Event, output: BridgeOutput
 ) -> None:
+    from comity.api.bridge._drivers.barrier import MqttBarrier
+    from comity.api.bridge._drivers.weighbridge import Weighbridge
     from comity.api.bridge._health import DeviceHealth
-    from comity.api.bridge.barrier import MqttBarrier
+    from comity.api.bridge._lane.intake import ReadingReceiver
+    from comity.api.bridge._lane.lane import Lane
     from comity.api.bridge.counters import BridgeCounters
-    from comity.api.bridge.intake import ReadingReceiver
-    from comity.api.bridge.lane import Lane
-    from comity.api.bridge.weighbridge import Weighbridge
     from comity.api.client.onboard import OnboardDevice
 
     policy, is_dry_run = read_policy(config.policy), isinstance(device, _DryRunSigner)
@@ -193,8 +193,8 @@ def _listener(
     is_dry_run: bool,
 ) -> MqttListener | None:
     """Create the lane's one connection to its broker, for readings and for the barrier, if either uses it."""
-    from comity.api.bridge.barrier import MqttBarrier
-    from comity.api.bridge.mqtt import MqttListener, without_share
+    from comity.api.bridge._drivers.barrier import MqttBarrier
+    from comity.api.bridge._drivers.mqtt import MqttListener, without_share
 
     if config.broker is None or not (config.topics or isinstance(config.barrier, MqttBarrier)):
         return None
@@ -207,7 +207,7 @@ def _listener(
 def _serve_readings(
     config: LaneConfig, intake: ReadingReceiver, stopping: asyncio.Event, output: BridgeOutput
 ) -> list[asyncio.Task[None]]:
-    from comity.api.bridge.intake import ReadingServer
+    from comity.api.bridge._lane.intake import ReadingServer
 
     if config.listen is None:
         return []
@@ -224,9 +224,9 @@ async def _watch_devices(
     config: LaneConfig, intake: ReadingReceiver, listener: MqttListener | None, output: BridgeOutput
 ) -> None:
     """Report silent readers, and warn once if the barrier's commands cannot be confirmed. Runs until cancelled."""
+    from comity.api.bridge._drivers.barrier import MqttBarrier
+    from comity.api.bridge._drivers.mqtt_connection import MQTT_3
     from comity.api.bridge._health import CHECK_INTERVAL_S
-    from comity.api.bridge._mqtt_connection import MQTT_3
-    from comity.api.bridge.barrier import MqttBarrier
 
     must_warn = isinstance(config.barrier, MqttBarrier)
     while True:

@@ -10,19 +10,19 @@ from comity.nodes.cli.offline import progress_bar, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
+    from comity.api.bridge._drivers.mqtt import Broker
+    from comity.api.bridge._fleet.recording import RecordedMessage
     from comity.api.bridge.config import FleetConfig
-    from comity.api.bridge.mqtt import Broker
-    from comity.api.bridge.recording import RecordedMessage
 
 
 def write_synthetic_recording(
     config: FleetConfig, path: Path, orders: Sequence[str], minutes: float, every_s: float
 ) -> int:
     """Write a synthetic recording and return its number of messages. Exit if the configuration has no map or route."""
-    from comity.api.bridge.recording import drive
+    from comity.api.bridge._fleet.recording import drive
+    from comity.api.bridge._fleet.synthetic import SyntheticVehicle
     from comity.api.bridge.report import Place
-    from comity.api.bridge.synthetic import SyntheticVehicle
-    from comity.nodes.bridge_config import VDA5050
+    from comity.nodes.config._bridge import VDA5050
 
     if not config.maps or not config.rules.route:
         stop(f"{config.path}: expected a map under vda5050, and a corridor with a route", EXIT_USAGE)
@@ -52,8 +52,8 @@ def write_synthetic_recording(
 
 def play_recording(broker: Broker, path: Path, speed: float) -> int:
     """Publish a recording and return the number of messages sent. Exit with an error if the broker refuses."""
-    from comity.api.bridge.mqtt import BrokerRefused
-    from comity.api.bridge.recording import play
+    from comity.api.bridge._drivers.mqtt import BrokerRefused
+    from comity.api.bridge._fleet.recording import play
 
     number = length_ms = 0
     for each in _read(path):  # validate the complete file before any of it is played
@@ -70,7 +70,7 @@ def play_recording(broker: Broker, path: Path, speed: float) -> int:
 
 
 def _read(path: Path) -> Iterator[RecordedMessage]:
-    from comity.api.bridge.recording import InvalidRecording, read_line
+    from comity.api.bridge._fleet.recording import InvalidRecording, read_line
 
     try:
         with path.open(encoding="utf-8", errors="replace") as file:

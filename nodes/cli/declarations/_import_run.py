@@ -14,8 +14,8 @@ from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
 from comity.api.formats.lodging import Lodgement, differences, seal
-from comity.api.wco.importer import LODGE, unused_file_problems
-from comity.api.wco.xml_reader import XmlRefused
+from comity.api.formats.wco.importer import LODGE, unused_file_problems
+from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
@@ -76,7 +76,7 @@ def read_job(file: Path, options: ImportOptions, schemas: Any) -> ImportJob:
 
 
 def _validate(schemas: Any, raw: bytes, document_format: str) -> None:
-    from comity.api.wco.schemas import SchemaUnusable
+    from comity.api.formats.wco.schemas import SchemaUnusable
 
     if document_format != WCO:
         stop(f"--xsd validates WCO XML only, got {document_format}", EXIT_USAGE)

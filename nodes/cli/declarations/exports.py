@@ -276,8 +276,8 @@ def _export_archive(
 def _export_document(
     directory: Path, policy: bytes, document_format: str, mrn: str | None, ucr: str | None, out: Path | None
 ) -> None:
-    from comity.api.epcis.document import movement_document
-    from comity.api.wco.notifications import NothingToNotify, notifications_document
+    from comity.api.formats.epcis.document import movement_document
+    from comity.api.formats.wco.notifications import NothingToNotify, notifications_document
 
     if (document_format == "epcis") != (mrn is not None) or (document_format == "wco") != (ucr is not None):
         stop("--format epcis needs --movement, and --format wco needs --declaration", EXIT_USAGE)

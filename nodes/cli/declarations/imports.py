@@ -304,7 +304,7 @@ def _sha256(path: Path) -> bytes:
 def _schemas(folder: Path | None) -> Any:
     if folder is None:
         return None
-    from comity.api.wco.schemas import SchemaUnusable, SchemaValidator
+    from comity.api.formats.wco.schemas import SchemaUnusable, SchemaValidator
 
     try:
         return SchemaValidator(folder)

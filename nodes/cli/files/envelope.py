@@ -436,7 +436,7 @@ def disclosure_new(
 ) -> None:
     """Create a file that discloses the named fields of a declaration, and no others."""
     from comity.contracts.declaration.commitments import parse_openings
-    from comity.contracts.documents.disclosure import disclose
+    from comity.contracts.proofs.disclosure import disclose
 
     try:
         openings = parse_openings(read_small_file(openings_path))
@@ -461,7 +461,7 @@ def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
 
     Exit status: 0 every check passes, 1 a check fails, 2 usage error, 3 a file cannot be read.
     """
-    from comity.contracts.documents.disclosure import NOT_CHECKED, check_disclosure
+    from comity.contracts.proofs.disclosure import NOT_CHECKED, check_disclosure
 
     report = check_disclosure(read_policy(policy_path), read_small_file(file))
     statement = report.proof.statement if report.proof else None

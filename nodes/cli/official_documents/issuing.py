@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.contracts.document_contract.v1.payloads import CONFORMS, FINDING_CODES, METHODS, RESULTS
+from comity.contracts.document.v1.payloads import CONFORMS, FINDING_CODES, METHODS, RESULTS
 from comity.contracts.official_documents.ids import document_id
 from comity.nodes.cli.files.documents import read_plain_file
 from comity.nodes.cli.official_documents._session import (

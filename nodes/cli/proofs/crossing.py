@@ -92,7 +92,7 @@ def _from_gateway(
     gateway: str, policy: bytes, mrn: str, declarations: bool, participant_id: str | None, key: KeyLocation | None
 ) -> bytes:
     from comity.api.certificates.builder import require_valid_certificate
-    from comity.contracts.documents.certificate import parse_certificate
+    from comity.contracts.proofs.certificate import parse_certificate
 
     with open_client(gateway, participant_id, key) as client:
         raw = client.certificate(mrn, declarations=declarations)
@@ -106,7 +106,7 @@ def _from_gateway(
 
 
 def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
-    from comity.contracts.documents.certificate_check import check_certificate
+    from comity.contracts.proofs.certificate_check import check_certificate
 
     report = check_certificate(policy, raw)
     if as_json:
@@ -157,7 +157,7 @@ def crossing_pdf(
     if len(languages) > 2:
         raise click.UsageError("--language: expected one or two languages")
     from comity.api.certificates.pdf import certificate_pdf
-    from comity.contracts.documents.disclosure import MAX_DISCLOSURE_BYTES
+    from comity.contracts.proofs.disclosure import MAX_DISCLOSURE_BYTES
 
     policy = read_policy(policy_path)
     try:

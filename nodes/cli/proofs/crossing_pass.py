@@ -109,9 +109,9 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
 
     `comity pass verify` verifies a pass. Exit status: 0 FILE is a pass, 1 it is not, 2 usage error.
     """
-    from comity.contracts.documents.crossing_pass import parse_pass
-    from comity.contracts.documents.pass_code import decode_pass_code
-    from comity.contracts.documents.proof_verifiers import dangers_text, pass_view, time_text
+    from comity.contracts.proofs.crossing_pass import parse_pass
+    from comity.contracts.proofs.pass_code import decode_pass_code
+    from comity.contracts.proofs.proof_verifiers import dangers_text, pass_view, time_text
     from comity.ledger.errors import Malformed
 
     if qr is not None:
@@ -171,9 +171,9 @@ def verify(
     Give everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
     status: 0 it may pass, 1 it may not (the reason is printed), 2 usage error, 3 a file cannot be read.
     """
-    from comity.contracts.documents.file_verifier import Context
-    from comity.contracts.documents.proof_verifiers import check_pass
     from comity.contracts.kernel.identifiers import parse_container, parse_seal, parse_vehicle
+    from comity.contracts.proofs.file_verifier import Context
+    from comity.contracts.proofs.proof_verifiers import check_pass
 
     if (containers and no_containers) or (seals and no_seals):
         stop("--container and --no-containers, --seal and --no-seals exclude each other", EXIT_USAGE)
@@ -204,7 +204,7 @@ def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
     """Write the pass as one QR code, in text that any scanner passes on. With JSON output, report on standard error."""
     import segno
 
-    from comity.contracts.documents.pass_code import MAX_CODE_CHARS, encode_pass_code
+    from comity.contracts.proofs.pass_code import MAX_CODE_CHARS, encode_pass_code
     from comity.nodes.cli.keys import write_new
 
     text = encode_pass_code(data)

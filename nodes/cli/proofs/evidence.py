@@ -153,7 +153,7 @@ def verify_(files: tuple[Path, ...], policy_paths: tuple[Path, ...], as_json: bo
     Exit status: 0 every bundle proves that somebody signed a contradiction or something impossible, 1 at least one does
     not.
     """
-    from comity.contracts.documents.evidence_verifier import evidence_verification
+    from comity.contracts.proofs.evidence_verifier import evidence_verification
     from comity.nodes.cli.proofs.verify import report
 
     policies = [read_policy(path) for path in policy_paths]
@@ -201,8 +201,8 @@ def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path
 
 def _checkpoint_in(data: bytes) -> bytes:
     """Extract the checkpoint note from a proof. Any other data is assumed to be a note itself."""
-    from comity.contracts.documents.certificate import parse_certificate
-    from comity.contracts.documents.file_verifier import kind_of
+    from comity.contracts.proofs.certificate import parse_certificate
+    from comity.contracts.proofs.file_verifier import kind_of
     from comity.ledger.state.status_proof import parse_status_proof
     from comity.ledger.tlog.proof import parse_proof
 

@@ -28,7 +28,7 @@ from comity.nodes.cli.offline import (
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity.contracts.documents.file_verifier import FileKind, Verification
+    from comity.contracts.proofs.file_verifier import FileKind, Verification
     from comity.ledger.tlog.checkpoint import Checkpoint
     from comity.ledger.tlog.proof_check import Check
 
@@ -56,7 +56,7 @@ def verify(
     The kind of each FILE is detected. The command prints each check, its result, and what such a file cannot prove.
     Exit status: 0 every check of every FILE passes, 1 a check fails, 2 usage error, 3 a file cannot be read.
     """
-    from comity.contracts.documents.file_verifier import Context, kind_of, verify_file
+    from comity.contracts.proofs.file_verifier import Context, kind_of, verify_file
 
     if statement_path is not None and len(files) > 1:
         stop("--statement can be used with only one FILE", EXIT_USAGE)
@@ -94,7 +94,7 @@ def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
 
 def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
     """Print the verification results, and exit with 0 if all files are valid, otherwise with 1."""
-    from comity.contracts.documents.file_verifier import all_not_checked
+    from comity.contracts.proofs.file_verifier import all_not_checked
 
     not_checked = all_not_checked([each for _, each in found])
     if as_json:

@@ -321,10 +321,10 @@ def gateway_run(path: Path) -> None:
     from comity.api.runtime.logs import capture_python_logs, configure_logs, silence_grpc
 
     silence_grpc()
-    from comity.api.gateway._preflight import check_credentials
+    from comity.api.gateway._server.preflight import check_credentials
+    from comity.api.gateway._server.serve import run_gateway
     from comity.api.gateway.files.store import DirectoryLocked
     from comity.api.gateway.reference_tables import TableError
-    from comity.api.gateway.serve import run_gateway
     from comity.api.runtime._credentials import CredentialError
     from comity.nodes.config import ConfigError, load_gateway_config
 

@@ -12,8 +12,8 @@ from typing import Any, Final
 from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.kinds import DOCUMENT
 from comity.api.client.http import NotFound
-from comity.contracts.documents.file_verifier import Context, verify_file
 from comity.contracts.official_documents.ids import document_id
+from comity.contracts.proofs.file_verifier import Context, verify_file
 from comity.nodes.demo._farm_goods.corridor import (
     CARRIER,
     CN,

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from comity.api.client.http import AsyncClient, ClientError
-from comity.contracts.documents.file_verifier import Context, Verification, verify_file
+from comity.contracts.proofs.file_verifier import Context, Verification, verify_file
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import StatementDelivery

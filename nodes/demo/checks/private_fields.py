@@ -17,7 +17,7 @@ from comity.api.attachments.kinds import DOCUMENT, ENVELOPE
 from comity.api.attachments.sealing import proven_envelope_keys, seal_content
 from comity.api.client.http import Client, TokenSigner
 from comity.contracts.declaration.commitments import Opening
-from comity.contracts.documents.disclosure import Disclosure, parse_disclosure
+from comity.contracts.proofs.disclosure import Disclosure, parse_disclosure
 from comity.ledger.cbor import Value
 from comity.nodes.demo.authoring.story import ScriptStep, Story
 from comity.nodes.demo.checks.archive import run_comity

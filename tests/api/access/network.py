@@ -17,11 +17,11 @@ from typing import Any
 import grpc.aio
 from fastapi import FastAPI
 
-from comity.api.gateway.access import Principal
+from comity.api.gateway._access.access import Principal
+from comity.api.gateway._server.grpc_service import DeviceService
+from comity.api.gateway._server.http import create_app
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Gateway, StreamEvent
-from comity.api.gateway.grpc_service import DeviceService
-from comity.api.gateway.http import create_app
 from comity.api.gateway.reference_tables import read_tables
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.proto import validator_pb2 as wire

@@ -17,9 +17,9 @@ from fastapi import FastAPI
 from starlette.routing import Match, Route
 
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, PHOTO, TELEMETRY
-from comity.api.gateway.http import ALL_ROUTES
+from comity.api.gateway._server.http import ALL_ROUTES
 from comity.api.proto import gateway_pb2 as wire
-from comity.contracts.documents.certificate import parse_certificate
+from comity.contracts.proofs.certificate import parse_certificate
 from tests.api.access import story as s
 from tests.api.access.network import EVIDENCE
 from tests.contracts import corridor as c

@@ -16,8 +16,8 @@ from typing import Any
 import grpc.aio
 import httpx
 
+from comity.api.gateway._server.http import create_app
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.http import create_app
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.proto.gateway_pb2_grpc import GatewayStub
 from comity.ledger.algorithms import PrivateKey

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from comity.api.gateway.viewers import Principal, Viewers, former_devices
+from comity.api.gateway._access.viewers import Principal, Viewers, former_devices
 from comity.contracts.escort.record import Movement
 from tests.api import tales
 from tests.api.access import story as s

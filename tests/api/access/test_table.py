@@ -8,7 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from comity.api.gateway.http import ALL_ROUTES
+from comity.api.gateway._server.http import ALL_ROUTES
 from comity.nodes.docgen.tables import fill
 from tests.api.access import story
 from tests.api.access.questions import calls, questions, uncovered_handlers

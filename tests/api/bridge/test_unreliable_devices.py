@@ -18,15 +18,15 @@ from typing import Any
 
 import pytest
 
+from comity.api.bridge._drivers.mqtt import Message
+from comity.api.bridge._fleet.fleet import Fleet
+from comity.api.bridge._fleet.inbox import Inbox
+from comity.api.bridge._fleet.truck import DATED_BY_ARRIVAL, PendingStatement
 from comity.api.bridge.counters import BridgeCounters
-from comity.api.bridge.fleet import Fleet
-from comity.api.bridge.inbox import Inbox
-from comity.api.bridge.mqtt import Message
-from comity.api.bridge.truck import DATED_BY_ARRIVAL, PendingStatement
 from comity.contracts.escort.v3.payloads import _SCHEMAS
-from comity.nodes.bridge_config import load_fleet_config
-from tests.api.bridge.fleets import START_MS
-from tests.api.bridge.jt808_and_seals_support import FILE
+from comity.nodes.config._bridge import load_fleet_config
+from tests.api.bridge.drivers.jt808_and_seals_support import FILE
+from tests.api.bridge.fleet.fleets import START_MS
 from tests.contracts.corridor import make_mrn
 
 TRUCK, OLD, NEW = "cn/truck/t-001", make_mrn(1), make_mrn(2)

@@ -17,11 +17,11 @@ from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.declaration.commitments import commit_fields
 from comity.contracts.declaration.goods_list import fold
 from comity.contracts.declaration.private_fields import conceal
-from comity.contracts.documents.certificate import parse_certificate
-from comity.contracts.documents.certificate_check import check_certificate
-from comity.contracts.documents.crossing_history import is_certificate_kind
-from comity.contracts.documents.disclosure import disclose
 from comity.contracts.kernel.identifiers import MAX_PARTICIPANT_ID_CHARS
+from comity.contracts.proofs.certificate import parse_certificate
+from comity.contracts.proofs.certificate_check import check_certificate
+from comity.contracts.proofs.crossing_history import is_certificate_kind
+from comity.contracts.proofs.disclosure import disclose
 from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.policy import parse_policy

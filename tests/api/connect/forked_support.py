@@ -4,7 +4,7 @@ import importlib
 
 from comity.nodes.cli._connect.commands import run
 
-for module in ("comity.api.connect._service", "comity.nodes._connect_config"):
+for module in ("comity.api.connect._service", "comity.nodes.config._connect"):
     importlib.import_module(module)
 
 

@@ -24,7 +24,7 @@ from cloudevents.core.v1.event import CloudEvent
 from prometheus_client.parser import text_string_to_metric_families
 
 from comity.api.client.http import Client
-from comity.contracts.documents.certificate_check import check_certificate
+from comity.contracts.proofs.certificate_check import check_certificate
 from comity.nodes.cli import comity
 from comity.nodes.demo._national_systems import ChineseSystem, KazakhSystem
 from tests.api.connect import rabbitmq_support

@@ -27,7 +27,7 @@ from tests.api.formats.support import (
     needs_samples,
     wheat,
 )
-from tests.api.wco.documents import lodged
+from tests.api.formats.wco.documents import lodged
 
 HEADER = {"consignor.name": "Huaxin", "consignee.name": "Dala", "dispatch_country": "CN", "destination_country": "KZ"}
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}

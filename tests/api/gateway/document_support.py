@@ -15,7 +15,7 @@ from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS
 from comity.api.attachments.sealing import seal_content
-from comity.api.gateway import serve
+from comity.api.gateway._server import serve
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
 from comity.api.problems import code_of

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from comity.api.gateway._trips import BoardRows
+from comity.api.gateway._records.trips import BoardRows
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.catalogue import read_record
 from comity.contracts.escort.v1_2.payloads import MAX_DECLARATIONS, MAX_ROUTE_PLACES, MAX_SEALS

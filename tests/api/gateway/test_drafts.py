@@ -2,7 +2,7 @@
 
 import asyncio
 
-from comity.api.gateway.models import NationalDraft
+from comity.api.gateway._models.records import NationalDraft
 from tests.api.gateway.document_support import CARRIER, KZ, KZ_OFFICER, OTHER_DECLARANT, corridor, home, problem
 from tests.api.people import UCR
 from tests.contracts.declaration.v3.samples import wheat

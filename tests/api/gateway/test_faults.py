@@ -13,10 +13,10 @@ import pytest
 from structlog.testing import capture_logs
 
 import comity
+from comity.api.gateway._server.grpc_service import SubmitSession
+from comity.api.gateway._server.http import create_app
 from comity.api.gateway.config import GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.grpc_service import SubmitSession
-from comity.api.gateway.http import create_app
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import type_of
 from comity.api.proto import gateway_pb2 as wire

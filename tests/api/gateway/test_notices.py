@@ -10,12 +10,12 @@ import httpx
 import pytest
 
 from comity.api.gateway import enrolments
+from comity.api.gateway._server.http import create_app
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.enrolments import EnrolmentQueue
 from comity.api.gateway.files.notices import SHARED, NoticeStore
 from comity.api.gateway.gate_alerts import GateAlerts
-from comity.api.gateway.http import create_app
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.ledger.algorithms import ES256, PrivateKey

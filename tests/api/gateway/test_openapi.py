@@ -9,11 +9,11 @@ from typing import Any
 import jsonschema
 import pytest
 
+from comity.api.gateway._models.network import Health, NetworkStatus
+from comity.api.gateway._server.http import create_app
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.http import create_app
-from comity.api.gateway.network_models import Health, NetworkStatus
-from comity.api.gateway.routes.status import redact_state
+from comity.api.gateway.routes._network.status import redact_state
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import (
     CONTENT_TYPE,

@@ -13,9 +13,9 @@ from comity.contracts.declaration import goods_list as g
 from comity.contracts.declaration.private_fields import every_private_field, reveal
 from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.declaration.views import declaration_view
-from comity.contracts.documents.disclosure import disclose, parse_disclosure
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.payloads import validate_size
+from comity.contracts.proofs.disclosure import disclose, parse_disclosure
 from comity.contracts.queries.lists import shares_of
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from comity.contracts.documents.file_verifier import Context, Verification, verify_file
 from comity.contracts.kernel.parameters import PARAMETERS
+from comity.contracts.proofs.file_verifier import Context, Verification, verify_file
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.archive.trust import is_prefix, update_trust
 from comity.ledger.errors import LedgerError, Malformed, Untrue

@@ -12,7 +12,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.api.wco.documents import lodged
+from tests.api.formats.wco.documents import lodged
 from tests.contracts import large
 from tests.ledger import corridor
 from tests.nodes.cli_support import run

@@ -15,7 +15,7 @@ from types import SimpleNamespace
 import pytest
 
 from comity.api.client.errors import Overloaded, ProblemError, Unavailable, UntrueStatement
-from comity.api.gateway.examples import EXAMPLE_STATUS
+from comity.api.gateway._models.examples import EXAMPLE_STATUS
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.transport.certificates import create_authority, issue
 from tests.ledger import corridor

@@ -15,7 +15,7 @@ from comity.nodes.cli import participant as participant_commands
 from comity.nodes.cli.registrar import governance as governance_commands
 from comity.nodes.config import Address, load_validator_config
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.api.wco.documents import lodged
+from tests.api.formats.wco.documents import lodged
 from tests.nodes.cli_support import run
 
 GATEWAY = "http://127.0.0.1:1"

@@ -170,7 +170,7 @@ def test_an_interrupt_does_not_exit_as_invalid(monkeypatch: pytest.MonkeyPatch, 
     def interrupted(*_: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("comity.contracts.documents.file_verifier.verify_file", interrupted)
+    monkeypatch.setattr("comity.contracts.proofs.file_verifier.verify_file", interrupted)
     (tmp_path / "a.pass").write_bytes(b"")
     result = run("verify", tmp_path / "a.pass", "--policy", policy)
     assert result.exit_code == EXIT_UNAVAILABLE

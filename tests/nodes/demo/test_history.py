@@ -17,9 +17,9 @@ import pytest_asyncio
 import segno
 
 from comity.api.tokens import sign_token
-from comity.contracts.documents.certificate import parse_certificate
-from comity.contracts.documents.crossing_pass import parse_pass
-from comity.contracts.documents.pass_code import decode_pass_code
+from comity.contracts.proofs.certificate import parse_certificate
+from comity.contracts.proofs.crossing_pass import parse_pass
+from comity.contracts.proofs.pass_code import decode_pass_code
 from comity.ledger.algorithms import ES256, PrivateKey
 from comity.nodes.demo import _clerks
 from comity.nodes.demo.authoring.custom_stories import recognition_of

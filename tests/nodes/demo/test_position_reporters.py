@@ -12,14 +12,14 @@ from typing import Any
 
 import pytest
 
-from comity.api.bridge import vda5050
+from comity.api.bridge._drivers import vda5050
+from comity.api.bridge._drivers.mqtt import Message
+from comity.api.bridge._fleet.fleet import Fleet, InboxSigner, MessageSource, TruckConfig
+from comity.api.bridge._fleet.inbox import Inbox
+from comity.api.bridge._fleet.synthetic import SyntheticVehicle
+from comity.api.bridge._fleet.truck import FleetRules
 from comity.api.bridge.counters import BridgeCounters
-from comity.api.bridge.fleet import Fleet, InboxSigner, MessageSource, TruckConfig
-from comity.api.bridge.inbox import Inbox
-from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Place
-from comity.api.bridge.synthetic import SyntheticVehicle
-from comity.api.bridge.truck import FleetRules
 from comity.api.client.exchange import Unreachable
 from comity.api.client.onboard import OnboardDevice
 from comity.contracts.escort.record import decode_movement
@@ -33,7 +33,7 @@ from comity.nodes.demo.delivery import Receipt, TemporaryFailure
 from comity.nodes.demo.position_reporters import ReportingTruck
 from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import CheckFailed
-from tests.api.bridge.fleets import MAPS
+from tests.api.bridge.fleet.fleets import MAPS
 from tests.nodes.demo.stage_support import AT_ONCE
 from tests.nodes.memory_ledger import MemoryLedger, make_stage
 

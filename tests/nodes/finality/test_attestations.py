@@ -7,8 +7,8 @@ import asyncio
 import pytest
 
 from comity.contracts.declaration.record import declaration_key, decode_declaration
-from comity.contracts.documents.crossing_pass import parse_facts, verify_pass
 from comity.contracts.escort.record import movement_key
+from comity.contracts.proofs.crossing_pass import parse_facts, verify_pass
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.checkpoint import Checkpoint

@@ -29,10 +29,10 @@ from comity.ledger.tlog.note import COSIGNATURE_V1, Note, format_note, format_vk
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.config import load_validator_config
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
+from tests.docs.documented_commands_support import documented_commands
 from tests.interop import go
 from tests.interop.witness_support import HERE, VKEY, signer_key
 from tests.nodes.cli_support import run, run_light
-from tests.nodes.documented_commands_support import documented_commands
 from tests.nodes.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
 from tests.nodes.network import Processes, Signer, all_final, gateway_of, make_network, until, wait_ready
 

@@ -12,15 +12,15 @@ import pytest
 from click.testing import CliRunner
 
 from comity.api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
-from comity.contracts.documents.crossing_pass import parse_pass
-from comity.contracts.documents.file_verifier import Context, Verification, verify_file
+from comity.contracts.proofs.crossing_pass import parse_pass
+from comity.contracts.proofs.file_verifier import Context, Verification, verify_file
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.receipt import parse_receipt
 from comity.nodes.cli import comity as command_line
 from tests.contracts import corridor as c
-from tests.nodes.documented_commands_support import documented_commands
+from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import Client, Processes, all_final, gateway_of, running
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "proofs.md"

@@ -18,7 +18,7 @@ from opentelemetry.proto.resource.v1.resource_pb2 import Resource
 from opentelemetry.proto.trace.v1.trace_pb2 import ResourceSpans, ScopeSpans, Span
 
 from comity.api.client.http import AsyncClient
-from comity.api.gateway.serve import ListenAddresses, serve_gateway
+from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
 from comity.api.runtime import spans
 from comity.nodes.config import ConfigError, load_gateway_config, load_validator_config
 from comity.nodes.membership.identity import load_identity

@@ -13,8 +13,8 @@ from comity.ledger.algorithms import ES256, PrivateKey
 from comity.nodes.config import load_gateway_config
 from comity.nodes.exit_status import EXIT_OK, EXIT_USAGE
 from comity.nodes.transport.certificates import PeerDirectory
+from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.cli_support import run
-from tests.nodes.documented_commands_support import documented_commands
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "gateways.md"
 

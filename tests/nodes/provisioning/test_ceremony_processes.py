@@ -16,8 +16,8 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
 from comity.nodes.exit_status import EXIT_OK
 from comity.nodes.provisioning.rehearsal_network import load_network
+from tests.docs.documented_commands_support import CEREMONY, PAGES, documented_commands, free_base_port
 from tests.nodes.cli_support import run
-from tests.nodes.documented_commands_support import CEREMONY, PAGES, documented_commands, free_base_port
 from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, until, wait_ready
 
 SIDES = ("kz-kgd", "cn-gacc")

@@ -11,7 +11,7 @@ from comity.api.proto import validator_pb2 as wire
 from comity.ledger.tlog.note import NoteSigner
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
-from tests.api.gateway.routes.log_http_support import grow
+from tests.api.gateway.routes.log.log_http_support import grow
 
 
 def reply(number: int, *, final: bool = True) -> wire.ProofReply:

@@ -9,7 +9,7 @@ from comity.api.gateway.cache.tiles import OVERHEAD_BYTES, TileCache
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity.ledger.tlog.tiles import tile_path
 from tests.api.conftest import Running
-from tests.api.gateway.routes.log_http_support import grow
+from tests.api.gateway.routes.log.log_http_support import grow
 
 
 def tile(width: int, first: int = 0) -> bytes:

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from comity.api.gateway.access import AccessControl, Principal
-from comity.api.gateway.lookup import LookupPosition, look_up, parse_queries
+from comity.api.gateway._access.access import AccessControl, Principal
+from comity.api.gateway._records.lookup import LookupPosition, look_up, parse_queries
 from comity.nodes.cli.archives import archive_lookup
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from comity.api.gateway.models import TradeFigure
+from comity.api.gateway._models.records import TradeFigure
 from comity.contracts.queries.trade import TradeTotal, document
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts import corridor as c

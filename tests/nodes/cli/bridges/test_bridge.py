@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from comity.api.bridge import recording
+from comity.api.bridge._fleet import recording
 from comity.nodes.cli.bridges.bridge import _BridgeOutput
 from comity.nodes.cli.bridges.recordings import write_synthetic_recording
 from comity.nodes.exit_status import EXIT_UNAVAILABLE

@@ -12,7 +12,7 @@ from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.api.wco.importer_support import many
+from tests.api.formats.wco.importer_support import many
 from tests.contracts import large
 from tests.nodes.cli_support import run
 

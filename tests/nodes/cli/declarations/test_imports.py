@@ -13,7 +13,7 @@ from comity.contracts.payloads import validate_payload
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.api.wco.documents import lodged, request
+from tests.api.formats.wco.documents import lodged, request
 from tests.nodes.cli_support import run, run_light
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")

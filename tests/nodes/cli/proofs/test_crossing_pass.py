@@ -11,7 +11,7 @@ import pytest
 import segno
 from click.testing import CliRunner, Result
 
-from comity.contracts.documents.pass_code import encode_pass_code
+from comity.contracts.proofs.pass_code import encode_pass_code
 from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from comity.nodes.cli import comity
 from comity.nodes.cli.proofs.crossing_pass import QR_SCALE

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from comity.contracts.documents.file_verifier import KINDS, kind_of
+from comity.contracts.proofs.file_verifier import KINDS, kind_of
 from comity.ledger.archive.export import export_archive
 from comity.ledger.evidence.bundle import (
     MAX_EVIDENCE_BYTES,

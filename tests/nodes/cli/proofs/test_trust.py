@@ -15,7 +15,7 @@ from click.testing import CliRunner
 
 from comity.api.attachments.sealing import envelope_key_of
 from comity.api.certificates.check_summary import not_checked
-from comity.contracts.documents.certificate_check import check_certificate
+from comity.contracts.proofs.certificate_check import check_certificate
 from comity.ledger.errors import Untrue
 from comity.ledger.evidence.builder import conflicting_heads
 from comity.ledger.evidence.bundle import SignedHead

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity.api.wco.importer import WcoImportOptions, import_declaration
+from comity.api.formats.wco.importer import WcoImportOptions, import_declaration
 from comity.nodes.demo.checks.formats import SHIPPED_COUNTRY, SHIPPED_DOCUMENT
 
 

@@ -1,0 +1,1 @@
+"""The fleet bridge: turns the reports of trucks into statements."""

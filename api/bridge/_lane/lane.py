@@ -1,0 +1,512 @@
+"""Controls one lane of a gate: collects device readings, signs the gate's statements, and opens the barrier.
+
+Guarantees:
+
+- The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
+- It stays shut while a finding blocks the movement, also during a later outage.
+- If the ledger is unreachable, the vehicle's crossing pass decides. The lane logs the vehicles that it let through,
+  signs its readings and sends them later. If the ledger then refuses them, an officer is alerted.
+- A vehicle that still waits after `patience_s`, for whatever reason, is on the console with all its readings.
+- After a crash the lane resumes with the same vehicle. After a long outage, the vehicle must be seen again first.
+- While the hardware token with its key is unavailable, the lane opens nothing. It signs as soon as the token is back.
+
+The contracts, not the lane, validate the readings. `api.bridge._lane.passage` determines what they need next.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any, Final, Protocol
+
+from comity.api.bridge._drivers.barrier import Barrier, BarrierFailed
+from comity.api.bridge._lane.alerter import LaneAlerter
+from comity.api.bridge._lane.blocked import BlockedMovements
+from comity.api.bridge._lane.offline_passages import ALERT_DURATION_MS, OfflinePassageLog
+from comity.api.bridge._lane.passage import (
+    DIFFERENCES,
+    DIFFERS,
+    EXPECTING_STATES,
+    LaneReadings,
+    MovementStatus,
+    further_readings,
+    has_passed_lane,
+    missing_readings,
+    next_event,
+    payload,
+    reads_seals,
+    repeats_misreading,
+    waits_for_truck,
+)
+from comity.api.bridge._lane.pictures import PhotoStore
+from comity.api.bridge._lane.presence import Passage, VehicleTracker
+from comity.api.bridge._lane.readings import DeviceReading
+from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, LaneAlert, with_timeout
+from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
+from comity.api.client.http import AsyncClient
+from comity.api.client.onboard import Refusal, SendResult
+from comity.contracts.escort import record as e
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.proofs.file_verifier import Context
+from comity.contracts.proofs.proof_verifiers import check_pass, check_status_proof
+from comity.contracts.queries.lists import OVER, phase_of
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
+from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.tlog.proof_check import Verdict
+
+POLL_INTERVAL_S: Final = 0.25
+QUERY_INTERVAL_S: Final = 1.0
+# How long the ledger must be unreachable before the crossing pass decides.
+OFFLINE_AFTER_S: Final = 5.0
+# How long an outage detected for one vehicle also applies to the next.
+OUTAGE_VALID_S: Final = 120.0
+RETRY_DELAY_S: Final = 10.0
+# Retry a refused statement after this time, since an officer may have fixed the cause.
+REFUSAL_RETRY_S: Final = 60.0
+# After a longer power cut, another vehicle may be in the lane.
+SAME_VEHICLE_S: Final = 120.0
+# A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
+SEALS_SETTLE_S: Final = 3.0
+# Signing, finality and the proof may take this long together, however short `patience_s` is.
+_STALLED_S: Final = 30.0
+_NEWEST_ESCORT: Final = 4
+_WITH_TRAILER: Final = ("load", "offer", "accept")
+_UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
+
+
+@dataclass(frozen=True, slots=True)
+class LaneRules:
+    """The settings of a lane. `signs` lists the events that it signs, in the order in which a vehicle passes."""
+
+    name: str
+    signs: tuple[str, ...]
+    patience_s: float = 90.0
+    seal_class: str = "H"
+    # A vehicle has left if its plate was not read for this long.
+    unseen_s: float = 600.0
+    # True if the vehicle stays on the weighbridge until the barrier opens; False if it drives on to the barrier.
+    weighed_until_open: bool = True
+    # Whether a device reads trailers' plates, so that the lane waits for one if the movement has a trailer.
+    reads_trailers: bool = False
+
+
+class Signer(Protocol):
+    """The part of `api.client.onboard.OnboardDevice` that a lane needs to sign and send."""
+
+    @property
+    def waiting(self) -> int: ...
+    def sign(self, kind: str, subject: str, payload: Mapping[str, Any], /) -> object: ...
+    def waits(self, kind: str, subject: str, /) -> bool: ...
+    async def send_async(self, link: AsyncClient, /) -> SendResult: ...
+
+
+class Lane:
+    """The controller of one gate lane, from device readings to signed statements and the barrier."""
+
+    def __init__(
+        self,
+        rules: LaneRules,
+        device: Signer,
+        link: AsyncClient,
+        barrier: Barrier,
+        folder: Path,
+        policy: bytes,
+        say: Callable[[str], None],
+        tell: AlertPublisher,
+        clock_ms: Callable[[], int] = lambda: time.time_ns() // 1_000_000,
+    ) -> None:
+        self._rules = rules
+        self._device = device
+        self._link = link
+        self._barrier = barrier
+        self._policy = policy
+        self._log = say
+        self._clock_ms = clock_ms
+        self._alerter = LaneAlerter(rules.name, rules.patience_s, say, tell)
+        self._file = folder / "passage.json"
+        self._pictures = PhotoStore(folder / "photos", say, clock_ms)
+        self._let_through = OfflinePassageLog(folder / "let-through.jsonl", clock_ms())
+        self._blocked = BlockedMovements(folder / "blocked.json")
+        # The last known version of the contract `escort`, which decides the fields that a reading may have.
+        self._escort_version = 0
+        kept = self._load_passage()
+        self._presence = VehicleTracker(kept, say, unseen_s=rules.unseen_s, weighed_until_open=rules.weighed_until_open)
+        # If the restored vehicle was last seen long ago, that time: it must be seen again after it.
+        self._seen_before_ms = -1
+        if kept is not None and not 0 <= clock_ms() - kept.seen_ms < SAME_VEHICLE_S * 1000:
+            self._seen_before_ms = kept.seen_ms = min(kept.seen_ms, clock_ms())
+        self._changed = asyncio.Event()
+        self._seals_changed_ms = clock_ms()
+        # When the ledger's outage began, and when it was last observed (0 after a response).
+        self._offline_since_ms = self._last_offline_ms = 0
+        self._departed_alerted_ms = 0
+        # The last time that the lane was empty, open, signing, or blocked for a known reason.
+        self._accounted_ms = clock_ms()
+        self._barrier_fault = ""
+        self._background: asyncio.Task[None] | None = None
+
+    def _load_passage(self) -> Passage | None:
+        try:
+            return Passage.decode(self._file.read_bytes())
+        except FileNotFoundError:
+            return None
+        except (ValueError, KeyError, TypeError):
+            self._log(f"{self._file}: cannot be read; starting with an empty lane")
+            return None
+
+    def _save_passage(self) -> None:
+        if self._presence.passage is None:
+            self._file.unlink(missing_ok=True)
+        else:
+            replace_file(self._file, self._presence.passage.encode(), PRIVATE_FILE_MODE)
+
+    # ---- readings
+
+    def take(self, read: DeviceReading) -> None:
+        """Add a device reading, and write it to disk before returning. Raises OSError."""
+        now_ms, before = self._clock_ms(), self._presence.passage
+        seals_before = {} if before is None else before.seen.seals
+        if read.photo and read.seen.photo_sha256 is not None and not self._presence.is_leaving(read.seen, now_ms):
+            self._pictures.keep(read.seen.photo_sha256, read.photo)
+        if not self._presence.take(read, now_ms):
+            return
+        passage = self._presence.passage
+        if passage is not None and passage.seen.seals != seals_before:
+            self._seals_changed_ms = now_ms
+        self._save_passage()
+        self._changed.set()
+
+    def _sign(self, event: str, mrn: str, seen: LaneReadings) -> None:
+        """Sign one event from the readings. Raises PayloadError, OSError or KeyUnavailable."""
+        if seen.photo_sha256 is not None:
+            self._pictures.name(seen.photo_sha256)
+        fields = payload(event, seen, self._rules.seal_class) | further_readings(event, seen, self._escort_version)
+        self._device.sign(f"escort.{event}", mrn, fields)
+
+    def weighed(self, mass_g: int, tare_g: int | None = None) -> None:
+        """Record a stable mass from the weighbridge (0 if empty), and the tare that it includes. Raises OSError."""
+        has_changed = self._presence.weighed(mass_g, self._clock_ms())
+        passage = self._presence.passage
+        is_on_scale = passage is not None and not passage.opened_ms and not passage.went_on
+        if passage is not None and is_on_scale and passage.seen.mass_g == mass_g and passage.seen.tare_g != tare_g:
+            passage.seen, has_changed = replace(passage.seen, tare_g=tare_g), True
+        if has_changed:
+            self._save_passage()
+            self._changed.set()
+
+    def unwatched(self) -> None:
+        """Record that the weighbridge is disconnected, so that its load is unknown until the next weighing."""
+        self._presence.unwatched()
+
+    # ---- signing and opening
+
+    async def run(self, stop: asyncio.Event) -> None:
+        """Process vehicles until `stop` is set."""
+        while not stop.is_set():
+            self._changed.clear()
+            try:
+                pause_s = await self.step()
+            except OSError as error:  # for example a full disk: never sign what cannot be stored
+                self._log(f"the lane waits for its disk: {error}")
+                pause_s = RETRY_DELAY_S
+            except KeyUnavailable as error:  # raised while sending the backlog, with no vehicle in the lane
+                self._log(f"the lane waits for its key: {error}")
+                pause_s = RETRY_DELAY_S
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self._changed.wait(), pause_s)
+        if self._background is not None:
+            self._background.cancel()
+            await asyncio.gather(self._background, return_exceptions=True)
+
+    async def step(self) -> float:
+        """Advance the vehicle in the lane by one step, and return the seconds to wait before the next."""
+        if self._presence.look(self._clock_ms()):
+            self._save_passage()
+        passage = self._presence.passage
+        await self._alerter.only_for(passage)
+        halt = None
+        if passage is not None and not passage.opened_ms:
+            try:
+                is_seen = passage.seen_ms > self._seen_before_ms
+                halt = await self._advance(passage) if is_seen else Halt("incomplete", missing=("vehicle",))
+            except KeyUnavailable as error:
+                halt = Halt("no_key", str(error))
+            except OSError:
+                raise
+            except Exception as error:  # one unusual vehicle or response must not stop the lane
+                halt = Halt("no_answer", f"{type(error).__name__}: {error}")
+            await self._alert_if_waiting(passage, halt)
+        else:
+            self._accounted_ms = self._clock_ms()
+            if self._device.waiting:  # statements about vehicles that were let through offline
+                await self._send_backlog()
+        if self._background is None or self._background.done():
+            self._background = asyncio.create_task(self._run_background_work())
+            await asyncio.sleep(0)
+        return POLL_INTERVAL_S if halt is None else QUERY_INTERVAL_S
+
+    async def _alert_if_waiting(self, passage: Passage, halt: Halt | None) -> None:
+        now_ms = self._clock_ms()
+        if halt is not None:
+            self._accounted_ms = now_ms
+            await self._alerter.halted(passage, halt, now_ms)
+            return
+        # Each step may expect progress that does not come: for example, a statement that never becomes final.
+        is_stalled = now_ms - max(self._accounted_ms, passage.began_ms) >= _STALLED_S * 1000
+        if is_stalled and not passage.opened_ms and self._presence.passage is passage:
+            await self._alerter.halted(passage, Halt("no_answer", "the movement's record is not final"), now_ms)
+
+    async def _run_background_work(self) -> None:
+        """Upload photos and repeat alerts in the background, so that a slow connection delays no vehicle."""
+        await self._pictures.send(self._link)
+        if not 0 <= self._clock_ms() - self._departed_alerted_ms < ALERT_INTERVAL_S * 1000:
+            self._departed_alerted_ms = self._clock_ms()
+            await self._alert_departed()
+
+    async def _alert_departed(self) -> None:
+        """Repeat or clear the alerts for vehicles that were let through offline and whose statements were refused."""
+        for gone in list(self._let_through.refused.values()):
+            try:
+                standing = await with_timeout(self._fetch_status(gone.movement))
+                is_settled = has_passed_lane(self._rules.signs, standing) or phase_of(standing.state) == OVER
+            except (*_UNAVAILABLE, KeyUnavailable):
+                return
+            # the gate may no longer read the movement, or its format has changed
+            except (ClientError, KeyError, TypeError):
+                is_settled = False
+            if is_settled or self._clock_ms() - gone.at_ms > ALERT_DURATION_MS:
+                del self._let_through.refused[gone.movement]
+                await self._alerter.tell(gone.movement, None)
+                continue
+            row = LaneAlert(gone.at_ms, "refused_later", gone.refused, gone.movement, gone.there)
+            await self._alerter.tell(gone.movement, row)
+
+    async def _send_backlog(self) -> None:
+        """Send the backlog until a new reading arrives, because a waiting vehicle has priority."""
+        sending = asyncio.ensure_future(with_timeout(self._device.send_async(self._link)))
+        another = asyncio.ensure_future(self._changed.wait())
+        await asyncio.wait((sending, another), return_when=asyncio.FIRST_COMPLETED)
+        another.cancel()
+        if not sending.done():
+            sending.cancel()
+        (sent,) = await asyncio.gather(sending, return_exceptions=True)
+        if isinstance(sent, Unreachable | asyncio.CancelledError):
+            return
+        if isinstance(sent, BaseException):
+            raise sent
+        for refusal in sent.refusals:
+            self._take_refusal(refusal, None)
+
+    def _take_refusal(self, refusal: Refusal, passage: Passage | None) -> None:
+        """Handle a refused statement, which is about `passage` (the vehicle in the lane) or an earlier vehicle."""
+        error, statement = refusal.error, refusal.statement
+        self._log(f"{'' if statement is None else statement.sub}: refused: {error}")
+        outcome = error.outcome if isinstance(error, RejectedStatement) else str(error)
+        if statement is None:
+            return
+        if passage is not None and statement.sub == passage.movement:
+            passage.refused, passage.refused_ms = outcome, self._clock_ms()
+        elif not self._let_through.has(statement.sub):
+            return
+        elif statement.kind == "escort.accept" and outcome in DIFFERENCES:
+            with suppress(PayloadError):  # the vehicle has left, so reuse the readings
+                self._device.sign(
+                    f"escort.{DIFFERS}", statement.sub, {str(key): each for key, each in statement.payload.items()}
+                )
+        else:
+            self._let_through.refuse(statement.sub, outcome, self._clock_ms())
+            self._departed_alerted_ms = 0
+
+    async def _advance(self, passage: Passage) -> Halt | None:
+        """Take the next step for a vehicle, or return the reason why the lane is blocked."""
+        if not passage.seen.vehicle:
+            return Halt("unknown_vehicle", missing=("vehicle",))
+        if "seal" in self._rules.signs and 0 <= self._clock_ms() - self._seals_changed_ms < SEALS_SETTLE_S * 1000:
+            return None
+        asked_ms, waiting = self._clock_ms(), self._device.waiting
+        unsent: ClientError | None = None
+        try:
+            if waiting:
+                sent = await with_timeout(self._device.send_async(self._link))
+                if isinstance(sent.last_error, _UNAVAILABLE):
+                    raise sent.last_error
+                for refusal in sent.refusals:
+                    self._take_refusal(refusal, passage)
+                unsent = sent.last_error
+            await self._learn_version(passage.seen)
+            found = await with_timeout(self._movement_status(passage))
+            self._last_offline_ms = 0
+        except _UNAVAILABLE as error:
+            if self._device.waiting < waiting:
+                return None  # the gateway is responding, and is working through the backlog
+            if not 0 <= asked_ms - self._last_offline_ms < OUTAGE_VALID_S * 1000:
+                self._offline_since_ms = asked_ms
+            self._last_offline_ms = self._clock_ms()
+            return await self._offline(passage, error)
+        except ClientError as error:
+            return Halt("no_answer", str(error))
+        if self._presence.passage is not passage:
+            return None  # the vehicle left during the request
+        if found is None:
+            return Halt("no_movement", passage.seen.vehicle)
+        self._blocked.record(found.mrn, ", ".join(found.findings))
+        if found.findings:
+            return Halt("finding", ", ".join(found.findings))
+        if not has_passed_lane(self._rules.signs, found):
+            return self._sign_next(passage, found, unsent)
+        try:
+            proof = await with_timeout(self._link.status_proof("movements", found.mrn))
+            proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000, present=True))
+        except ClientError:
+            return None  # not final yet, or no response: retry on the next step
+        if not proven.holds or proven.facts["key"] != f"escort/{found.mrn}":
+            return Halt("no_answer", "the proof of the movement is invalid")
+        if proven.facts["record"] and has_passed_lane(
+            self._rules.signs, MovementStatus.of_view(proven.facts["record"])
+        ):
+            return await self._open(passage)
+        return None
+
+    def _sign_next(self, passage: Passage, standing: MovementStatus, unsent: ClientError | None) -> Halt | None:
+        """Sign the next event, or return why that is impossible. `unsent` is the last error from sending."""
+        event = next_event(self._rules.signs, standing)
+        if event is None:
+            waits = waits_for_truck(self._rules.signs, standing)
+            return Halt("truck_silent" if waits else "other_state", standing.state)
+        lacks = missing_readings(event, passage.seen, standing)
+        if self._rules.reads_trailers and standing.trailer and not passage.seen.trailer and event in _WITH_TRAILER:
+            lacks.append(f"trailer {standing.trailer}")
+        if event in _WITH_TRAILER and repeats_misreading(passage.seen, standing):
+            lacks.append("a new reading")
+        if lacks:
+            return Halt("incomplete", missing=tuple(lacks))
+        if event == "accept" and passage.refused in DIFFERENCES:
+            event = DIFFERS
+        elif passage.refused and 0 <= self._clock_ms() - passage.refused_ms < REFUSAL_RETRY_S * 1000:
+            return Halt("refused", passage.refused)
+        if self._device.waits(f"escort.{event}", standing.mrn):
+            return None if unsent is None else Halt("no_answer", str(unsent))
+        try:
+            self._sign(event, standing.mrn, passage.seen)
+        except PayloadError as error:
+            return Halt("refused", f"{event}: {error}")
+        self._accounted_ms = self._clock_ms()
+        self._changed.set()  # send it at once
+        return None
+
+    async def _learn_version(self, seen: LaneReadings) -> None:
+        """Ask for the contract's version if a newer one would take more of the readings. Raises ClientError."""
+        if further_readings("offer", seen, self._escort_version) != further_readings("offer", seen, _NEWEST_ESCORT):
+            contracts = (await with_timeout(self._link.governance()))["contracts"]
+            self._escort_version = next(each["version"] for each in contracts if each["name"] == "escort")
+
+    async def _movement_status(self, passage: Passage) -> MovementStatus | None:
+        """Return the status of the vehicle's movement according to the gateway, whether final or not."""
+        if not passage.movement:
+            passage.movement = await self._movement_of(passage.seen.vehicle)
+            if not passage.movement:
+                return None
+            self._save_passage()
+        standing = await self._fetch_status(passage.movement)
+        signs = self._rules.signs
+        if (
+            not has_passed_lane(signs, standing)
+            and not next_event(signs, standing)
+            and not waits_for_truck(signs, standing)
+        ):
+            another = await self._movement_of(passage.seen.vehicle)
+            if another not in ("", passage.movement):  # a new movement was planned while the vehicle waited
+                passage.movement, passage.refused = another, ""
+                self._save_passage()
+                return await self._fetch_status(another)
+        return standing
+
+    async def _fetch_status(self, movement: str) -> MovementStatus:
+        return MovementStatus.of_view((await self._link.movement(movement))["record"])
+
+    async def _movement_of(self, vehicle: str) -> str:
+        """Return the MRN of the vehicle's newest movement that waits for this lane, else a held one, or ""."""
+        states = {state for event in self._rules.signs for state in EXPECTING_STATES[event]} | {e.DISPUTED}
+        held = ""
+        async for found in self._link.find(vehicle, kind="vehicle"):
+            if found["contract"] == "escort" and found["state"] in (*states, e.HELD):
+                record = (await self._link.movement(found["subject"]))["record"]
+                if record["vehicle"] != vehicle:  # the search also finds movements that have changed vehicle
+                    continue
+                if found["state"] != e.HELD:
+                    return str(record["mrn"])
+                held = held or str(record["mrn"])
+        return held
+
+    async def _open(self, passage: Passage) -> Halt | None:
+        if self._presence.passage is not passage:
+            return None  # the vehicle left during the request
+        self._presence.opening = True
+        try:
+            await self._barrier.open()
+            self._presence.opened(passage, self._clock_ms())
+        except BarrierFailed as error:
+            if str(error) != self._barrier_fault:
+                self._barrier_fault = str(error)
+                self._log(f"the barrier does not open: {error}")
+            return Halt("barrier", str(error))
+        finally:
+            self._presence.opening = False
+        self._save_passage()
+        took_s = (passage.opened_ms - passage.began_ms) / 1000
+        self._log(f"{passage.seen.vehicle}: opened after {took_s:.1f} s; movement {passage.movement}")
+        self._barrier_fault = ""
+        await self._alerter.only_for(None)
+        return None
+
+    # ---- offline operation
+
+    async def _offline(self, passage: Passage, error: ClientError) -> Halt | None:
+        now_ms = self._clock_ms()
+        if now_ms - self._offline_since_ms < OFFLINE_AFTER_S * 1000 or self._presence.passage is not passage:
+            return None
+        if not passage.crossing_pass:
+            return Halt("no_pass", str(error), ("pass",))
+        seen = passage.seen
+        intact = tuple(sorted(number for number, state in seen.seals.items() if state == "intact"))
+        context = Context(
+            self._policy,
+            now_ms // 1000,
+            vehicle=seen.vehicle,
+            containers=seen.containers or None,
+            seals=intact if seen.seals or reads_seals(self._rules.signs) else None,
+        )
+        found = check_pass(passage.crossing_pass, context)
+        if not found.holds:
+            faults = "; ".join(check.detail for check in found.checks if check.verdict is Verdict.FAILS)
+            return Halt("bad_pass", faults)
+        facts = found.facts
+        standing = MovementStatus(facts["mrn"], facts["state"], tuple(facts["seals"]), tuple(facts["containers"]))
+        if findings := self._blocked.findings(standing.mrn):
+            return Halt("finding", findings)
+        has_passed = passage.movement == standing.mrn and has_passed_lane(self._rules.signs, standing)
+        if next_event(self._rules.signs, standing) is None and not has_passed:
+            return Halt("other_state", standing.state)
+        if self._let_through.has(standing.mrn, but=passage):
+            return Halt("used_pass", standing.mrn)
+        if not self._let_through.has(standing.mrn):  # otherwise this is a retry after the barrier failed to open
+            passage.movement = standing.mrn
+            if not has_passed:
+                self._sign_offline(passage, standing)
+            self._let_through.add(passage, self._clock_ms())
+        return await self._open(passage)
+
+    def _sign_offline(self, passage: Passage, standing: MovementStatus) -> None:
+        """Sign the events whose readings are complete. The ledger validates them when it is reachable again."""
+        first = next_event(self._rules.signs, standing)
+        for event in self._rules.signs[self._rules.signs.index(first or self._rules.signs[0]) :]:
+            if self._device.waits(f"escort.{event}", standing.mrn):
+                continue
+            if missing_readings(event, passage.seen, standing):
+                return
+            with suppress(PayloadError):
+                self._sign(event, standing.mrn, passage.seen)

@@ -1,0 +1,189 @@
+"""Parses the identifiers in the messages of a lane's cameras, readers and scanners.
+
+An identifier may have any usual spelling (`contracts.identify`); anything else raises `Unreadable`. Invalid entries in
+a list are skipped, because a seal reader also picks up the tags on pallets.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+from comity.api.attachments.kinds import MAX_PHOTO_BYTES, check_photo
+from comity.api.bridge._drivers.cameras import CAMERAS
+from comity.api.bridge._drivers.cameras.capture import Capture
+from comity.api.bridge._lane.passage import INTACT, LaneReadings
+from comity.api.bridge._lane.plates import with_country
+from comity.api.bridge.report import Salvage, Unreadable, parse_json_object, value_at
+from comity.contracts.identify import normalise_identifier
+from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal, parse_vehicle
+from comity.contracts.proofs.crossing_pass import parse_pass
+from comity.contracts.proofs.pass_code import decode_pass_code
+from comity.ledger.errors import Malformed
+from comity.ledger.parsing.codes import LOOK_ALIKES
+
+KINDS: Final = ("vehicle", "containers", "seals", "photo", "pass", *CAMERAS)
+# What cameras send when they could not read a plate. Every plate has a digit, but fleet vehicle names need not.
+_NOTHING_READ: Final = ("", "UNKNOWN", "NOPLATE", "NONE", "NULL", "NA")
+SEAL_STATES: Final = (INTACT, "broken", "missing")
+
+
+@dataclass(frozen=True, slots=True)
+class ReaderConfig:
+    """The configuration of one device in a lane, and the kind of value that it reads.
+
+    `field` is the path of the value in its JSON, such as "result.0.plate", or "" for the whole message. `country` is
+    the default for plates without one, and `more_countries` are chosen by a plate's shape. A device that sends nothing
+    for `silent_s` is reported to the officers, unless that is 0.
+    """
+
+    name: str
+    kind: str
+    field: str = ""
+    country: str = ""
+    more_countries: tuple[str, ...] = ()
+    silent_s: float = 0.0
+    # Whether the plates that it reads are those of trailers.
+    of_trailer: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class DeviceReading:
+    """A parsed device message: its readings, and any photo or crossing pass. `remark` describes skipped entries."""
+
+    seen: LaneReadings
+    photo: bytes = b""
+    crossing_pass: bytes = b""
+    remark: str = ""
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether the message only shows that its device works."""
+        return self.seen == LaneReadings() and not self.crossing_pass
+
+
+def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
+    """Parse a message from the given device. Raises Unreadable."""
+    try:
+        match reading.kind:
+            case camera if camera in CAMERAS:
+                return _of_capture(reading, CAMERAS[camera](payload))
+            case "photo":
+                return DeviceReading(LaneReadings(photo_sha256=_photo_sha256(payload)), photo=payload)
+            case "pass":
+                crossing_pass = decode_pass_code(payload)
+                parse_pass(crossing_pass)
+                return DeviceReading(LaneReadings(), crossing_pass=crossing_pass)
+            case "vehicle":
+                return DeviceReading(_plate(value_at(parse_json_object(payload), reading.field), reading))
+            case "containers":
+                texts = _texts(value_at(parse_json_object(payload), reading.field))
+                found, remark = _identified(parse_container, texts)
+                return DeviceReading(LaneReadings(containers=tuple(found.values())), remark=remark)
+        return _seals(value_at(parse_json_object(payload), reading.field))
+    except (IdentifierError, Malformed) as error:
+        raise Unreadable(f"{reading.name}: {error}") from error
+
+
+def _photo_sha256(photo: bytes) -> bytes:
+    if len(photo) > MAX_PHOTO_BYTES:
+        raise Unreadable(f"photo: expected at most {MAX_PHOTO_BYTES} bytes")
+    try:
+        check_photo(photo)
+    except Malformed as error:
+        raise Unreadable(f"photo: {error}") from error
+    return hashlib.sha256(photo).digest()
+
+
+def _of_capture(reading: ReaderConfig, capture: Capture | None) -> DeviceReading:
+    """Use the plate and the first valid photo of a camera's post, each even if the other is unusable."""
+    if capture is None:
+        return DeviceReading(LaneReadings())
+    parts = Salvage()
+    seen = parts.read(_plate, capture.plate, reading) or LaneReadings()
+    for photo in capture.photos:
+        if (sha256 := parts.read(_photo_sha256, photo)) is not None:
+            return DeviceReading(replace(seen, photo_sha256=sha256), photo, remark=parts.remark)
+    return DeviceReading(seen, remark=parts.remark)
+
+
+def merge_readings(before: LaneReadings, more: LaneReadings) -> LaneReadings:
+    """Merge new readings into earlier ones. The newer value of each item wins."""
+    return replace(
+        before,
+        vehicle=more.vehicle or before.vehicle,
+        containers=tuple(dict.fromkeys((*before.containers, *more.containers))),
+        seals={**before.seals, **more.seals},
+        mass_g=before.mass_g if more.mass_g is None else more.mass_g,
+        photo_sha256=more.photo_sha256 or before.photo_sha256,
+        tare_g=before.tare_g if more.mass_g is None else more.tare_g,
+        trailer=more.trailer or before.trailer,
+    )
+
+
+def _plate(value: Any, reading: ReaderConfig) -> LaneReadings:
+    plate = _vehicle(value, reading)
+    return LaneReadings(trailer=plate) if reading.of_trailer else LaneReadings(vehicle=plate)
+
+
+def _vehicle(value: Any, reading: ReaderConfig) -> str:
+    if not isinstance(value, str):
+        raise Unreadable(f"expected a plate, got {type(value).__name__}")
+    text = value.strip().translate(LOOK_ALIKES)
+    if "/" not in text:
+        text = with_country(text, (reading.country, *reading.more_countries) if reading.country else ())
+    if not text.lower().startswith("fleet/"):
+        text = text.replace("-", "").replace(".", "")  # as some countries print them
+    try:
+        vehicle = normalise_identifier(parse_vehicle, text)
+    except IdentifierError as error:
+        hint = "" if "/" in text else "; set `country` for plates that have none"
+        raise Unreadable(f"{reading.name}: {error}{hint}") from error
+    of, _, plate = vehicle.partition("/")
+    if plate.replace("-", "") in _NOTHING_READ or (of != "fleet" and not any(map(str.isdigit, plate))):
+        raise Unreadable(f"no plate was read: {value[:40]!r}")
+    return vehicle
+
+
+def _texts(value: Any) -> list[str]:
+    values = value if isinstance(value, list) else [value]
+    texts = [each for each in values if isinstance(each, str)]
+    if values and not texts:
+        raise Unreadable("expected a string or a list of strings")
+    return texts
+
+
+def _seals(value: Any) -> DeviceReading:
+    """Read a list of seals. An unusable entry is skipped, so that it cannot hide a broken seal beside it."""
+    entries = Salvage()
+    states = dict(filter(None, (entries.read(_seal, each) for each in (value if isinstance(value, list) else [value]))))
+    if entries.faults and not states:
+        raise Unreadable(entries.faults[0])
+    found, remark = _identified(parse_seal, tuple(states))
+    seals = {number: states[text] for text, number in found.items()}
+    return DeviceReading(LaneReadings(seals=seals), remark="; ".join(filter(None, (*entries.faults[:1], remark))))
+
+
+def _seal(entry: Any) -> tuple[str, str]:
+    """Return number and state of a seal, given as {"id": …, "state": …} or as a bare number (intact)."""
+    number, state = (entry.get("id"), entry.get("state", INTACT)) if isinstance(entry, dict) else (entry, INTACT)
+    if not isinstance(number, str) or not isinstance(state, str) or state.lower() not in SEAL_STATES:
+        raise Unreadable(f"expected a seal's number, and one of {', '.join(SEAL_STATES)}")
+    return number, state.lower()
+
+
+def _identified(parse: Callable[[str], object], texts: Sequence[str]) -> tuple[dict[str, str], str]:
+    """Return the canonical form of each valid text, and a remark on the rest. Raises IdentifierError if none is
+    valid.
+    """
+    found, faults = {}, []
+    for text in texts:
+        try:
+            found[text] = normalise_identifier(parse, text)
+        except IdentifierError as error:
+            faults.append((text, error))
+    if faults and not found:
+        raise faults[0][1]
+    return found, "; ".join(f"skipped {text[:40]!r}: {error}" for text, error in faults)

@@ -1,0 +1,1 @@
+"""Follows the ledger, verifies it, and turns its statements into events."""

@@ -1,0 +1,1 @@
+"""Turns incoming messages into signed statements."""

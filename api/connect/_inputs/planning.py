@@ -1,0 +1,233 @@
+"""Decides which statement an incoming message calls for next, given the verified state.
+
+A message is planned again after each of its statements, until none is left. Each statement has a `cti` that follows
+from the message. The ledger takes one statement for each `cti`, so nothing is decided twice, even if the connector
+loses its data or runs twice. For the same reason it is safe to sign anew, however long a message has waited.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from hashlib import sha256
+from typing import Any
+
+from comity.api.connect._config import CodeStep, Input
+from comity.api.connect._errors import BadMessageError, NotYetError
+from comity.api.connect._followers.events import side_of
+from comity.api.connect._followers.records import Intent, Records
+from comity.api.connect._inputs.documents import Decision, Document, Export
+from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._links import UNLINKED, DeclarationLink, Links
+from comity.api.inbound.inputs import DeclarationFile, Group, ReceiptFile
+from comity.api.inbound.procedure import Result, plan, undecided
+from comity.contracts.catalogue import contract_of, kind_parts
+from comity.contracts.declaration.views import declaration_view
+from comity.contracts.execute import main_state
+from comity.contracts.identify import normalise_identifier
+from comity.contracts.kernel.identifiers import IdentifierError, parse_declaration_number
+from comity.contracts.kernel.schema import Field
+from comity.contracts.payloads import SCHEMAS
+
+
+@dataclass(slots=True)
+class Plan:
+    """`done` has the `cti` of each statement of the message that is on the log, as far as planning came across it."""
+
+    next: Intent | None = None
+    done: list[bytes] = field(default_factory=list)
+
+
+class Planner:
+    """Raises BadMessageError and NotYetError."""
+
+    def __init__(self, records: Records, links: Links, exports: ExportPlanner) -> None:
+        self._records = records
+        self._links = links
+        self._exports = exports
+
+    def plan(self, source: Input, documents: Sequence[Document], digest: bytes) -> Plan:
+        """`digest` is the SHA-256 of the message. It identifies a message that has no id."""
+        found = Plan()
+        for place, document in enumerate(documents):
+            given_id = document.id if isinstance(document, Decision) else ""
+            seed = f"{source.name}\n{given_id}".encode() if given_id else digest + str(place).encode()
+            for intent in self._intents(source, document, sha256(seed).digest()):
+                if self._records.is_signed(intent):
+                    found.done.append(self._records.cti(intent))
+                elif intent.kind not in source.kinds:
+                    raise BadMessageError(f"the input {source.name} may not sign {intent.kind!r:.60}: see its `kinds`")
+                else:
+                    found.next = intent
+                    return found
+        return found
+
+    def _intents(self, source: Input, document: Document, seed: bytes) -> Iterator[Intent]:
+        if isinstance(document, Export):
+            return self._exports.intents(source, document.file, seed)
+        if isinstance(document, DeclarationFile):
+            return self._import_declaration(source, document, seed)
+        if isinstance(document, ReceiptFile):
+            return self._receipt(source, document, seed)
+        return self._decision(source, document, seed)
+
+    def _declaration_of(self, references: Collection[str], given: DeclarationLink) -> DeclarationLink:
+        linked = self._links.resolve(references, given)
+        ucr = linked.ucr or self._records.ucr_of(linked.number)
+        if ucr:
+            return replace(linked, ucr=ucr)
+        if not references and not linked.number:
+            raise BadMessageError("expected a subject, a reference or a customs number, got none")
+        named = ", ".join(filter(None, (linked.number, *sorted(references))))
+        raise NotYetError(f"no declaration is known by {named:.200}", UNLINKED)
+
+    # ---- decisions
+
+    def _decision(self, source: Input, decision: Decision, seed: bytes) -> Iterator[Intent]:
+        if decision.kind and decision.kind not in SCHEMAS:
+            raise BadMessageError(f"expected a kind such as declaration.release, got {decision.kind!r:.60}")
+        steps = (CodeStep(decision.kind, decision.values),) if decision.kind else source.codes.get(decision.code)
+        if steps is None:
+            raise BadMessageError(f"the table of codes of {source.name} has no code {decision.code!r:.40}")
+        values, subject = dict(decision.values), decision.subject
+        if steps and (decision.reference or not subject):
+            given = DeclarationLink(subject, str(_canonical(parse_declaration_number, values.get("number", ""))))
+            linked = self._declaration_of([decision.reference] if decision.reference else [], given)
+            subject = linked.ucr
+            values = ({"version": linked.version} if linked.version else {}) | values
+        return self._steps(source, steps, subject, values, seed)
+
+    def _steps(
+        self, source: Input, steps: Sequence[CodeStep], subject: str, values: Mapping[str, Any], seed: bytes
+    ) -> Iterator[Intent]:
+        intents = [Intent(step.kind, _subject(step.kind, subject), seed + step.kind.encode()) for step in steps]
+        signed = [place for place, intent in enumerate(intents) if self._records.is_signed(intent)]
+        yield from (intents[place] for place in signed)
+        # A step that was passed over stays so, whatever state the record has reached since.
+        for step, intent in list(zip(steps, intents, strict=True))[signed[-1] + 1 if signed else 0 :]:
+            record = self._records.get(intent.key)
+            if record is None and (step.side or step.when):
+                raise NotYetError(f"the ledger has no record {intent.key}", intent.key)
+            if step.side and side_of(record, self._records.authority) != step.side:
+                continue
+            if not step.when or step.when in _states(intent, record):
+                yield replace(intent, payload=_payload(step, values, source.defaults, record, intent.key))
+
+    # ---- the importing side's procedure
+
+    def _receipt(self, source: Input, file: ReceiptFile, seed: bytes) -> Iterator[Intent]:
+        receipt, steps = file.receipt, source.codes.get(file.receipt.code)
+        self._links.add(receipt.references, DeclarationLink(number=receipt.number))
+        if steps is None and not receipt.decides and receipt.action not in ("none", "failure"):
+            about = "a Chinese export" if receipt.is_about_export else "anything"
+            raise BadMessageError(f"no table of codes says what the receipt {receipt.code} means for {about}")
+        if not steps and undecided(file) is not None:
+            return
+        linked = self._declaration_of(receipt.references, DeclarationLink(number=receipt.number))
+        if receipt.decides:
+            yield from self._procedure(linked.ucr, Group(receipt.number, None, [file]), seed, amend=False)
+        values = {name: value for name, value in (("number", linked.number), ("version", linked.version)) if value}
+        yield from self._steps(source, steps or (), linked.ucr, values, seed)
+
+    def _import_declaration(self, source: Input, file: DeclarationFile, seed: bytes) -> Iterator[Intent]:
+        given = DeclarationLink(file.ucr, file.number)
+        self._links.resolve(file.references, given)  # a contradiction must not spoil what is known
+        self._links.add(file.references, given)
+        linked = self._declaration_of(file.references, given)
+        if not linked.number and not file.references:
+            raise BadMessageError("expected an import declaration with its customs number, or a reference for receipts")
+        if not linked.number:
+            raise NotYetError("no receipt has given the import declaration its number", UNLINKED)
+        return self._procedure(linked.ucr, Group(linked.number, file), seed, amend=source.amends)
+
+    def _procedure(self, ucr: str, group: Group, seed: bytes, *, amend: bool) -> Iterator[Intent]:
+        key = f"declaration/{ucr}"
+        record = self._records.get(key)
+        if record is None:
+            raise NotYetError(f"the ledger has no record {key}", key)
+        recorded = next((each for each in declaration_view(record)["imports"] if each["number"] == group.number), None)
+        for step in plan(group, recorded, amend=amend):
+            if step.result is Result.TO_RECORD:
+                label = "figures" if "figures" in step.payload else step.event
+                yield Intent(f"declaration.{step.event}", ucr, seed + label.encode(), step.payload)
+            elif step.result is Result.WAITING:
+                raise NotYetError("the import declaration is cleared before its release has arrived", key)
+            elif step.result is Result.CONFLICT:
+                raise BadMessageError("the ledger has other figures under this number: `amend = true` replaces them")
+
+
+def _canonical(parse: Any, value: Any) -> Any:
+    """Return an identifier as the ledger spells it. What is not one is left for the payload's check to report."""
+    try:
+        return normalise_identifier(parse, value) if isinstance(value, str) else value
+    except IdentifierError:
+        return value
+
+
+def _subject(kind: str, text: str) -> str:
+    contract = contract_of(kind_parts(kind)[0])
+    try:
+        return text if contract is None else normalise_identifier(contract.subject.parse, text)
+    except IdentifierError as error:
+        raise BadMessageError(f"subject: {error}") from error
+
+
+def _states(intent: Intent, record: Any) -> set[str]:
+    """Return the record's main state, and its state in the machine of the statement."""
+    name, event = kind_parts(intent.kind)
+    contract = contract_of(name)
+    if contract is None:
+        return set()
+    states = {main_state(contract, record)}
+    for machine in contract.machines:
+        if any(each == event for _, each in machine.transitions):
+            with suppress(KeyError):  # this machine's state depends on the payload
+                states.add(str(machine.state_of(record, {})))
+    return states
+
+
+def _typed(described: Field, value: Any) -> Any:
+    """Convert a value from a national message, where everything may be text, to the type of its field."""
+    expected = described.type.json_schema.get("type")
+    if expected == "string" and type(value) is int:
+        value = str(value)
+    if not isinstance(value, str):
+        return value
+    # The ledger takes no control character but the line feed, and a tab must not stop a decision.
+    value = "\n".join(line.strip() for line in value.replace("\t", " ").splitlines()).strip("\x00 \n")
+    if described.type.element is not None:
+        return [value]
+    if expected == "integer" and value.isascii() and value.isdigit() and len(value) < 20:
+        return int(value)
+    if expected == "boolean":
+        return {"true": True, "1": True, "false": False, "0": False}.get(value.lower(), value)
+    return value if described.type.parse is None else _canonical(described.type.parse, value)
+
+
+def _payload(
+    step: CodeStep, values: Mapping[str, Any], defaults: Mapping[str, Any], record: Any, key: str
+) -> dict[str, Any]:
+    payload = dict(step.payload)
+    for each in SCHEMAS[step.kind].fields:
+        name = "reason" if each.name == "reasons" and "reasons" not in values else each.name
+        if each.name in payload:
+            continue
+        if name == "number" and not each.required and values.get(name) == getattr(record, "number", None):
+            continue  # national messages repeat the number, which the ledger takes only once
+        if name in values:
+            payload[each.name] = _typed(each, values[name])
+        elif each.name in defaults or name in defaults:
+            payload[each.name] = _typed(each, defaults.get(each.name, defaults.get(name)))
+        elif each.required and name == "version":
+            payload[name] = _only_version(record, key)
+    return payload
+
+
+def _only_version(record: Any, key: str) -> int:
+    """Never assume the newest version: the decision may have been made on an earlier one."""
+    if record is None:
+        raise NotYetError(f"the ledger has no record {key}", key)
+    if getattr(record, "version", 1) != 1:
+        raise BadMessageError(f"{key} has {record.version} versions: name the one decided on, by version or reference")
+    return 1

@@ -1,0 +1,160 @@
+"""Turns an event into the message that an output sends: a CloudEvent, a national draft or a certificate."""
+
+from __future__ import annotations
+
+import base64
+import datetime
+import json
+from typing import Any
+
+from comity.api.certificates.builder import require_valid_certificate
+from comity.api.client.errors import NotFound
+from comity.api.connect._config import CERTIFICATE_FILE, CLOUDEVENTS, Output
+from comity.api.connect._content import ContentOpener, OpenedContent
+from comity.api.connect._dead_letters import plain_file_name
+from comity.api.connect._errors import BadMessageError, NotYetError
+from comity.api.connect._followers.events import CERTIFICATE, RecordEvent
+from comity.api.connect._ledger import Ledger
+from comity.api.connect._links import version_reference
+from comity.api.connect._message import CLOUDEVENTS_MEDIA_TYPE, Message
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.errors import FormatError
+from comity.api.formats.exporting import export_draft
+from comity.api.formats.interface import WriteOptions
+from comity.api.formats.wco.importer import as_json
+from comity.contracts.catalogue import read_record
+from comity.contracts.proofs.certificate import MEDIA_TYPE as CERTIFICATE_MEDIA_TYPE
+from comity.contracts.proofs.certificate import parse_certificate
+from comity.ledger.statement import parse_statement
+from comity.ledger.tlog.checkpoint import parse_checkpoint
+from comity.ledger.tlog.note import parse_note
+
+_EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
+
+
+def _time(event: RecordEvent) -> datetime.datetime:
+    return _EPOCH + datetime.timedelta(milliseconds=event.time_ms)
+
+
+class Renderer:
+    """Raises BadMessageError, NotYetError, and the client's errors."""
+
+    def __init__(self, output: Output, ledger: Ledger, opener: ContentOpener, tables: CodeTables) -> None:
+        self._output = output
+        self._ledger = ledger
+        self._opener = opener
+        self._tables = tables
+
+    def render(self, event: RecordEvent) -> Message:
+        if self._output.format == CLOUDEVENTS:
+            return self._cloud_event(event, self._data(event) | self._fetched(event))
+        if self._output.format == CERTIFICATE_FILE:
+            return self._message(event, "crossing", CERTIFICATE_MEDIA_TYPE, self._certificate(event))
+        return self._draft(event)
+
+    def unopened(self, event: RecordEvent) -> Message:
+        """Return the event as a CloudEvent with only what the ledger has, for a dead letter."""
+        return self._cloud_event(event, self._data(event))
+
+    def _message(self, event: RecordEvent, suffix: str, media_type: str, body: bytes) -> Message:
+        name = plain_file_name(f"{event.sequence}-{event.kind}-{event.subject[:80]}.{suffix}")
+        return Message(self._attributes(event), name, media_type, body)
+
+    def _attributes(self, event: RecordEvent) -> dict[str, str]:
+        return {
+            "specversion": "1.0",
+            "id": event.id,
+            "source": f"urn:comity:ledger:{self._ledger.genesis_sha256.hex()}",
+            "type": f"comity.{event.kind}",
+            "subject": event.subject,
+            "time": _time(event).isoformat(timespec="milliseconds").replace("+00:00", "Z"),
+            "sequence": event.sequence,
+            "partitionkey": event.key,
+        }
+
+    def _cloud_event(self, event: RecordEvent, data: dict[str, Any]) -> Message:
+        document = {**self._attributes(event), "datacontenttype": "application/json", "data": data}
+        body = json.dumps(document, ensure_ascii=False, separators=(",", ":")).encode()
+        return self._message(event, "json", CLOUDEVENTS_MEDIA_TYPE, body)
+
+    def _data(self, event: RecordEvent) -> dict[str, Any]:
+        data: dict[str, Any] = {
+            "kind": event.kind,
+            "subject": event.subject,
+            "index": event.index,
+            "version": event.version,
+            "state": event.state,
+            "previous_state": event.previous_state,
+            "states": event.states,
+            "statement": None,
+            "record": None,
+            "record_as_of": event.index if event.record_size is None else event.record_size - 1,
+        }
+        if event.statement is not None:
+            signed = parse_statement(event.statement)
+            data["statement"] = {
+                "id": signed.id_hex,
+                "kind": signed.kind,
+                "issuer": signed.iss,
+                "payload": as_json(signed.payload),
+                "cose": base64.b64encode(signed.raw).decode(),
+            }
+        if event.record is not None:
+            record_type, record = read_record(event.contract, event.record)
+            data["record"] = record_type.view(record)
+        if event.contract == "declaration" and event.version is not None:
+            data["reference"] = str(version_reference(event.subject, event.version))
+        return data
+
+    def _fetched(self, event: RecordEvent) -> dict[str, Any]:
+        if event.kind == CERTIFICATE:
+            return {"certificate": base64.b64encode(self._certificate(event)).decode()}
+        if event.contract != "declaration" or not self._output.opens:
+            return {}
+        parts = {"content": self._content(event)}
+        if event.statement is not None and (signed := parse_statement(event.statement)).sub == event.subject:
+            payload: Any = signed.payload
+            if signed.kind == "declaration.request_amendment":
+                parts["amendment"] = self._opener.open(event.subject, payload["content"], signed.id)
+            if "figures" in payload:
+                parts["figures"] = self._opener.open(event.subject, payload["figures"], signed.id, figures=True)
+        return {
+            name: {"status": part.status, "note": part.note or None, "fields": as_json(part.content)}
+            for name, part in parts.items()
+            if part is not None
+        }
+
+    def _content(self, event: RecordEvent) -> OpenedContent | None:
+        """Return the content of the event's version, or None if this participant never saw it."""
+        if event.content_statement is not None:
+            signed: Any = parse_statement(event.content_statement)
+            return self._opener.open(event.subject, signed.payload["content"], signed.id)
+        record = None if event.record is None else read_record("declaration", event.record)[1]
+        if record is None or event.version not in (None, record.version):
+            return None
+        return self._opener.open(event.subject, record.content.payload(), record.content_statement)
+
+    def _draft(self, event: RecordEvent) -> Message:
+        opened, name = self._content(event), self._output.format
+        if opened is None or opened.status == "sealed":
+            # A draft cannot say that its prices are missing, and could be taken for complete.
+            reason = "it is not visible to this participant" if opened is None else opened.note
+            raise BadMessageError(f"the content cannot be opened for a draft: {reason}")
+        reference = None if event.version is None else version_reference(event.subject, event.version)
+        options = WriteOptions(self._tables, created=_time(event), reference=reference)
+        try:
+            draft = export_draft(name, event.subject, opened.content, options)
+        except FormatError as error:
+            raise BadMessageError(str(error)) from error
+        return self._message(event, f"v{event.version}.xml", draft.media_type, draft.content)
+
+    def _certificate(self, event: RecordEvent) -> bytes:
+        try:
+            raw = self._ledger.client.certificate(event.subject)
+        except NotFound as error:
+            raise NotYetError(f"the gateway gives no certificate: {error.detail}") from error
+        self._ledger.verified(lambda: require_valid_certificate(self._ledger.trust, raw))
+        note = parse_note(parse_certificate(raw).checkpoint_note)
+        if parse_checkpoint(note.text).size <= event.index:
+            raise NotYetError("the gateway's certificate is from before the end of the trip")
+        return raw

@@ -1,0 +1,1 @@
+"""Carries messages in both directions: folders, webhooks and AMQP."""

@@ -1,0 +1,286 @@
+"""Writes a movement as an EPCIS 2.0 document in JSON-LD, with one or more events for each ledger entry.
+
+The document is valid under GS1's JSON Schema. Each event has the hash id of the Core Business Vocabulary, and names its
+entry and statement in an extension. It has the time by its signer's clock (`eventTime`), and the block time
+(`recordTime`). The document depends only on the ledger up to a given size, so every copy of the ledger gives the same
+bytes.
+
+An expired deadline is not an entry, and has no event. It shows in the movement's state and in the officer's decision.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from typing import Any, cast
+
+from comity.api.formats.epcis import names
+from comity.api.formats.epcis.crossing import MovementTracker
+from comity.api.formats.epcis.hashing import ORDER, event_hash_id
+from comity.api.formats.epcis.mapping import (
+    AGGREGATION,
+    ASSOCIATION,
+    DELETE,
+    ENTRY,
+    EXIT,
+    FIX,
+    OBJECT,
+    OBSERVE,
+    OTHER,
+    ROWS,
+    TRANSACTION,
+    EventMapping,
+)
+from comity.api.history import History, RecordedStatement
+from comity.contracts.escort.incidents import ABORTED, INCIDENTS, SAME
+
+CONTEXT = "https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld"
+SCHEMA_VERSION = "2.0"
+MEDIA_TYPE = "application/vnd.gs1.epcis+json"
+CONTRACT = "escort"
+NAMESPACES = {names.PREFIX: names.NAMESPACE}
+MILLIMETRE_A_SECOND = "C16"  # UN/ECE Recommendation 20
+GRAM = "GRM"
+
+Event = dict[str, Any]
+# The business step and disposition for each result of a joint ruling.
+_RULED = {
+    "departing": ("inspecting", "in_transit"),
+    "handed_over": ("accepting", "in_transit"),
+    "delivered": ("receiving", "available"),
+    "returned": ("void_shipping", "returned"),
+    "lost": ("void_shipping", "unavailable"),
+}
+
+
+def movement_events(mrn: str, history: History) -> list[Event]:
+    """Return the EPCIS events of a movement, in log order."""
+    crossing = MovementTracker(history)
+    events: list[Event] = []
+    for recorded in history.entries:
+        contract, _, name = recorded.statement.kind.partition(".")
+        if contract != CONTRACT:
+            continue
+        payload = cast(dict[str, Any], recorded.statement.payload)
+        before = (crossing.custody, crossing.liable, crossing.vehicle, crossing.containers)
+        seals = dict(crossing.seals)
+        crossing.take(name, recorded, payload)
+        builder = _EventBuilder(mrn, crossing, recorded, payload)
+        events += [_with_id(event) for event in builder.events(name, before, seals)]
+    return events
+
+
+def movement_document(mrn: str, history: History) -> bytes:
+    """Return the complete EPCIS document of a movement, as UTF-8 JSON."""
+    document = {
+        "@context": [CONTEXT, {names.PREFIX: names.NAMESPACE}],
+        "id": names.urn("movement", f"{mrn}/{history.size}"),
+        "type": "EPCISDocument",
+        "schemaVersion": SCHEMA_VERSION,
+        "creationDate": names.time(history.time_ms),
+        "epcisBody": {"eventList": movement_events(mrn, history)},
+    }
+    return (json.dumps(document, ensure_ascii=False, indent=2) + "\n").encode()
+
+
+def _with_id(event: Event) -> Event:
+    """Add the event's id, and sort its fields into the EPCIS order."""
+    first = ("type", "eventID", "eventTime", "recordTime")
+    complete = {**event, "eventID": event_hash_id(event, NAMESPACES)}
+    ordered = [*first, *(name for name in ORDER if name not in first)]
+    known = {name: complete[name] for name in ordered if name in complete}
+    return {**known, **{name: value for name, value in complete.items() if name not in known}}
+
+
+class _EventBuilder:
+    """Builds the EPCIS events for one ledger entry."""
+
+    def __init__(
+        self, mrn: str, crossing: MovementTracker, recorded: RecordedStatement, payload: Mapping[str, Any]
+    ) -> None:
+        self._mrn = mrn
+        self._crossing = crossing
+        self._recorded = recorded
+        self._payload = payload
+        course, own = crossing.course, recorded.statement.id
+        self._steps = [each for each in (course.steps if course else ()) if each.statement == own]
+        self._findings = [each for each in (course.findings if course else ()) if each.statement == own]
+        self._breaches = [each for each in (course.breaches if course else ()) if each.statement == own]
+
+    def events(
+        self, name: str, before: tuple[str, str, str, tuple[str, ...]], seals: Mapping[str, str]
+    ) -> Iterable[Event]:
+        """Yield the events. `before` is custody, liability, vehicle and containers before this entry, as is `seals`."""
+        row = ROWS.get(name, OTHER)
+        custody, liable, vehicle, containers = before
+        step, disposition = self._step(name, row)
+        event = self._common(row, step, disposition)
+        if row.event_type == TRANSACTION:
+            yield {**event, "epcList": self._epc_list()}
+        elif name == "unload" and self._is_partial_unloading():  # the containers stay on the vehicle
+            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._epc_list()}
+        elif row.event_type == AGGREGATION:
+            yield from self._aggregated(event, row, containers or self._crossing.containers)
+        elif row.event_type == ASSOCIATION and not self._new_seals():  # a load that cannot be sealed
+            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._epc_list()}
+        elif row.event_type == ASSOCIATION:
+            yield from self._sealed(event, self._new_seals(), row.action)
+        else:
+            passed = custody and (custody, liable) != (self._crossing.custody, self._crossing.liable)
+            yield {**event, "epcList": self._epc_list(), **(self._possession(liable) if passed else {})}
+        if name == "unload" and seals:
+            yield from self._sealed(self._common(row, "removing", "container_open"), seals, DELETE)
+        if name in ("unload", "send_back") and self._new_seals():
+            yield from self._sealed(self._common(row, "installing", "container_closed"), self._new_seals(), _ON.action)
+        if name in ("resume", "amend"):
+            yield from self._changed(row, vehicle, containers)
+
+    def _is_partial_unloading(self) -> bool:
+        """Return whether only some of the movement's declarations were unloaded."""
+        unloaded = self._payload.get("declarations", self._crossing.declarations)
+        return not set(unloaded) >= set(self._crossing.declarations)
+
+    def _changed(self, row: EventMapping, vehicle: str, containers: tuple[str, ...]) -> Iterable[Event]:
+        """Yield unloading, loading and sealing events for a change of vehicle, containers or seals."""
+        crossing = self._crossing
+        if (vehicle, containers) != (crossing.vehicle, crossing.containers):
+            yield from self._aggregated(self._common(row, "unloading", "in_progress"), _OFF, containers, vehicle)
+            yield from self._aggregated(self._common(row, "loading", "in_progress"), _ON, crossing.containers)
+        if self._new_seals():
+            yield from self._sealed(self._common(row, "installing", "container_closed"), self._new_seals(), _ON.action)
+
+    def _step(self, name: str, row: EventMapping) -> tuple[str, str]:
+        """Return the business step and disposition, which for some events depend on the payload."""
+        payload = self._payload
+        if self._findings or self._breaches:
+            return "inspecting" if row.step == "accepting" else row.step, "non_conformant"
+        if name == "rule" and self._steps:
+            return _RULED[payload["result"]]
+        if name == "unload" and not payload["as_declared"]:
+            return row.step, "non_conformant"
+        if name == "control" and payload.get("result") == "findings":
+            return row.step, "non_conformant"
+        if name == "resolve_overdue" and payload["decision"] != "continue":
+            return row.step, "unavailable"
+        if name == "resolve" and self._crossing.is_sent_home:
+            return row.step, "returned"
+        if name == "incident":
+            consequence = INCIDENTS[payload["code"]].consequence if payload["code"] in INCIDENTS else ""
+            if consequence == ABORTED:
+                return "destroying", "destroyed"
+            if consequence == SAME:
+                return "sensor_reporting", "in_transit"
+        return row.step, row.disposition
+
+    def _common(self, row: EventMapping, step: str, disposition: str) -> Event:
+        statement, crossing, payload = self._recorded.statement, self._crossing, self._payload
+        fix = payload.get("fix")
+        batch = payload.get("batch")
+        at_ms = fix["at_ms"] if fix else batch["until_ms"] if batch else statement.iat_s * 1000
+        if statement.kind == "escort.rule" and self._steps:
+            at_ms = self._steps[-1].happened_ms
+        event: Event = {
+            "type": row.event_type,
+            "eventTime": names.time(at_ms),
+            "recordTime": names.time(self._recorded.block_time_ms),
+            "eventTimeZoneOffset": "+00:00",
+            "action": row.action,
+            "bizStep": step,
+            "disposition": disposition,
+            "bizTransactionList": self._transactions(),
+        }
+        where = self._where(row)
+        event.update({"readPoint": {"id": where}} if where else {})
+        reports = self._reports()
+        if reports:
+            event["sensorElementList"] = reports
+        extension = {
+            "entry": self._recorded.index,
+            "statement": names.urn("statement", statement.id_hex),
+            "kind": statement.kind,
+            "issuer": names.urn("participant", statement.iss),
+            "authority": crossing.authority_of(self._recorded),
+            "custody": crossing.custody,
+            "liable": names.urn("participant", crossing.liable) if crossing.liable else "",
+            "incident": payload.get("code", ""),
+            "reason": payload.get("reason", payload.get("note", "")),
+            "decision": payload.get("decision", ""),
+            "not_weighed": payload.get("not_weighed", ""),
+            "unsealed": payload.get("unsealed", ""),
+            "onward": " ".join(payload.get("onward", {}).values()),
+            "seals": [f"{seal['id']} {seal['state']}" for seal in payload.get("seals", ()) if "state" in seal],
+            "findings": [each.text() for each in self._findings] or list(map(str, payload.get("findings", ()))),
+            "breaches": [f"{each.kind} {each.subject}".strip() for each in self._breaches],
+            "void": names.time(self._steps[0].void) if self._steps and all(each.void for each in self._steps) else "",
+        }
+        event.update({f"{names.PREFIX}:{name}": value for name, value in extension.items() if value not in ("", [])})
+        return event
+
+    def _transactions(self) -> list[dict[str, str]]:
+        declarations = self._payload.get("declarations", self._crossing.declarations)
+        references = [("mrn", self._mrn), *(("ucr", ucr) for ucr in declarations)]
+        return [
+            {"type": names.urn("btt", kind), "bizTransaction": names.urn(kind, number)} for kind, number in references
+        ]
+
+    def _where(self, row: EventMapping) -> str:
+        fix = self._payload.get("fix")
+        if fix is not None:
+            return names.position(fix["latitude_udeg"], fix["longitude_udeg"])
+        post = {EXIT: "exit_post", ENTRY: "entry_post", FIX: ""}.get(row.where, "")
+        text = self._crossing.plan.get(post, "") if post else ""
+        return names.place(text) if text else ""
+
+    def _reports(self) -> list[dict[str, Any]]:
+        """Return the sensor elements: the device, and its mass, speed or batch of fixes."""
+        payload = self._payload
+        device = {"deviceID": names.urn("participant", self._recorded.statement.iss)}
+        reports: list[dict[str, Any]] = []
+        if "mass_g" in payload:
+            reports.append({"type": "Mass", "value": payload["mass_g"], "uom": GRAM})
+        fix, batch = payload.get("fix"), payload.get("batch")
+        if fix is not None and "speed_mm_s" in fix:
+            reports.append({"type": "Speed", "value": fix["speed_mm_s"], "uom": MILLIMETRE_A_SECOND})
+        if batch is not None:
+            reports.append({"type": "Count", "value": batch["fixes"]})
+            device["startTime"], device["endTime"] = names.time(batch["from_ms"]), names.time(batch["until_ms"])
+            device["rawData"] = names.urn("telemetry", batch["sha256"].hex())
+        return [{"sensorMetadata": device, "sensorReport": reports}] if reports else []
+
+    def _epc_list(self) -> list[str]:
+        vehicle = [names.urn("vehicle", self._crossing.vehicle)] if self._crossing.vehicle else []
+        return vehicle + [names.container(number) for number in self._crossing.containers]
+
+    def _aggregated(
+        self, event: Event, row: EventMapping, containers: tuple[str, ...], vehicle: str = ""
+    ) -> Iterable[Event]:
+        """Yield the aggregation of containers on a vehicle. For bulk goods, yield an observation of the vehicle."""
+        parent = names.urn("vehicle", vehicle or self._crossing.vehicle)
+        if containers:
+            children = [names.container(number) for number in containers]
+            yield {**event, "type": AGGREGATION, "action": row.action, "parentID": parent, "childEPCs": children}
+        else:
+            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": [parent]}
+
+    def _new_seals(self) -> dict[str, str]:
+        payload = self._payload
+        new = (seal for seal in (*payload.get("seals", ()), *payload.get("new_seals", ())) if "class" in seal)
+        return {seal["id"]: seal.get("container", "") for seal in new}
+
+    def _sealed(self, event: Event, seals: Mapping[str, str], action: str) -> Iterable[Event]:
+        """Yield one association event for the seals of each container, and of the vehicle's load compartment."""
+        for closed in sorted(set(seals.values())):
+            parent = names.container(closed) if closed else names.urn("vehicle", self._crossing.vehicle)
+            children = [names.urn("seal", number) for number, container in sorted(seals.items()) if container == closed]
+            yield {**event, "type": ASSOCIATION, "action": action, "parentID": parent, "childEPCs": children}
+
+    def _possession(self, liable: str) -> Event:
+        parties = (("sourceList", "source", liable), ("destinationList", "destination", self._crossing.liable))
+        return {
+            name: [{"type": "possessing_party", key: names.urn("participant", party)}]
+            for name, key, party in parties
+            if party
+        }
+
+
+_ON, _OFF = ROWS["load"], ROWS["unload"]

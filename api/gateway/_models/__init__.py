@@ -1,0 +1,1 @@
+"""The gateway's JSON documents, for its OpenAPI description."""

@@ -1,0 +1,1 @@
+"""Finds, lists and summarises records for a caller."""

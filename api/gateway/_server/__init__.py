@@ -1,0 +1,1 @@
+"""The gateway process and its HTTP and gRPC servers."""

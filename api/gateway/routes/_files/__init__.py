@@ -1,0 +1,1 @@
+"""Routes for attachments and documents: upload, sealing, opening, erasure and legal holds."""

@@ -1,0 +1,302 @@
+"""Official documents over HTTP: their kinds, what a consignment still needs, status proofs and sealed originals.
+
+Records, lists and the work queue are those of every contract: `/v1/records/document`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import ExitStack
+from itertools import permutations
+from typing import Annotated, Any, TypeVar
+
+from fastapi import APIRouter, Path, Request
+from fastapi.responses import Response
+from pydantic import ValidationError
+
+from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE
+from comity.api.gateway._access.access import Principal
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
+from comity.api.gateway._models.examples import EXAMPLE_UCR
+from comity.api.gateway._models.official_documents import DocumentCheck, DocumentKinds, RequiredDocuments
+from comity.api.gateway.core import Gateway
+from comity.api.gateway.files.opening import PROBLEMS
+from comity.api.gateway.routes._downloads import Download, download_headers
+from comity.api.gateway.routes._files.attachments import Sha256, attachment_hash
+from comity.api.gateway.routes._files.documents import served_media_type
+from comity.api.gateway.routes._proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
+from comity.api.gateway.routes.common import (
+    AUTHENTICATION,
+    NO_STORE,
+    CallerDep,
+    GatewayDep,
+    example,
+    json_response,
+    problems,
+    read_body,
+    validate_identifier,
+)
+from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_declaration, check_sees_movement
+from comity.api.problems import Problem
+from comity.contracts.declaration.record import load_declaration
+from comity.contracts.declaration.required_documents import declaration_coverage, draft_goods
+from comity.contracts.escort.record import load_movement
+from comity.contracts.escort.required_documents import movement_coverage
+from comity.contracts.governance.record import authorities
+from comity.contracts.kernel.machine import ContractBug
+from comity.contracts.kernel.parameters import (
+    Parameters,
+    encode_parameter,
+    genesis_parameters,
+    parameter_key,
+    read_parameters,
+)
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.coverage import Coverage, Direction, Matcher
+from comity.contracts.official_documents.ids import parse_document_id
+from comity.contracts.official_documents.kinds import DEFAULT_KINDS, document_kinds
+from comity.contracts.official_documents.requirements import requirements
+from comity.contracts.official_documents.views import coverage_view
+from comity.contracts.registry.record import load_authority
+
+MAX_CHECK_BYTES = 1024 * 1024
+
+router = APIRouter(tags=["records"])
+
+_T = TypeVar("_T")
+# They stand in for parameter records that have not been fetched yet.
+_DEFAULTS = {parameter_key(name): encode_parameter(value) for name, value in genesis_parameters({}).items()}
+_ID = "phytosanitary/KZ/0702-4711"
+_DocumentInPath = Annotated[str, Path(description="Kind, country and number.", examples=[_ID])]
+_PROBLEM = {
+    "cause": "exhausted",
+    "codes": ["100199"],
+    "document": _ID,
+    "lacking": 5_000_000,
+    "message": f"Phytosanitary certificate for goods 100199: {_ID} is exhausted, 5000 kg too little",
+}
+_COVERAGE = {
+    "kind": "phytosanitary",
+    "title": "Phytosanitary certificate",
+    "unit": "mass",
+    "ucr": EXAMPLE_UCR,
+    "required": True,
+    "documents": [{"id": _ID, "status": "in_force", "amount": 70_000_000}],
+    "problems": [_PROBLEM],
+}
+_COVERAGE_RESPONSES = {
+    200: example({"complete": False, "kinds": [_COVERAGE]}),
+    **problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
+}
+_REQUIREMENT = {"kind": "phytosanitary", "exporting": "kz-kgd", "importing": "cn-gacc", "rule": "10 12"}
+
+
+class _PartialState:
+    """The records fetched so far. Any other key reads as absent, and is noted."""
+
+    def __init__(self) -> None:
+        self.values: dict[str, bytes | None] = {}
+        self.wanted: set[str] = set()
+
+    def get(self, key: str) -> bytes | None:
+        if key not in self.values:
+            self.wanted.add(key)
+        return self.values.get(key)
+
+
+async def _evaluate(gateway: Gateway, function: Callable[[WorkingSet, Parameters], _T]) -> _T:
+    """Run a function on the validators' state, again and again until it has read only records that were fetched.
+
+    Each run asks for many keys at once, so a declaration that cites a thousand numbers needs only a few.
+    """
+    state = _PartialState()
+    while True:
+        try:
+            result = function(WorkingSet(state), read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key)))
+            if not state.wanted:
+                return result
+        except (ContractBug, Problem):
+            if not state.wanted:
+                raise
+        keys, state.wanted = sorted(state.wanted), set()
+        for start in range(0, len(keys), RECORDS_PER_QUERY):
+            batch = keys[start : start + RECORDS_PER_QUERY]
+            state.values |= dict.fromkeys(batch) | await gateway.pool.records(batch)
+
+
+def _now_ms(gateway: Gateway) -> int:
+    return int(gateway.access.now_s * 1000)
+
+
+def _found(record: _T | None) -> _T:
+    if record is None:
+        raise Problem("not_found")
+    return record
+
+
+@router.get(
+    "/v1/document-kinds",
+    operation_id="getDocumentKinds",
+    summary="The kinds of official document, and the goods that need them",
+    description="As both authorities have agreed. Both lists are empty on a network without the contract `document`.",
+    response_model=DocumentKinds,
+    responses={
+        200: example({"kinds": [DEFAULT_KINDS[0].view()], "requirements": [_REQUIREMENT]}),
+        **problems("validators_unreachable"),
+    },
+)
+async def get_document_kinds(gateway: GatewayDep) -> Response:
+    def read(working: WorkingSet, _: Parameters) -> dict[str, Any]:
+        return {
+            "kinds": [kind.view() for kind in document_kinds(working).values()],
+            "requirements": [
+                {"kind": kind, "exporting": exporting, "importing": importing, "rule": rule}
+                for exporting, importing in permutations(authorities(working), 2)
+                for kind, rule in requirements(working, exporting, importing).items()
+            ],
+        }
+
+    return json_response(await _evaluate(gateway, read), 200, NO_STORE)
+
+
+@router.post(
+    "/v1/document-checks",
+    operation_id="checkDocuments",
+    summary="Which official documents a declaration would need, before it is lodged",
+    description=(
+        "Send the payload of `declaration.lodge` as JSON, with its goods items. Only the fields that matter are read, "
+        "and nothing is kept. Customs may name the `declarant`; for anybody else it is the caller."
+    ),
+    response_model=RequiredDocuments,
+    openapi_extra={
+        "requestBody": {
+            "required": True,
+            "content": {
+                "application/json": {
+                    "schema": {"type": "object"},
+                    "example": {
+                        "home": "kz-kgd",
+                        "partner": "cn-gacc",
+                        "content": {"gross_mass_g": 75_000_000, "goods": [{"hs": "100199"}]},
+                    },
+                }
+            },
+        }
+    },
+    responses={**_COVERAGE_RESPONSES, **problems("bad_request", "too_large", *AUTHENTICATION)},
+)
+async def check_documents(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+    try:
+        draft = DocumentCheck.model_validate_json(await read_body(request, MAX_CHECK_BYTES))
+    except ValidationError as error:
+        first = error.errors()[0]
+        raise Problem("bad_request", f"{'.'.join(map(str, first['loc'])) or 'body'}: {first['msg']}") from error
+    declarant = draft.declarant if caller.sees_all and draft.declarant else caller.id
+    goods, time_ms = draft_goods(declarant, draft.content.model_dump(exclude_none=True)), _now_ms(gateway)
+
+    def cover(working: WorkingSet, parameters: Parameters) -> list[Coverage]:
+        sides = [load_authority(working, name) for name in (draft.home, draft.partner)]
+        countries = tuple(side.country for side in sides if side is not None)
+        if len(set(countries)) != 2:
+            raise Problem("bad_request", "home and partner: expected two authorities of this network")
+        direction = Direction(draft.home, draft.partner, countries)
+        return Matcher(working, direction, time_ms, tolerance_permille=parameters.mass_tolerance_permille).cover_goods(
+            goods
+        )
+
+    return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
+
+
+@router.get(
+    "/v1/declarations/{ucr:path}/required-documents",
+    operation_id="getDeclarationDocuments",
+    summary="The official documents that a declaration needs and has",
+    description=(
+        "For the goods that no truck has taken yet. `problems` says what would stop a truck from starting. The cause "
+        "`awaiting_recognition` of the home side's own document does not stop the release."
+    ),
+    response_model=RequiredDocuments,
+    responses=_COVERAGE_RESPONSES,
+)
+async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+    await check_sees_declaration(gateway, caller, ucr)
+    time_ms = _now_ms(gateway)
+
+    def cover(working: WorkingSet, parameters: Parameters) -> list[Coverage]:
+        return declaration_coverage(working, parameters, time_ms, _found(load_declaration(working, ucr)))
+
+    return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
+
+
+@router.get(
+    "/v1/movements/{mrn}/required-documents",
+    operation_id="getMovementDocuments",
+    summary="The official documents that a truck needs and has",
+    description=(
+        "`complete` says whether the documents allow the handover now. `kinds` has those of the declarations that "
+        "the caller may see, and for the carrier and customs also permits and inspection results."
+    ),
+    response_model=RequiredDocuments,
+    responses=_COVERAGE_RESPONSES,
+)
+async def get_movement_documents(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+    await check_sees_movement(gateway, caller, mrn)
+    time_ms = _now_ms(gateway)
+
+    def cover(working: WorkingSet, parameters: Parameters) -> tuple[str, list[Coverage]]:
+        record = _found(load_movement(working, mrn))
+        return record.plan.carrier, movement_coverage(working, parameters, time_ms, record)
+
+    carrier, found = await _evaluate(gateway, cover)
+    shown = [each for each in found if await _may_see_coverage(gateway, caller, each, carrier)]
+    view = coverage_view(shown, time_ms) | {"complete": not any(each.shortfalls for each in found)}
+    return json_response(view, 200, NO_STORE)
+
+
+async def _may_see_coverage(gateway: Gateway, caller: Principal, coverage: Coverage, carrier: str) -> bool:
+    if coverage.ucr:
+        return await gateway.access.may_see_declaration(caller, coverage.ucr)
+    return caller.sees_all or caller.id == carrier
+
+
+@router.get(
+    "/v1/documents/{id:path}/status-proof",
+    operation_id="getDocumentStatusProof",
+    summary="Proof of the present status of an official document, or that there is none",
+    description=(
+        "`comity verify` verifies it offline. For its holders, the agencies that handle its kind, customs and "
+        "auditors; that there is none, for the latter two."
+    ),
+    response_class=Response,
+    responses=STATUS_PROOF_RESPONSES,
+)
+async def get_document_status_proof(id: _DocumentInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+    validate_identifier(parse_document_id, id)
+    if not await gateway.access.may_see_record(caller, "document", id):
+        raise Problem("not_found")
+    return await status_proof_response(gateway, f"document/{id}")
+
+
+@router.get(
+    "/v1/documents/{id:path}/files/{sha256}",
+    operation_id="openDocumentFile",
+    summary="The sealed original or an image of an official document, opened",
+    description=(
+        "For the officers, the customs system and the competent agencies of this gateway's authority, and for the "
+        "document's holders unless it is an inspection result. Each opening is logged first."
+    ),
+    response_class=Response,
+    responses={
+        200: {
+            "description": "OK",
+            "content": {UNKNOWN_MEDIA_TYPE: {"schema": {"type": "string", "format": "binary"}, "example": "<?xml …"}},
+        },
+        **problems("bad_identifier", *AUTHENTICATION, *PROBLEMS),
+    },
+)
+async def open_document_file(id: _DocumentInPath, sha256: Sha256, gateway: GatewayDep, caller: CallerDep) -> Response:
+    subject, digest = validate_identifier(parse_document_id, id), attachment_hash(sha256)
+    with ExitStack() as slot:
+        slot.enter_context(gateway.attaching.downloading(caller))
+        file = await gateway.opener.original(caller, subject, digest)
+        return Download(file.data, served_media_type(file), download_headers(file.name), slot.pop_all().close)

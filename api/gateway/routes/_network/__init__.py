@@ -1,0 +1,1 @@
+"""Routes for the network: status, members, governance, enrolment and reference tables."""

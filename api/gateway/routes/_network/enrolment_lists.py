@@ -1,0 +1,127 @@
+"""Reads a registrar's spreadsheet of participants to enrol, and compares it with the registry."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from typing import Annotated, Any, Literal
+
+from fastapi import APIRouter, Query, Request
+from fastapi.responses import Response
+
+from comity.api.formats._enrolment_list import MAX_LIST_BYTES, ListedParticipant, read_enrolment_list
+from comity.api.formats.errors import FormatError
+from comity.api.formats.wco.importer import as_json
+from comity.api.gateway._access.access import Principal
+from comity.api.gateway._models.examples import EXAMPLE_ID
+from comity.api.gateway._models.records import Model
+from comity.api.gateway.routes.common import (
+    AUTHENTICATION,
+    NO_STORE,
+    CallerDep,
+    GatewayDep,
+    example,
+    json_response,
+    problems,
+    read_body,
+)
+from comity.api.problems import Problem
+from comity.contracts.kernel.machine import REGISTRAR
+from comity.contracts.registry.record import decode_participant, key_index_key, participant_key
+
+router = APIRouter(tags=["enrolments"])
+
+
+class EnrolmentRow(Model):
+    """`enrolled` means that the participant has this key already. `problems` has a message for each faulty column."""
+
+    row: int
+    id: str
+    status: Literal["new", "enrolled", "faulty"]
+    kid: str | None = None
+    payload: dict[str, Any]
+    problems: dict[str, str]
+
+
+class EnrolmentList(Model):
+    rows: list[EnrolmentRow]
+
+
+_ROW = {
+    "row": 2,
+    "id": "kz/truck/t-001",
+    "status": "new",
+    "kid": EXAMPLE_ID,
+    "payload": {"key": {"hex": "a401012006…"}, "roles": ["truck"]},
+    "problems": {},
+}
+
+
+@router.post(
+    "/v1/enrolment-lists",
+    operation_id="readEnrolmentList",
+    summary="Turn a spreadsheet of participants into payloads of `registry.enrol`",
+    description="For registrars. The gateway signs nothing and keeps nothing. docs/console.md names the columns.",
+    response_model=EnrolmentList,
+    openapi_extra={
+        "requestBody": {
+            "required": True,
+            "description": "A workbook (.xlsx) or CSV.",
+            "content": {"text/csv": {"schema": {"type": "string"}, "example": "id,key\nkz/truck/t-001,a401012006…\n"}},
+        }
+    },
+    responses={
+        200: example({"rows": [_ROW]}),
+        **problems(
+            "bad_request",
+            "bad_document",
+            *AUTHENTICATION,
+            "not_found",
+            "too_large",
+            "body_too_slow",
+            "overloaded",
+            "validators_unreachable",
+        ),
+    },
+)
+async def post_enrolment_list(
+    request: Request,
+    gateway: GatewayDep,
+    caller: CallerDep,
+    role: Annotated[str, Query(max_length=32, description="The role of rows that name none.")] = "truck",
+) -> Response:
+    if REGISTRAR not in caller.roles:
+        raise Problem("not_found")
+    with gateway.attaching.uploading(caller):
+        data = await read_body(request, MAX_LIST_BYTES)
+        try:
+            async with gateway.documents:
+                listed = await asyncio.to_thread(read_enrolment_list, data, (role,))
+        except FormatError as error:
+            raise Problem("bad_document", str(error)) from error
+    sound = [each for each in listed if not each.problems]
+    keys = [key for each in sound for key in (participant_key(each.id), key_index_key(each.kid))]
+    records = await gateway.pool.records([participant_key(caller.id), *keys])
+    country = decode_participant(records[participant_key(caller.id)]).country
+    return json_response({"rows": [_row(each, records, caller, country) for each in listed]}, 200, NO_STORE)
+
+
+def _row(listed: ListedParticipant, records: Mapping[str, bytes], caller: Principal, country: str) -> dict[str, Any]:
+    found = dict(listed.problems)
+    raw = records.get(participant_key(listed.id))
+    is_enrolled = not found and raw is not None and decode_participant(raw).key(listed.kid) is not None
+    if not found and not is_enrolled:
+        if raw is not None:
+            found["id"] = "enrolled already, with another key"
+        elif key_index_key(listed.kid) in records:
+            found["key"] = "belongs to another participant"
+        elif listed.id.partition("/")[0] not in (country.lower(), caller.authority):
+            found["id"] = f"expected an id that begins with {country.lower()}/ or {caller.authority}/"
+    return {
+        "row": listed.row,
+        "id": listed.id,
+        "status": "faulty" if found else "enrolled" if is_enrolled else "new",
+        "kid": listed.kid.hex() or None,
+        "payload": as_json(listed.payload),
+        "problems": found,
+    }

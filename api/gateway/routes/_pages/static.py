@@ -1,0 +1,60 @@
+"""Serves the static web pages that ship with the gateway."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import cache
+from hashlib import sha256
+from importlib.resources import files
+from importlib.resources.abc import Traversable
+from typing import Any
+
+from fastapi import Request
+from fastapi.responses import Response
+
+from comity.api.gateway.routes._log.log import etag_response
+from comity.api.problems import Problem
+
+MEDIA_TYPES = {
+    "html": "text/html; charset=utf-8",
+    "css": "text/css; charset=utf-8",
+    "js": "text/javascript; charset=utf-8",
+    "svg": "image/svg+xml",
+    "txt": "text/plain; charset=utf-8",
+    "woff2": "font/woff2",
+}
+# The OpenAPI description of the successful responses of an operation that serves a page.
+FILE_OF_PAGE: dict[int | str, dict[str, Any]] = {
+    200: {
+        "description": "A file of the page",
+        "content": {"text/html": {"schema": {"type": "string"}, "example": "<!doctype html>…"}},
+    },
+    304: {
+        "description": "Not modified",
+        "content": {"text/html": {"schema": {"type": "string"}, "example": ""}},
+    },
+}
+
+
+@cache
+def pages_of(folder: str) -> dict[str, bytes]:
+    """Return the files of a static page by their paths within its folder."""
+    return dict(_walk(files("comity.api") / folder, ""))
+
+
+def _walk(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:
+    for each in sorted(folder.iterdir(), key=lambda entry: entry.name):
+        if each.is_dir():
+            yield from _walk(each, f"{prefix}{each.name}/")
+        elif each.name.rpartition(".")[2] in MEDIA_TYPES:
+            yield prefix + each.name, each.read_bytes()
+
+
+def page_response(request: Request, pages: Mapping[str, bytes], name: str, headers: Mapping[str, str]) -> Response:
+    """Return one file of a page, or 304 if it is unchanged. Raises Problem("not_found") for an unknown name."""
+    name = name or "index.html"
+    content = pages.get(name)
+    if content is None:
+        raise Problem("not_found")
+    tag = f'"{sha256(content).hexdigest()[:32]}"'
+    return etag_response(request, content, MEDIA_TYPES[name.rpartition(".")[2]], tag, headers)

@@ -1,0 +1,56 @@
+"""Serves the in-browser verification page as public static files.
+
+The page sends nothing to the gateway: it reads and verifies files locally. Users who do not trust a gateway's copy can
+serve it themselves from a checkout (`api/verify`).
+"""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from fastapi import APIRouter, Path, Request
+from fastapi.responses import RedirectResponse, Response
+
+from comity.api.gateway.routes._pages.static import FILE_OF_PAGE, MEDIA_TYPES, page_response, pages_of
+from comity.api.gateway.routes.common import problems
+
+__all__ = ["HEADERS", "MEDIA_TYPES", "pages", "router"]
+
+CONTENT_SECURITY_POLICY = (
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; media-src blob:; "
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
+)
+HEADERS = {
+    "Content-Security-Policy": CONTENT_SECURITY_POLICY,
+    "X-Content-Type-Options": "nosniff",
+    "Referrer-Policy": "no-referrer",
+    "Permissions-Policy": "camera=(self), geolocation=(), microphone=()",
+    "Cache-Control": "no-cache",
+}
+
+router = APIRouter(tags=["verify"])
+
+
+def pages() -> dict[str, bytes]:
+    """Return the files of the verification page by name."""
+    return pages_of("verify")
+
+
+@router.get("/verify", include_in_schema=False)
+async def get_verify() -> Response:
+    # Relative, so that a proxy's path prefix is preserved.
+    return RedirectResponse("verify/", 308)
+
+
+@router.get(
+    "/verify/{name:path}",
+    operation_id="getVerifyPage",
+    summary="The page that verifies proofs, passes and certificates in the browser",
+    description="Static files; `/verify/` is the page. It verifies files locally and uploads nothing.",
+    response_class=Response,
+    responses={**FILE_OF_PAGE, **problems("not_found")},
+)
+async def get_verify_page(
+    request: Request, name: Annotated[str, Path(description="Name of the file.", examples=["index.html"])]
+) -> Response:
+    return page_response(request, pages(), name, HEADERS)

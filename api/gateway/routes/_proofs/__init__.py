@@ -1,0 +1,1 @@
+"""Routes for files that can be verified offline."""

@@ -1,0 +1,157 @@
+"""Downloads of many files as one ZIP: the crossing certificates of a period, and the archive of the log.
+
+Both are streamed. A stream that breaks off lacks the ZIP's directory, so it cannot pass for a complete file.
+"""
+
+from __future__ import annotations
+
+import io
+import zipfile
+from collections.abc import AsyncIterator
+from typing import Any
+
+from fastapi import APIRouter
+from fastapi.responses import Response, StreamingResponse
+
+from comity.api.gateway._access.access import Principal
+from comity.api.gateway._records.periods import PeriodDep
+from comity.api.gateway._records.trips import planned_within, view_of
+from comity.api.gateway.core import Gateway
+from comity.api.gateway.routes._downloads import download_headers
+from comity.api.gateway.routes._proofs.certificates import _certificate
+from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
+from comity.api.problems import Problem
+from comity.contracts.proofs.certificate import SUFFIX
+from comity.ledger.archive import export
+from comity.ledger.errors import LedgerError
+from comity.ledger.tlog.checkpoint import parse_checkpoint
+from comity.ledger.tlog.note import parse_note
+from comity.ledger.tlog.policy import parse_policy
+
+MAX_BUNDLED_CERTIFICATES = 1_000
+# A browser holds a download in memory until it is complete.
+MAX_ARCHIVE_ENTRIES = 1_000_000
+ZIP = "application/zip"
+
+router = APIRouter()
+
+_ZIP_RESPONSE: dict[str, Any] = {
+    "description": "A ZIP file",
+    "content": {ZIP: {"schema": {"type": "string", "format": "binary"}, "example": "PK… (binary)"}},
+}
+_PROBLEMS = problems("bad_request", *AUTHENTICATION, "not_found", "too_many", "overloaded", "validators_unreachable")
+Files = AsyncIterator[tuple[str, bytes]]
+
+
+class _Pipe(io.RawIOBase):
+    """Collects what `zipfile` writes. It cannot seek, so `zipfile` never returns to what has been sent."""
+
+    def __init__(self) -> None:
+        self._chunks: list[bytes] = []
+
+    def write(self, data: Any) -> int:
+        self._chunks.append(bytes(data))
+        return len(data)
+
+    def take(self) -> bytes:
+        data, self._chunks = b"".join(self._chunks), []
+        return data
+
+
+def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) -> Response:
+    async def chunks() -> AsyncIterator[bytes]:
+        pipe = _Pipe()
+        with (
+            gateway.attaching.downloading(caller),
+            zipfile.ZipFile(pipe, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as bundle,
+        ):
+            async for path, data in files:
+                bundle.writestr(path, data)
+                yield pipe.take()
+        yield pipe.take()
+
+    # Refuse now, while a problem can still be sent. The stream takes its slot when it starts.
+    with gateway.attaching.downloading(caller):
+        return StreamingResponse(chunks(), 200, download_headers(name), media_type=ZIP)
+
+
+@router.get(
+    "/v1/certificates",
+    tags=["formats"],
+    operation_id="getCertificates",
+    summary="The crossing certificates of a period, as a ZIP file",
+    description=(
+        f"One for each trip that `GET /v1/trips` lists, at most {MAX_BUNDLED_CERTIFICATES}. If one cannot be made, "
+        "`missing.txt` in the file says why."
+    ),
+    response_class=Response,
+    responses={200: _ZIP_RESPONSE, **_PROBLEMS, **problems("validators_unreachable", "index_incomplete")},
+)
+async def get_certificates(gateway: GatewayDep, caller: CallerDep, period: PeriodDep) -> Response:
+    mrns: list[str] = []
+    async for listed in planned_within(gateway, caller, period):
+        view = view_of(listed.value)
+        if len(mrns) == MAX_BUNDLED_CERTIFICATES:
+            raise Problem("too_many", f"expected at most {MAX_BUNDLED_CERTIFICATES} trips: choose a shorter period")
+        mrns.append(view["mrn"])
+    return _zip_response(gateway, caller, "certificates.zip", _certificates(gateway, caller, mrns))
+
+
+async def _certificates(gateway: Gateway, caller: Principal, mrns: list[str]) -> Files:
+    missing = []
+    for mrn in mrns:
+        try:
+            async with gateway.documents:
+                certificate = await _certificate(gateway, caller, mrn, declarations=True)
+        except Problem as problem:
+            missing.append(f"{mrn}: {problem.detail or problem.code}\n")
+        else:
+            yield f"{mrn}{SUFFIX}", certificate
+    if missing:
+        yield "missing.txt", "".join(missing).encode()
+
+
+@router.get(
+    "/v1/archive",
+    tags=["log"],
+    operation_id="getArchive",
+    summary="The archive of the log up to the newest final checkpoint, as a ZIP file",
+    description=(
+        "For customs and auditors. Unpack it, and verify it with `comity audit` and your own trust file. For a log of "
+        f"more than {MAX_ARCHIVE_ENTRIES} entries, use `comity mirror`, which resumes."
+    ),
+    response_class=Response,
+    responses={200: _ZIP_RESPONSE, **_PROBLEMS},
+)
+async def get_archive(gateway: GatewayDep, caller: CallerDep) -> Response:
+    note = gateway.pool.finality.checkpoint
+    if not caller.sees_all or not note:
+        raise Problem("not_found")
+    size = parse_checkpoint(parse_note(note).text).size
+    if size > MAX_ARCHIVE_ENTRIES:
+        raise Problem("too_many", f"expected at most {MAX_ARCHIVE_ENTRIES} entries, got {size}: use `comity mirror`")
+    trust = await gateway.pool.trust_file()
+    if not trust:
+        raise Problem("not_found", "this gateway's validators run a release that has no trust files")
+    try:
+        policy = export.archive_policy(parse_policy(trust).for_note(parse_note(note)))
+    except LedgerError as error:
+        raise Problem("not_found", f"the validators' trust file cannot be used: {error}") from error
+    head = {
+        export.POLICY: policy,
+        export.TRUST: trust,
+        export.MEMBERSHIP: b"".join((await gateway.pool.membership()).changes),
+        export.CHECKPOINT: note,
+    }
+    return _zip_response(gateway, caller, f"archive-{size}.zip", _archive(gateway, size, head))
+
+
+async def _archive(gateway: Gateway, size: int, head: dict[str, bytes]) -> Files:
+    for path in export.archive_paths(size):
+        tile = await gateway.pool.tile(path)
+        if tile is None:
+            raise Problem("validators_unreachable", f"no validator has {path}")
+        yield f"archive/{path}", tile
+    for name, data in head.items():
+        if data:
+            yield f"archive/{name}", data

@@ -1,0 +1,1 @@
+"""Routes for records, work lists and their data formats."""

@@ -1,0 +1,336 @@
+"""Work lists over HTTP: declarations, records that need the caller's action, and statements that the caller may sign
+now.
+
+A statement that is listed as possible can still be rejected because of its content.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from typing import Annotated, Any, Literal
+
+from fastapi import APIRouter, Path, Query
+from fastapi.responses import Response
+
+from comity.api.gateway._access.access import Principal
+from comity.api.gateway._models.examples import EXAMPLE_MRN, EXAMPLE_UCR
+from comity.api.gateway._models.records import (
+    BeginningsDocument,
+    CountsDocument,
+    DeclarationPage,
+    PossibleDocument,
+    WorkPage,
+)
+from comity.api.gateway._records.lists import listed_page, listed_records, viewers_of
+from comity.api.gateway._records.summaries import describe, visible_to
+from comity.api.gateway.core import Gateway
+from comity.api.gateway.counts import COUNT_LIMIT
+from comity.api.gateway.routes._records.contracts import MAX_CONTRACT_CHARS
+from comity.api.gateway.routes.common import (
+    AUTHENTICATION,
+    NO_STORE,
+    CallerDep,
+    GatewayDep,
+    example,
+    json_response,
+    problems,
+)
+from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
+from comity.api.problems import Problem
+from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
+from comity.contracts.execute import contract_key
+from comity.contracts.kernel.identifiers import IdentifierError
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
+from comity.contracts.queries.lists import DECLARATIONS, RECOGNISED, TRADE, WORK
+from comity.contracts.queries.trade import MONTH
+from comity.contracts.queries.work import LISTINGS
+from comity.ledger.cbor import decode
+
+Status = Literal[
+    "lodged",
+    "registered",
+    "accepted",
+    "under_control",
+    "released",
+    "cleared",
+    "rejected",
+    "refused",
+    "invalidated",
+]
+RecognitionState = Literal["none", "recognised", "refused", "suspended", "withdrawn"]
+
+router = APIRouter(tags=["records"])
+
+_POSSIBLE = {
+    "kind": "escort.resume",
+    "schema": "/v1/schemas/escort.resume",
+    "to": ["started", "at_border", "offered", "handed_over"],
+    "refused": {"outcome_code": 302, "outcome": "movement_transition_not_allowed"},
+}
+_COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
+_MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
+_TASK = {"event": "resume or abort", "by": "kz-kgd", "roles": ["customs.officer"], "reason": "", "urgent": False}
+_DESCRIBED = {
+    "key": f"escort/{EXAMPLE_MRN}",
+    "contract": "escort",
+    "subject": EXAMPLE_MRN,
+    "since_ms": 1_795_312_800_123,
+    "summary": {
+        "state": "held",
+        "since_ms": 1_795_312_800_123,
+        "began_ms": 1_795_312_000_000,
+        "title": "",
+        "category": "",
+        "vehicle": "fleet/BKT-0001",
+    },
+    "tasks": [{**_TASK, "mine": True}],
+    "urgent": False,
+    "priority": "trusted trader",
+    "record": _MOVEMENT,
+}
+_WORK = {**_DESCRIBED, "possible": [_POSSIBLE]}
+_LISTED = problems("bad_request", "bad_cursor", *AUTHENTICATION, "validators_unreachable", "index_incomplete")
+ContractInPath = Annotated[
+    str, Path(max_length=MAX_CONTRACT_CHARS, description=f"One of {', '.join(CONTRACT_NAMES)}.", examples=["escort"])
+]
+Cursor = Annotated[str | None, Query(max_length=512, description="`next` of the previous page.")]
+
+
+@router.get(
+    "/v1/declarations",
+    operation_id="listDeclarations",
+    summary="Declarations, by status, recognition and side",
+    description=(
+        "Customs and auditors get all; a declarant and a carrier get their own. Those that have not changed"
+        " for the longest time come first: they may wait for a decision."
+    ),
+    response_model=DeclarationPage,
+    responses={
+        200: example({"declarations": [{"ucr": EXAMPLE_UCR, "status": "released"}], "next": "M6hTTl1L5hplc2NvcnQv"}),
+        **_LISTED,
+    },
+)
+async def list_declarations(
+    gateway: GatewayDep,
+    caller: CallerDep,
+    status: Annotated[Status | None, Query(description="Only of this status.")] = None,
+    recognition: Annotated[
+        RecognitionState | None, Query(description="Only with this state of the partner's recognition.")
+    ] = None,
+    home: Annotated[str, Query(max_length=64, description="Only those that this authority received.")] = "",
+    partner: Annotated[str, Query(max_length=64, description="Only those that this authority is to recognise.")] = "",
+    month: Annotated[
+        str | None,
+        Query(
+            pattern=MONTH,
+            description="For customs and auditors: only those that `/v1/statistics/trade` counts in this month. Cannot "
+            "be combined with `status` or `recognition`.",
+        ),
+    ] = None,
+    heading: Annotated[str, Query(max_length=8, description="With `month`: only what counts under this heading.")] = "",
+    recognised: Annotated[
+        bool | None, Query(description="With `month`: only those that the partner recognises as they are, or does not.")
+    ] = None,
+    order: Annotated[
+        Literal["oldest", "newest"], Query(description="By the last decision on it; with `month`, by lodging.")
+    ] = "oldest",
+    cursor: Cursor = None,
+    limit: Limit = None,
+    declarant: Annotated[str, Query(max_length=64, description="Only those that this participant lodged.")] = "",
+) -> Response:
+    limit = page_size(gateway, limit)
+    if month is None and (heading or recognised is not None):
+        raise Problem("bad_request", "heading and recognised: allowed only together with month")
+    if month is not None and (status or recognition or not caller.sees_all):
+        raise Problem(
+            "bad_request", "month: only for customs and auditors, and not together with status or recognition"
+        )
+    if month is not None:
+        name = TRADE
+        known = None if recognised is None else RECOGNISED if recognised else ""
+        facets: list[tuple[str, ...]] = [(month,), *((each,) if each else () for each in (heading, home, partner))]
+        facets.append(() if known is None else (known,))
+    else:
+        name = DECLARATIONS
+        facets = [(declarant,) if declarant and caller.sees_all else await viewers_of(gateway, caller)]
+        facets += [(each,) if each else () for each in (home, partner, status, recognition)]
+    filters = "\n".join((gateway.config.origin, caller.id, name, order, declarant, *map(str, facets)))
+    after = position_of(cursor, filters, gateway.cursors)
+    page = await listed_page(
+        gateway,
+        name,
+        facets,
+        after,
+        limit,
+        lambda record: declarant in ("", record.declarant),
+        newest_first=order == "newest",
+    )
+    return list_response("declarations", page.views, page.next, filters, gateway.cursors)
+
+
+@router.get(
+    "/v1/work",
+    operation_id="getWork",
+    summary="What the caller must decide or do, in the order to serve it",
+    description=(
+        "The records for which the caller must take the next step, by its authority and roles. An officer "
+        "gets trucks and documents that wait; a terminal gets what it must weigh or read. `possible` lists "
+        "what the caller may sign about each record now. Urgent records come first, then those with "
+        "`priority`, such as a trusted trader's, then those that have waited longest."
+    ),
+    response_model=WorkPage,
+    responses={200: example({"work": [_WORK], "next": "M6hTTl1L5hplc2NvcnQv"}), **_LISTED},
+)
+async def get_work(
+    gateway: GatewayDep,
+    caller: CallerDep,
+    contract: Annotated[
+        str | None, Query(max_length=MAX_CONTRACT_CHARS, description="Only records of this contract.")
+    ] = None,
+    cursor: Cursor = None,
+    limit: Limit = None,
+) -> Response:
+    limit = page_size(gateway, limit)
+    if contract is not None and contract not in LISTINGS:
+        raise Problem("bad_request", f"contract: expected one of {', '.join(LISTINGS)}, got {contract!r}")
+    filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", str(contract), *sorted(caller.roles)))
+    after = position_of(cursor, filters, gateway.cursors)
+    page = await listed_records(gateway, WORK, _work_facets(caller, contract), after, limit)
+    found = await visible_to(gateway, caller, page.found)
+    actions = await _AllowedActions.of(gateway, caller)
+    work = await describe(gateway, caller, found)
+    for item, (_, record, _) in zip(work, found, strict=True):
+        item["possible"] = actions.possible(item["contract"], record)
+    return list_response("work", work, page.next, filters, gateway.cursors)
+
+
+def _work_facets(caller: Principal, contract: str | None) -> tuple[tuple[str, ...], ...]:
+    return (caller.authority, caller.id), tuple(sorted(caller.roles)), (contract,) if contract else ()
+
+
+@router.get(
+    "/v1/possible/{contract}",
+    operation_id="getBeginnings",
+    summary="What the caller may begin: a movement, a declaration",
+    description=(
+        "The statements that create a new record: `escort.plan` for customs, `declaration.lodge` for a declarant."
+    ),
+    response_model=BeginningsDocument,
+    responses={
+        200: example(
+            {"possible": [{**_POSSIBLE, "kind": "escort.plan", "schema": "/v1/schemas/escort.plan", "to": ["planned"]}]}
+        ),
+        **problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable"),
+    },
+)
+async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+    if contract_of(contract) is None:
+        raise Problem("not_found")
+    actions = await _AllowedActions.of(gateway, caller)
+    return json_response({"possible": actions.possible(contract, None)}, 200, NO_STORE)
+
+
+@router.get(
+    "/v1/possible/{contract}/{subject:path}",
+    operation_id="getPossible",
+    summary="A record, and what the caller may sign about it now",
+    description=(
+        "It follows from the contract in force: role, side, state, and the conditions that depend only on "
+        "the record. A statement that is listed can still be rejected because of its content. One with "
+        "`refused` would be rejected."
+    ),
+    response_model=PossibleDocument,
+    responses={
+        200: example({"key": f"escort/{EXAMPLE_MRN}", "size": 4712, "record": _MOVEMENT, "possible": [_POSSIBLE]}),
+        **problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
+    },
+)
+async def get_possible(
+    contract: ContractInPath,
+    subject: Annotated[str, Path(description="What its statements are about.", examples=[EXAMPLE_MRN])],
+    gateway: GatewayDep,
+    caller: CallerDep,
+) -> Response:
+    declared = contract_of(contract)
+    if declared is None:
+        raise Problem("not_found")
+    try:
+        declared.subject.parse(subject)
+    except IdentifierError as error:
+        raise Problem("bad_identifier", str(error)) from error
+    if not await gateway.access.may_see_record(caller, contract, subject):
+        raise Problem("not_found")
+    key = declared.record.key(subject)
+    reply = await gateway.pool.records_reply([key, f"registry/{caller.id}", *map(contract_key, CONTRACT_NAMES)])
+    raws = {record.key: record.value for record in reply.records}
+    if key not in raws:
+        raise Problem("not_found")
+    record_type, record = read_record(contract, raws[key])
+    document = {
+        "key": key,
+        "size": reply.size,
+        "record": record_type.view(record),
+        "possible": _AllowedActions(raws, caller).possible(contract, record),
+    }
+    return json_response(document, 200, NO_STORE)
+
+
+@router.get(
+    "/v1/statistics/now",
+    operation_id="getCounts",
+    summary="How many movements and declarations there are in each state",
+    description=(
+        "For customs of either authority and auditors. Counts unfinished movements by state, and "
+        f"declarations that await the home authority's decision by status. Counting stops at {COUNT_LIMIT}. "
+        "The counts are cached for two seconds."
+    ),
+    response_model=CountsDocument,
+    responses={
+        200: example(_COUNTS),
+        **problems(*AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"),
+    },
+)
+async def get_counts(gateway: GatewayDep, caller: CallerDep) -> Response:
+    if not caller.sees_all:
+        raise Problem("not_found")
+    return json_response(await gateway.counts.now(), 200, NO_STORE)
+
+
+class _AllowedActions:
+    """Lists the statements that a caller may sign. `raws` has the contracts in force and the caller's own record."""
+
+    def __init__(self, raws: Mapping[str, bytes], caller: Principal) -> None:
+        self._issuer = read_record("registry", raws[f"registry/{caller.id}"])[1]
+        self._versions: dict[str, int] = {}
+        for name in CONTRACT_NAMES:
+            row: Any = decode(raws[contract_key(name)]) if contract_key(name) in raws else None
+            if row:
+                self._versions[name] = row[0]
+
+    @classmethod
+    async def of(cls, gateway: Gateway, caller: Principal) -> _AllowedActions:
+        keys = [f"registry/{caller.id}", *map(contract_key, CONTRACT_NAMES)]
+        return cls(await gateway.pool.records(keys), caller)
+
+    def possible(self, name: str, record: Any) -> list[dict[str, Any]]:
+        contract = contract_of(name, self._versions.get(name))
+        if contract is None:
+            return []
+        return [
+            _document(each) for each in allowed_actions(contract, record, self._issuer, time.time_ns() // 1_000_000)
+        ]
+
+
+def _document(each: AllowedAction) -> dict[str, Any]:
+    return {
+        "kind": each.kind,
+        "schema": f"/v1/schemas/{each.schema}",
+        "to": list(each.to),
+        "refused": None if each.refused is None else _refusal(each.refused),
+    }
+
+
+def _refusal(outcome: Outcome) -> dict[str, Any]:
+    return {"outcome_code": int(outcome), "outcome": outcome.fact}

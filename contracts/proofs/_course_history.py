@@ -1,0 +1,216 @@
+"""Tells the history of a crossing from its proven record, for `escort` 4 and later.
+
+The contract's transitions write what they did into the record's course, so nothing is decided again here: states,
+custody and times are read from the course. The statements add who signed what, and are matched to it by id.
+
+Guarantee: unless the certificate is abridged, a statement that the record names cannot be left out unnoticed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from comity.contracts.catalogue import kind_parts
+from comity.contracts.declaration.record import Declaration, declaration_key, decode_declaration
+from comity.contracts.escort import record as m
+from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.course import Step
+from comity.contracts.escort.record import Movement
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.indexes import movement_index_key, presented_for_movement
+from comity.contracts.official_documents.record import OfficialDocument, load_document
+from comity.contracts.official_documents.write_offs import DocumentUse, movement_documents, uses_key
+from comity.contracts.proofs.certificate import belongs_in_certificate
+from comity.contracts.proofs.crossing_history import (
+    DECLARATION,
+    CrossingHistory,
+    CustodyPeriod,
+    DeclarationHistory,
+    HistoryEvent,
+    SealHistory,
+)
+from comity.ledger.errors import Untrue
+
+_CODE = "story_breaks"
+States = Mapping[str, bytes | None]
+
+
+@dataclass(frozen=True, slots=True)
+class SupportingDocument:
+    """A document that a movement used or that was presented for it. `record` is None if the certificate lacks it."""
+
+    use: DocumentUse
+    record: OfficialDocument | None
+
+
+def document_row_keys(mrn: str) -> tuple[str, str]:
+    """Return the state keys of the rows that list a movement's documents."""
+    return uses_key(mrn), movement_index_key(mrn)
+
+
+def documents_of(mrn: str, states: States) -> list[DocumentUse]:
+    """Return the documents that a movement used, then those that were only presented for it."""
+    working = WorkingSet(states)
+    uses = list(movement_documents(working, mrn))
+    used = {use.document for use in uses}
+    return uses + [DocumentUse(each, "", 0) for each in presented_for_movement(working, mrn) if each not in used]
+
+
+def named_statements(record: Movement) -> list[bytes]:
+    """Return the ids of the statements that a movement's record names, the most important first."""
+    course = course_of(record)
+    named: list[bytes | None] = [record.plan.planned_statement, *(each.statement for each in reversed(course.custody))]
+    named += [signature[2] for ruling in course.rulings for signature in ruling.signatures]
+    for entries in (course.breaches, course.steps, course.findings, course.amendments, course.readings, course.notes):
+        named += [each.statement for each in entries]
+    named += [each.answer_statement for each in course.findings]
+    named += [each.statement for each in record.incidents]
+    return list(dict.fromkeys(filter(None, named)))
+
+
+class CourseHistory(CrossingHistory):
+    """A crossing's history as its record has it. `documents` is None if the certificate does not list them."""
+
+    def __init__(self, record: Movement, states: States, events: Iterable[HistoryEvent], time_ms: int) -> None:
+        """Build the history as of block time `time_ms`. Raises Untrue if a statement is foreign or repeated."""
+        super().__init__(record.plan.mrn)
+        self.record, self.course, self.time_ms = record, course_of(record), time_ms
+        self.told = list(self._with_steps(events))
+        self._by_id = {told.statement.id: told for told in self.told}
+        self._check_statements()
+        self._read_movement()
+        self._read_seals()
+        for ucr in self.plan["declarations"]:
+            if (raw := states.get(declaration_key(ucr))) is not None:
+                self._read_declaration(decode_declaration(raw))
+        self.documents: list[SupportingDocument] | None = None
+        if all(key in states for key in document_row_keys(self.mrn)):
+            working = WorkingSet(states)
+            uses = documents_of(self.mrn, states)
+            self.documents = [SupportingDocument(use, load_document(working, use.document)) for use in uses]
+
+    def missing_statements(self) -> list[bytes]:
+        """Return the ids of the statements that the record names and the certificate lacks."""
+        return [each for each in named_statements(self.record) if each not in self._by_id]
+
+    def _with_steps(self, events: Iterable[HistoryEvent]) -> Iterator[HistoryEvent]:
+        """Add to each event the state that it led to, and when it really happened."""
+        steps: dict[bytes, tuple[Step, str]] = {}
+        lapsed = ""
+        for step in self.course.steps:
+            if step.statement is not None:
+                steps[step.statement], lapsed = (step, lapsed), ""
+            elif step.event == "deadline":
+                lapsed = step.state
+        labels: CrossingHistory | None = CrossingHistory(self.mrn)
+        for told in events:
+            if told.statement.id in steps:
+                step, lapsed = steps[told.statement.id]
+                yield replace(told, state=step.state, lapsed=lapsed, happened_ms=step.happened_ms, void=bool(step.void))
+            elif kind_parts(told.statement.kind)[0] == DECLARATION and labels is not None:
+                # A declaration's record keeps no earlier states. Name them for as long as its statements explain them.
+                try:
+                    labels.take(told.index, told.block_time_ms, told.statement, told.authority)
+                    yield labels.told[-1]
+                except Untrue:
+                    labels = None
+                    yield told
+            else:
+                yield told
+
+    def _check_statements(self) -> None:
+        if len(self._by_id) != len(self.told):
+            raise Untrue(_CODE, "a statement occurs twice")
+        # A ruling on a list of movements is signed on only one of them.
+        named, ucrs = set(named_statements(self.record)), self.record.came_with()
+        for told in self.told:
+            statement = told.statement
+            if statement.id not in named and not belongs_in_certificate(statement, self.mrn, ucrs):
+                raise Untrue(_CODE, f"entry {told.index}: {statement.kind} about {statement.sub} does not belong")
+        for needed in (self.record.plan.planned_statement, self.record.custody.since_statement):
+            if needed not in self._by_id:
+                raise Untrue(_CODE, f"statement {needed.hex()}, which the record names, is not in the certificate")
+
+    def _read_movement(self) -> None:
+        record, plan, by_id = self.record, self.record.plan, self._by_id
+        self.plan = {
+            **by_id[plan.planned_statement].payload,
+            **{name: getattr(plan, name) for name in ("carrier", "receiver", "exit_post", "entry_post")},
+            "declarations": list(dict.fromkeys(record.came_with())),
+        }
+        self.state, self.departure, self.destination = record.state, plan.departure, plan.destination
+        self.truck, self.vehicle, self.containers = record.truck, record.vehicle, plan.containers
+        self.custody = [
+            CustodyPeriod(each.authority, each.liable, replace(by_id[each.statement], happened_ms=each.happened_ms))
+            for each in self.course.custody
+            if each.statement in by_id
+        ]
+        own = [told for told in self.told if told.statement.sub == self.mrn]
+        self.incidents = [told for told in own if told.statement.kind == "escort.incident"]
+        self.masses_g = [(told, told.payload["mass_g"]) for told in own if "mass_g" in told.payload]
+        if record.state == m.DISCHARGED:
+            self.discharged = next((told for told in self.told if told.state == m.DISCHARGED and not told.void), None)
+        for ucr, _, _, time_ms, _ in record.more.parted:
+            for told in own:
+                if told.block_time_ms == time_ms:
+                    self.parted[ucr] = told
+
+    def _read_seals(self) -> None:
+        put_on: dict[str, HistoryEvent] = {}
+        readings: dict[str, list[tuple[HistoryEvent, str]]] = {}
+        ended: dict[str, HistoryEvent] = {}
+        for told in self.told:
+            for seal in (*told.payload.get("seals", ()), *told.payload.get("new_seals", ())):
+                if "class" in seal:
+                    put_on[seal["id"]] = told
+                else:
+                    readings.setdefault(seal["id"], []).append((told, seal["state"]))
+                    ended |= {seal["id"]: told} if told.event == "unload" else {}
+            if told.event == "incident" and "seal" in told.payload:
+                ended[told.payload["seal"]] = told
+        for each in self.record.seals:
+            if each.id in put_on:
+                end = None if each.state == m.INTACT else ended.get(each.id)
+                known = (each.id, each.seal_class, each.container, each.device, put_on[each.id], each.state)
+                self.seals[each.id] = SealHistory(*known, end, readings.get(each.id, []))
+
+    def _read_declaration(self, record: Declaration) -> None:
+        own = [told for told in self.told if told.statement.sub == record.ucr]
+        content = self._by_id.get(record.content_statement or b"")
+        if content is None or "content" not in content.payload:
+            content = _last_accepted_content(own)
+        if content is None:
+            return
+        recognition = record.recognition
+        basis: dict[str, Any] = dict(zip(("agreement", "article", "effective"), recognition.legal_basis, strict=True))
+        self.declarations[record.ucr] = DeclarationHistory(
+            ucr=record.ucr,
+            status=record.status,
+            recognition=recognition.state,
+            recognised_version=recognition.version,
+            version=record.version,
+            home=record.home,
+            partner=record.partner,
+            number=record.number,
+            partner_number=recognition.number,
+            legal_basis=basis if basis["agreement"] else {},
+            declarant=record.declarant,
+            content=content.payload["content"],
+            content_of=content.statement,
+            told=own,
+        )
+
+
+def _last_accepted_content(events: Iterable[HistoryEvent]) -> HistoryEvent | None:
+    """Return the event with a declaration's present content, for records that do not name it."""
+    content = requested = None
+    for told in events:
+        if told.event == "request_amendment":
+            requested = told
+        elif told.event == "accept_amendment":
+            content = requested
+        elif "content" in told.payload:
+            content = told
+    return content

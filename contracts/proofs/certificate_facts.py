@@ -1,0 +1,178 @@
+"""Converts a crossing certificate to JSON-compatible data: texts, integers, lists and maps, with times in Unix ms.
+
+The field names are stable. Nothing is verified here: use these facts only if the certificate is valid.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from comity.contracts.escort.incidents import INCIDENTS
+from comity.contracts.escort.views import movement_view
+from comity.contracts.proofs._course_history import CourseHistory, SupportingDocument
+from comity.contracts.proofs.certificate_check import CertificateReport
+from comity.contracts.proofs.crossing_history import (
+    CrossingHistory,
+    CustodyPeriod,
+    DeclarationHistory,
+    HistoryEvent,
+    SealHistory,
+)
+
+Facts = dict[str, Any]
+# The keys of a movement's view that a certificate repeats, by their name in the certificate.
+_OF_THE_COURSE = {
+    "findings": "finding_details",
+    **{
+        name: name
+        for name in (
+            "phase",
+            "flags",
+            "trailer",
+            "lots",
+            "steps",
+            "readings",
+            "amendments",
+            "rulings",
+            "breaches",
+            "notes",
+        )
+    },
+}
+
+
+def certificate_facts(report: CertificateReport) -> Facts:
+    """Return the facts that `comity verify --json` shows for a certificate; empty if it could not be parsed."""
+    facts: Facts = {}
+    if report.certificate is not None:
+        facts["mrn"] = report.certificate.mrn
+    if report.checkpoint is not None and report.quorum is not None:
+        facts["checkpoint"] = {
+            "origin": report.checkpoint.origin,
+            "size": report.checkpoint.size,
+            "root": report.checkpoint.root.hex(),
+            "cosigned_at_s": dict(report.quorum.timestamps),
+        }
+    if report.story is not None:
+        facts |= _story(report.story) | {"state": report.state}
+    if isinstance(report.story, CourseHistory):
+        facts |= _course(report.story)
+    if report.abridgement is not None:
+        facts["abridged"] = {
+            "omitted": [
+                {"subject": subject, "kind": kind, "count": count}
+                for subject, kind, count in report.abridgement.omitted
+            ],
+            "not_replayed": list(report.abridgement.listed),
+            # If set, custody, seals, vehicle and declarations are as of this entry.
+            "replayed_until": report.replayed_until,
+        }
+    return facts
+
+
+def _course(story: CourseHistory) -> Facts:
+    view = movement_view(story.record)
+    documents = None if story.documents is None else [_document(each, story.time_ms) for each in story.documents]
+    return {**{name: view[key] for name, key in _OF_THE_COURSE.items()}, "documents": documents}
+
+
+def _document(document: SupportingDocument, time_ms: int) -> Facts:
+    """Return a supporting document. Its status is that at the checkpoint, and None if the certificate lacks it."""
+    use, record = document.use, document.record
+    facts: Facts = {"id": use.document, "ucr": use.ucr or None, "amount": use.amount or None, "status": None}
+    if record is not None:
+        facts |= {name: getattr(record, name) for name in ("kind", "number", "unit", "issuer", "valid_until", "waived")}
+        facts |= {"status": record.standing(time_ms), "recognised_by": record.recognition_by or None}
+    return facts
+
+
+def _story(story: CrossingHistory) -> Facts:
+    return {
+        "state": story.state,
+        "departure": story.departure,
+        "destination": story.destination or None,
+        "carrier": story.plan["carrier"],
+        "receiver": story.plan["receiver"],
+        "truck": story.truck,
+        "vehicle": story.vehicle,
+        "containers": list(story.containers),
+        "exit_post": story.plan["exit_post"],
+        "entry_post": story.plan["entry_post"],
+        "discharged_ms": None if story.discharged is None else story.discharged.block_time_ms,
+        "custody": [_custody(each) for each in story.custody],
+        "seals": [_seal(each) for each in story.seals.values()],
+        "masses_g": [{"event": told.event, "mass_g": mass_g, **_when(told)} for told, mass_g in story.masses_g],
+        "incidents": [_incident(each) for each in story.incidents],
+        "declarations": [_declaration(each, story.parted.get(each.ucr)) for each in story.carried().values()],
+        "declarations_not_told": list(story.not_told()),
+        "told": [
+            {
+                "kind": told.statement.kind,
+                "subject": told.statement.sub,
+                "state": told.state,
+                "void": told.void,
+                **_when(told),
+            }
+            for told in story.told
+        ],
+    }
+
+
+def _when(told: HistoryEvent) -> Facts:
+    return {
+        "entry": told.index,
+        "statement": told.statement.id_hex,
+        "block_time_ms": told.block_time_ms,
+        "happened_ms": told.time_ms,
+        "signed_at_s": told.statement.iat_s,
+        "by": told.statement.iss,
+        "authority": told.authority or None,
+    }
+
+
+def _custody(passage: CustodyPeriod) -> Facts:
+    return {"authority": passage.authority, "liable": passage.liable, "since": _when(passage.since)}
+
+
+def _seal(seal: SealHistory) -> Facts:
+    return {
+        "id": seal.id,
+        "class": seal.seal_class,
+        "container": seal.container,
+        "device": seal.device,
+        "state": seal.state,
+        "put_on": _when(seal.put_on),
+        "ended": None if seal.ended is None else _when(seal.ended),
+        "readings": [{"state": state, **_when(told)} for told, state in seal.readings],
+    }
+
+
+def _incident(told: HistoryEvent) -> Facts:
+    code = told.payload["code"]
+    return {
+        "code": code,
+        "meaning": INCIDENTS[code].meaning,
+        "consequence": INCIDENTS[code].consequence,
+        "seal": told.payload.get("seal"),
+        "vehicle": told.payload.get("vehicle"),
+        **_when(told),
+    }
+
+
+def _declaration(declaration: DeclarationHistory, parted: HistoryEvent | None) -> Facts:
+    return {
+        "ucr": declaration.ucr,
+        "status": declaration.status,
+        "recognition": declaration.recognition,
+        "version": declaration.version,
+        "home": declaration.home,
+        "partner": declaration.partner,
+        "number": declaration.number or None,
+        "partner_number": declaration.partner_number or None,
+        "declarant": declaration.declarant,
+        "committed_to": sorted(each["name"] for each in declaration.content.get("commitments", ())),
+        # Set if its goods left the movement before the others.
+        "parted": None
+        if parted is None
+        else {"how": "unloaded" if parted.event == "unload" else "taken off", **_when(parted)},
+    }

@@ -1,0 +1,25 @@
+"""Verifies an evidence bundle for `comity verify`, using the checks of `ledger.evidence.check`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from comity.contracts.proofs.verifier_types import Verification
+from comity.ledger.evidence.check import NOT_CHECKED, check_evidence
+
+
+def evidence_verification(policies: Sequence[bytes], data: bytes) -> Verification:
+    """Verify an evidence bundle under one or more policies. Each authority's policy names only its own log key."""
+    report = check_evidence(policies, data)
+    evidence = report.evidence
+    facts = {
+        "claim": None if evidence is None else evidence.claim.value,
+        "id": None if evidence is None else evidence.id,
+        "heads": [
+            {"size": head.checkpoint.size, "root": head.checkpoint.root.hex(), "origin": head.checkpoint.origin}
+            for head in (() if evidence is None else evidence.heads)
+        ],
+        "signed": [{"names": list(each.names.values()), "final": each.final} for each in report.signers],
+        "accused": list(report.accused),
+    }
+    return Verification("evidence", report.checks, NOT_CHECKED, facts, report.words)

@@ -1,0 +1,100 @@
+"""Reads the facts of a crossing pass from a state. Each validator reads them from its own final state.
+
+The facts depend only on the state, the checkpoint and the time, so two validators with the same state produce the same
+bytes. `contracts.proofs.crossing_pass.objections` decides whether the movement may pass.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from comity.contracts.declaration.record import RECOGNISED, declaration_key, decode_declaration
+from comity.contracts.escort.record import Plan, decode_movement, movement_key
+from comity.contracts.kernel.parameters import parameter_value
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.trusted import trusted_status
+from comity.contracts.proofs.crossing_pass import MAX_DANGERS, MAX_TRUCK_KEYS, PassDeclaration, PassFacts
+from comity.contracts.queries.work import TrackedState
+from comity.contracts.registry.record import decode_participant, participant_key
+
+
+def pass_facts(
+    get: Callable[[str], bytes | None], mrn: str, *, origin: str, size: int, root: bytes, as_of_s: int, form: int = 1
+) -> PassFacts | None:
+    """Return the pass facts of a movement, or None if there is no such movement.
+
+    `get` reads the state as of the checkpoint of this size and root. Form 2 adds the trusted-trader status.
+    """
+    raw = get(movement_key(mrn))
+    if raw is None:
+        return None
+    movement = decode_movement(raw)
+    plan = movement.plan
+    # If the vehicle has no computer, the driver shows the pass on a phone or on paper, and the carrier is responsible.
+    bearer = movement.truck or plan.carrier
+    return PassFacts(
+        origin=origin,
+        size=size,
+        root=root,
+        as_of_s=as_of_s,
+        until_s=as_of_s + 60 * int(parameter_value(get, "pass_minutes")),
+        mrn=mrn,
+        state=movement.state,
+        custody=movement.custody.authority,
+        exit_post=plan.exit_post,
+        entry_post=plan.entry_post,
+        truck=bearer,
+        truck_keys=_keys_of(get, bearer, as_of_s * 1000),
+        vehicle=movement.vehicle,
+        containers=plan.containers,
+        seals=movement.seals_in_force(),
+        declarations=tuple(_passed(get, ucr, version) for ucr, version in plan.declarations),
+        dangerous=_dangerous(get, plan.declarations),
+        trusted=_trusted(get, plan, as_of_s * 1000) if form >= 2 else None,
+    )
+
+
+def _dangerous(
+    get: Callable[[str], bytes | None], declarations: tuple[tuple[str, int], ...]
+) -> tuple[tuple[str, str, str], ...]:
+    """Return the declared dangerous goods in ascending order, at most `MAX_DANGERS`."""
+    found: set[tuple[str, str, str]] = set()
+    for ucr, _ in declarations:
+        raw = get(declaration_key(ucr))
+        if raw is not None:
+            content = decode_declaration(raw).content
+            found.update(goods.dangerous for goods in content.goods if goods.dangerous is not None)
+            found.update(() if content.listed is None else content.listed.dangerous)
+    return tuple(sorted(found)[:MAX_DANGERS])
+
+
+def _keys_of(get: Callable[[str], bytes | None], bearer: str, time_ms: int) -> tuple[bytes, ...]:
+    raw = get(participant_key(bearer))
+    if raw is None:
+        return ()
+    usable = [key.kid for key in decode_participant(raw).keys if key.usable(time_ms)]
+    return tuple(usable[-MAX_TRUCK_KEYS:])
+
+
+def _passed(get: Callable[[str], bytes | None], ucr: str, planned: int) -> PassDeclaration:
+    raw = get(declaration_key(ucr))
+    if raw is None:
+        return PassDeclaration(ucr, planned, planned, "unknown", "unknown", 0)
+    record = decode_declaration(raw)
+    recognition = record.recognition
+    if record.recognised_under_way():
+        # Corrected since planning: the movement continues under the planned version, which the recognition covers.
+        return PassDeclaration(ucr, planned, planned, record.status, RECOGNISED, planned)
+    return PassDeclaration(ucr, planned, record.version, record.status, recognition.state, recognition.version)
+
+
+def _trusted(get: Callable[[str], bytes | None], plan: Plan, time_ms: int) -> tuple[str, ...]:
+    """Return the UCRs whose declarant is a trusted trader between the two sides."""
+    working = WorkingSet(TrackedState(get))
+    found = []
+    for ucr, _ in plan.declarations:
+        raw = get(declaration_key(ucr))
+        declarant = "" if raw is None else decode_declaration(raw).declarant
+        if trusted_status(working, declarant, (plan.departure, plan.destination), time_ms):
+            found.append(ucr)
+    return tuple(found)

@@ -1,0 +1,84 @@
+"""The input and result types shared by all file verifiers (`contracts.proofs.file_verifier`)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any
+
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.ledger.tlog.policy import Pin
+from comity.ledger.tlog.proof_check import Check, Verdict
+
+
+@dataclass(frozen=True, slots=True)
+class Context:
+    """What a file is verified against: the trusted policy, the time, and what the caller has observed.
+
+    Attributes:
+        policy: The bytes of a trust file or policy file, from a trusted source.
+        at_s: The current time in Unix seconds, for files that expire, such as passes.
+        statement: The statement's bytes, for a proof or receipt that does not contain them.
+        vehicle: The plate that the gate read, to compare with a pass. None skips the comparison.
+        containers: The container numbers that the gate read. None skips the comparison.
+        seals: The seal numbers that the gate read. None skips the comparison.
+        present: True if the file was fetched just now. Retired keys are then accepted only for their last checkpoint.
+        is_prefix: Returns whether a tree is a prefix of a pinned one, using the log's tiles. None if they are
+        unavailable.
+    """
+
+    policy: bytes
+    at_s: int
+    statement: bytes | None = None
+    vehicle: str | None = None
+    containers: tuple[str, ...] | None = None
+    seals: tuple[str, ...] | None = None
+    present: bool = False
+    is_prefix: Callable[[Checkpoint, Pin], bool] | None = None
+
+
+@dataclass(slots=True)
+class Verification:
+    """The result of verifying one file. `holds` is the overall verdict.
+
+    Attributes:
+        kind: The detected kind of file, such as `tlog-proof`, `pass` or `crossing`; `unknown` if none was recognised.
+        checks: Every check, in order, with its verdict.
+        not_checked: What this file cannot prove, in sentences for people.
+        facts: The file's content as JSON-compatible data. Trust it only if `holds` is true.
+        summary: The content in one sentence; may be empty.
+        tree: The checkpoint that the file's signers signed, if known.
+        pin: The end of the signers' period, if their keys are retired.
+    """
+
+    kind: str
+    checks: list[Check] = field(default_factory=list)
+    not_checked: tuple[str, ...] = ()
+    facts: dict[str, Any] = field(default_factory=dict)
+    summary: str = ""
+    tree: Checkpoint | None = None
+    pin: Pin | None = None
+
+    @property
+    def holds(self) -> bool:
+        """True if there is at least one check, and every check passed."""
+        return bool(self.checks) and all(check.verdict is Verdict.HOLDS for check in self.checks)
+
+
+class CheckList:
+    """Builds a list of checks, numbering them in the order in which they are added."""
+
+    def __init__(self) -> None:
+        self.made: list[Check] = []
+
+    def holds(self, name: str, detail: str) -> None:
+        self._add(name, Verdict.HOLDS, detail)
+
+    def fails(self, name: str, detail: object) -> None:
+        self._add(name, Verdict.FAILS, str(detail))
+
+    def not_reached(self, name: str, needs: str) -> None:
+        self._add(name, Verdict.NOT_REACHED, f"needs {needs}")
+
+    def _add(self, name: str, verdict: Verdict, detail: str) -> None:
+        self.made.append(Check(len(self.made) + 1, name, verdict, detail))

@@ -1,0 +1,218 @@
+"""Reads the TOML configuration file of `comity bridge fleet`, as strictly as `nodes.config` reads those of nodes.
+
+It opens no connection and does not read the trucks' private keys.
+"""
+
+from __future__ import annotations
+
+import datetime
+from functools import partial
+from pathlib import Path
+from zoneinfo import ZoneInfo
+
+from comity.api.bridge._drivers import jt808, seals, vda5050
+from comity.api.bridge._drivers.datum import GCJ_02, WGS_84, gcj02_to_wgs84
+from comity.api.bridge._drivers.local_map import LocalMap, ReferencePoint, ReferencePointError
+from comity.api.bridge._drivers.mqtt import Broker, without_share
+from comity.api.bridge._drivers.mqtt_connection import MQTT_3, MQTT_5
+from comity.api.bridge._fleet.fleet import SEALS, MessageSource, TruckConfig
+from comity.api.bridge._fleet.truck import FleetRules
+from comity.api.bridge.config import FleetConfig, LedgerConfig
+from comity.api.bridge.report import Unreadable
+from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
+from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
+from comity.contracts.queries.route_deviation import positions_of
+from comity.ledger.errors import Malformed, Misuse
+from comity.ledger.keys.loader import KeyLocation, parse_key_location
+from comity.nodes.config import _read, _Table, parse_address
+from comity.nodes.config._device_settings import read_login, read_tls_files
+from comity.nodes.config._url import read_url as read_url
+
+MAX_TRUCKS = 5000
+MAX_BATCH_S = 3600
+MAX_METRES = 1e7
+VDA5050, JT808 = "VDA 5050", "JT/T 808"
+DEFAULT_INTERFACE = "uagv"
+# The topics of versions 2.x and 3.0 begin with these names.
+_DEFAULT_INTERFACES = (DEFAULT_INTERFACE, "vda5050")
+REFERENCE_POINTS = 2
+
+
+def load_fleet_config(path: str | Path) -> FleetConfig:
+    """Read the file of `comity bridge fleet`. Raises ConfigError."""
+    file = Path(path).resolve()
+    table = _read(file)
+    data = table.file("data")
+    ledger = read_ledger(table)
+    broker = read_broker(table.table("mqtt"))
+    border_nodes: tuple[str, ...] = ()
+    sources = []
+    interface = ""
+    maps: dict[str, LocalMap] = {}
+    if "vda5050" in table:
+        interfaces, maps, border_nodes = _vda5050(table.table("vda5050"))
+        interface = without_share(interfaces[0])
+        topics = tuple(topic for each in interfaces for topic in vda5050.topics(each))
+        sources.append(MessageSource(VDA5050, topics, partial(vda5050.read, maps=maps)))
+    if "jt808" in table:
+        given = table.table("jt808")
+        datum = given.choice("datum", (WGS_84, GCJ_02, jt808.BY_STATUS)) if "datum" in given else ""
+        sources.append(MessageSource(JT808, read_topics(given), partial(jt808.read, datum=datum)))
+        given.end()
+    if "seals" in table:
+        sources.append(_seals(table.table("seals")))
+    if not sources:
+        raise table.fault("vda5050", "is missing: expected one of vda5050, jt808 and seals")
+    rules = _rules(table, border_nodes)
+    trucks, keys = _trucks(table, file.parent)
+    limits = {"batch_s": (1, MAX_BATCH_S), "fix_every_ms": (100, 60_000), "silent_s": (1, 86_400)}
+    pace = {name: table.number(name, *limit) for name, limit in limits.items() if name in table}
+    table.end()
+    return FleetConfig(file, ledger, data, broker, tuple(sources), rules, trucks, keys, interface, maps, **pace)
+
+
+def read_topics(table: _Table) -> tuple[str, ...]:
+    """Read and validate MQTT topic filters. A broker closes the connection if one filter is invalid."""
+    topics = table.texts("topics")
+    levels = [topic.split("/") for topic in topics]
+    if not topics or any(
+        "#" in "".join(each[:-1]) or any(_has_misplaced_wildcard(level) for level in each) for each in levels
+    ):
+        what = "expected MQTT topics, in which + replaces one whole level and # may only be the last level"
+        raise table.fault("topics", f"{what}, got {', '.join(topics) or 'none'}")
+    if any(topic.startswith("$share/") and topic.count("/") < 2 for topic in topics):
+        raise table.fault("topics", "expected a shared subscription as $share/GROUP/TOPIC")
+    return topics
+
+
+def _has_misplaced_wildcard(level: str) -> bool:
+    return level not in ("+", "#") and bool(set("+#") & set(level))
+
+
+def read_ledger(table: _Table) -> LedgerConfig:
+    gateway = read_url(table, "gateway", "http://", "https://")
+    policy = table.file("policy") if "policy" in table else None
+    return LedgerConfig(gateway, table.text("authority"), table.text("log"), policy)
+
+
+def read_broker(table: _Table) -> Broker:
+    text = table.text("broker")
+    if "@" in text or "://" in text:  # not quoted, because it may contain a password
+        raise table.fault("broker", "expected host:port; a login goes in username and password_file")
+    address = parse_address(text, lambda what: table.fault("broker", what))
+    version = table.choice("version", (MQTT_5, MQTT_3)) if "version" in table else ""
+    client_id = table.text("client_id")
+    broker = Broker(address.host, address.port, client_id, *read_login(table), *read_tls_files(table), version)
+    table.end()
+    return broker
+
+
+def _vda5050(table: _Table) -> tuple[tuple[str, ...], dict[str, LocalMap], tuple[str, ...]]:
+    interfaces = table.one_or_more_texts("interface") if "interface" in table else _DEFAULT_INTERFACES
+    for interface in interfaces:
+        if set("+#") & set(interface):
+            raise table.fault("interface", f"expected a name without + and #, got {interface!r}")
+    maps = {}
+    for item in table.tables("maps") if "maps" in table else ():
+        name = item.text("id")
+        datum = item.choice("datum", (WGS_84, GCJ_02)) if "datum" in item else WGS_84
+        points = [_reference_point(each, datum) for each in item.tables("points")]
+        if len(points) != REFERENCE_POINTS:
+            raise item.fault("points", f"expected {REFERENCE_POINTS} points, got {len(points)}")
+        try:
+            maps[name] = LocalMap(*points)
+        except ReferencePointError as error:
+            raise item.fault("points", str(error)) from error
+        item.end()
+    border_nodes = table.texts("border_nodes") if "border_nodes" in table else ()
+    table.end()
+    return interfaces, maps, border_nodes
+
+
+def _seals(table: _Table) -> MessageSource:
+    zone: datetime.tzinfo = datetime.UTC
+    if "zone" in table:
+        try:
+            zone = ZoneInfo(table.text("zone"))
+        except (ValueError, OSError) as error:  # ZoneInfoNotFoundError is a KeyError, and is handled below
+            raise table.fault("zone", f"expected a time zone such as Asia/Almaty: {error}") from error
+        except KeyError as error:
+            raise table.fault("zone", f"expected a time zone such as Asia/Almaty, got {error}") from error
+    fields = seals.SealFieldPaths(table.text("device"), table.text("code"), table.text("time"), zone)
+    topics = read_topics(table)
+    table.end()
+    return MessageSource(SEALS, topics, partial(seals.read, fields=fields))
+
+
+def _reference_point(table: _Table, datum: str) -> ReferencePoint:
+    x, y = (table.decimal(name, -MAX_METRES, MAX_METRES) for name in ("x", "y"))
+    degrees = table.decimal("latitude", -89, 89), table.decimal("longitude", -180, 180)
+    table.end()
+    return ReferencePoint(x, y, *(gcj02_to_wgs84(*degrees) if datum == GCJ_02 else degrees))
+
+
+def _rules(table: _Table, border_nodes: tuple[str, ...]) -> FleetRules:
+    if "corridor" not in table:
+        return FleetRules(frozenset(border_nodes))
+    corridor = table.table("corridor")
+    try:
+        route = positions_of(corridor.texts("route"), {})
+    except (IdentifierError, Misuse) as error:
+        raise corridor.fault("route", f"{error}; expected places such as KZ/BAKHTY@46660000,82750000") from error
+    if not route:
+        raise corridor.fault("route", "expected at least one place")
+    width_m = corridor.number("corridor_m", 1, MAX_CORRIDOR_M)
+    patience = {"outside_s": corridor.number("outside_s", 1, 3600)} if "outside_s" in corridor else {}
+    corridor.end()
+    return FleetRules(frozenset(border_nodes), route, width_m, **patience)
+
+
+def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[str, KeyLocation]]:
+    trucks: list[TruckConfig] = []
+    keys: dict[str, KeyLocation] = {}
+    known: dict[tuple[str, str], str] = {}
+    for item in table.tables("trucks"):
+        participant = item.text("participant")
+        try:
+            parse_participant_id(participant)
+        except IdentifierError as error:
+            raise item.fault("participant", str(error)) from error
+        if participant in keys:
+            raise item.fault("participant", f"{participant} is listed twice")
+        try:
+            keys[participant] = parse_key_location(item.text("key"), folder)
+        except Malformed as error:
+            raise item.fault("key", str(error)) from error
+        devices = {name: item.text(key) for name, key in ((VDA5050, "vda5050"), (JT808, "jt808")) if key in item}
+        if VDA5050 in devices and [*map(bool, devices[VDA5050].split("/"))] != [True, True]:
+            raise item.fault("vda5050", f"expected MANUFACTURER/SERIAL, got {devices[VDA5050]!r}")
+        if JT808 in devices:
+            try:
+                devices[JT808] = jt808.phone_of(devices[JT808])
+            except Unreadable:
+                what = f"expected the digits of a phone number, as the terminal sends it, got {devices[JT808]!r}"
+                raise item.fault("jt808", what) from None
+        own_seals = _seals_of(item.table("seals")) if "seals" in item else {}
+        if not devices and not own_seals:
+            raise item.fault("participant", "expected a device identifier for this truck: vda5050, jt808 or seals")
+        for name, device in (*devices.items(), *((SEALS, each) for each in own_seals)):
+            if (name, device) in known:
+                raise item.fault("participant", f"{name} {device!r} already belongs to {known[name, device]}")
+            known[name, device] = participant
+        trucks.append(TruckConfig(participant, devices, own_seals))
+        item.end()
+    if not 1 <= len(trucks) <= MAX_TRUCKS:
+        raise table.fault("trucks", f"expected 1 to {MAX_TRUCKS}, got {len(trucks)}")
+    return tuple(trucks), keys
+
+
+def _seals_of(table: _Table) -> dict[str, str]:
+    """Read the seal numbers, keyed by device name."""
+    found = {}
+    for device in table.left():
+        try:
+            found[device] = table.text(device)
+            parse_seal(found[device])
+        except IdentifierError as error:
+            raise table.fault(device, str(error)) from error
+    return found

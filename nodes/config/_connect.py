@@ -1,0 +1,331 @@
+"""Reads the TOML file of `comity connect`, as strictly as `nodes.config` reads those of nodes."""
+
+from __future__ import annotations
+
+import base64
+import re
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+from comity.api.connect._config import (
+    CERTIFICATE_FILE,
+    CLOUDEVENTS,
+    FIELD_NAMES,
+    SIDES,
+    Amqp,
+    CodeStep,
+    ConnectorConfig,
+    Folder,
+    Input,
+    Listener,
+    Output,
+    Tables,
+    Webhook,
+)
+from comity.api.connect._followers import events
+from comity.api.formats.exporting import format_names
+from comity.api.runtime.proxies import is_loopback
+from comity.contracts.catalogue import CONTRACTS, kind_parts
+from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.payloads import SCHEMAS
+from comity.contracts.queries._kinds import UnknownKindError, select_kinds
+from comity.nodes.config import _read, _Table
+from comity.nodes.config._url import read_url
+
+MAX_CHANNELS = 32
+_LEAST_SECRET_BYTES = 24  # as Standard Webhooks asks
+_NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,39}")
+# An input signs these only if its `kinds` name them.
+_RESERVED_CONTRACTS = ("registry", "governance")
+_NO_SUCH_FIELD = "no statement has such a field: docs/contracts.md lists them"
+
+
+def load_connector_config(path: str | Path) -> ConnectorConfig:
+    """Raises ConfigError."""
+    file = Path(path).resolve()
+    table = _read(file)
+    data = table.file("data")
+    config = ConnectorConfig(
+        path=file,
+        gateway=read_url(table, "gateway", "http://", "https://"),
+        policy=table.file("policy"),
+        participant=_participant(table, "participant"),
+        key=table.signing_key("key"),
+        data=data,
+        dead_letters=table.file("dead_letters") if "dead_letters" in table else data / "dead-letters",
+        envelope_keys=table.files("envelope_keys") if "envelope_keys" in table else (),
+        code_tables=table.file("code_tables") if "code_tables" in table else None,
+    )
+    if "metrics" in table:
+        address = table.address("metrics")
+        config = replace(config, metrics=(address.host, address.port))
+    if "poll_ms" in table:
+        config = replace(config, poll_s=table.number("poll_ms", 20, 600_000) / 1000)
+    if "patience_hours" in table:
+        config = replace(config, patience_s=table.decimal("patience_hours", 0, 24 * 365) * 3600)
+    taken: set[str | Path] = {config.data, config.dead_letters}
+    outputs = tuple(_output(name, each, taken) for name, each in _channels(table, "out", taken))
+    inputs = tuple(_input(name, each, taken) for name, each in _channels(table, "in", taken))
+    tables = _tables(table.table("tables"), bool(config.envelope_keys)) if "tables" in table else None
+    table.end()
+    if not 1 <= len(outputs) + len(inputs) + (tables is not None) <= MAX_CHANNELS:
+        raise table.fault("out", f"expected 1 to {MAX_CHANNELS} sections such as [out.NAME], [in.NAME] and [tables]")
+    return replace(config, outputs=outputs, inputs=inputs, tables=tables)
+
+
+def _tables(table: _Table, has_envelope_keys: bool) -> Tables:
+    texts = {key: table.text(key) for key in ("postgres", "schema") if key in table}
+    sealed_values = "sealed_values" in table and table.truth("sealed_values")
+    if sealed_values and not has_envelope_keys:
+        raise table.fault("sealed_values", "needs envelope_keys")
+    table.end()
+    return Tables(**texts, sealed_values=sealed_values)
+
+
+def _channels(table: _Table, direction: str, taken: set[str | Path]) -> Iterator[tuple[str, _Table]]:
+    if direction in table:
+        channels = table.table(direction)
+        for name in channels.left():
+            if not _NAME.fullmatch(name) or name in taken:
+                raise channels.fault(name, "expected a name of a-z, 0-9, - and _ that no other input or output has")
+            taken.add(name)
+            yield name, channels.table(name)
+
+
+def _participant(table: _Table, key: str) -> str:
+    text = table.text(key)
+    try:
+        parse_participant_id(text)
+    except IdentifierError as error:
+        raise table.fault(key, str(error)) from error
+    return text
+
+
+def _kinds(table: _Table, known: Collection[str], default: Collection[str]) -> frozenset[str]:
+    if "kinds" not in table:
+        return frozenset(default)
+    try:
+        selected = select_kinds(table.texts("kinds"), known)
+    except UnknownKindError as error:
+        raise table.fault("kinds", str(error)) from error
+    if not selected:
+        raise table.fault("kinds", "expected at least one kind")
+    return selected
+
+
+# ---- transports
+
+
+def _transport_key(table: _Table, *keys: str) -> str:
+    given = [key for key in keys if key in table]
+    if len(given) != 1:
+        raise table.fault(given[-1] if given else keys[0], f"expected exactly one of {', '.join(keys)}")
+    return given[0]
+
+
+def _folder(table: _Table, taken: set[str | Path]) -> Folder:
+    path = table.file("folder")
+    if path in taken:
+        raise table.fault("folder", f"{path} has another use in this file: each folder has one")
+    taken.add(path)
+    return Folder(path)
+
+
+def _secret_text(table: _Table, key: str) -> str:
+    path = table.file(key)
+    try:
+        return path.read_text(encoding="utf-8-sig").strip()
+    except (OSError, UnicodeError) as error:
+        raise table.fault(
+            key, f"{path} cannot be read: {getattr(error, 'strerror', None) or 'it is not text'}"
+        ) from error
+
+
+def _secret_bytes(secret: str) -> int:
+    digits = secret.removeprefix("whsec_")
+    try:
+        return len(base64.b64decode(digits + "=" * (-len(digits) % 4), validate=True))
+    except ValueError:
+        return 0
+
+
+def _secrets(table: _Table) -> tuple[str, ...]:
+    secrets = tuple(_secret_text(table, "secret_file").split())
+    if min(map(_secret_bytes, secrets), default=0) < _LEAST_SECRET_BYTES:
+        expected = f"on each line whsec_ and at least {_LEAST_SECRET_BYTES} bytes in base64"
+        raise table.fault("secret_file", f"expected {expected}: `comity connect secret FILE` makes one")
+    return secrets
+
+
+def _require_tls(table: _Table, key: str, address: str, has_tls: bool) -> None:
+    allowed = "plaintext" in table and table.truth("plaintext")
+    if not (has_tls or allowed or is_loopback(address)):
+        raise table.fault(key, "messages have opened prices: use TLS, or set plaintext = true on a protected network")
+
+
+def _optional_file(table: _Table, key: str) -> Path | None:
+    path = table.file(key) if key in table else None
+    if path is not None and not path.is_file():
+        raise table.fault(key, f"{path} is not a file")
+    return path
+
+
+def _webhook(table: _Table) -> Webhook:
+    url = read_url(table, "webhook", "https://", "http://")
+    _require_tls(table, "webhook", url, url.lower().startswith("https:"))
+    return Webhook(url, _secrets(table), _optional_file(table, "ca_certificate"))
+
+
+def _listener(table: _Table) -> Listener:
+    address, certificate = table.address("listen"), _optional_file(table, "certificate")
+    _require_tls(table, "listen", str(address), certificate is not None)
+    return Listener(address.host, address.port, _secrets(table), certificate, _optional_file(table, "certificate_key"))
+
+
+def _amqp(table: _Table, *destinations: str) -> Amqp:
+    url = table.text("amqp")
+    try:
+        parts = urlsplit(url)
+        is_valid = parts.scheme in ("amqp", "amqps") and parts.hostname and parts.username and parts.port != 0
+    except ValueError:
+        is_valid = False
+    if not is_valid or parts.password is not None or not url.startswith("amqp"):
+        # The URL is not repeated: it may have a password.
+        raise table.fault("amqp", "expected amqps://USER@HOST:PORT/VHOST, with the password in password_file")
+    _require_tls(table, "amqp", url, parts.scheme == "amqps")
+    key = _transport_key(table, *destinations)
+    name, password = table.text(key), _secret_text(table, "password_file")
+    queue, exchange = (name, "") if key == "queue" else ("", name)
+    return Amqp(url, password, queue, exchange, _optional_file(table, "ca_certificate"))
+
+
+# ---- outputs
+
+
+def _output(name: str, table: _Table, taken: set[str | Path]) -> Output:
+    key = _transport_key(table, "folder", "webhook", "amqp")
+    transport: Folder | Webhook | Amqp
+    if key == "folder":
+        transport = _folder(table, taken)
+    else:
+        transport = _webhook(table) if key == "webhook" else _amqp(table, "queue", "exchange")
+    formats = (CLOUDEVENTS, CERTIFICATE_FILE, *format_names())
+    chosen = table.choice("format", formats) if "format" in table else CLOUDEVENTS
+    if chosen == CLOUDEVENTS:
+        kinds = _kinds(table, events.KINDS, events.DEFAULT_KINDS)
+    elif chosen == CERTIFICATE_FILE:
+        kinds = _kinds(table, [events.CERTIFICATE], [events.CERTIFICATE])
+    else:
+        kinds = _kinds(table, [each for each in events.KINDS if each.startswith("declaration.")], [events.IN_FORCE])
+    output = Output(
+        name,
+        transport,
+        kinds,
+        chosen,
+        subjects=table.texts("subjects") if "subjects" in table else (),
+        side=table.choice("side", SIDES) if "side" in table else "",
+        first=_first(table) if "from" in table else 0,
+        opens=table.truth("open") if chosen == CLOUDEVENTS and "open" in table else True,
+    )
+    table.end()
+    return output
+
+
+def _first(table: _Table) -> int | None:
+    value = table._take("from", int | str, 'the index of an entry, or "now"')
+    if value != "now" and (isinstance(value, str) or not 0 <= value < 2**63):
+        raise table.fault("from", f'expected the index of an entry, or "now", got {value!r}')
+    return None if value == "now" else int(value)
+
+
+# ---- inputs
+
+
+def _input(name: str, table: _Table, taken: set[str | Path]) -> Input:
+    key = _transport_key(table, "folder", "listen", "amqp")
+    transport: Folder | Listener | Amqp
+    if key == "folder":
+        times = {each: table.decimal(each, 0, 86_400) for each in ("settle_s", "incomplete_s") if each in table}
+        transport = Folder(_folder(table, taken).path, **times)
+    else:
+        transport = _listener(table) if key == "listen" else _amqp(table, "queue")
+    kinds = _kinds(table, SCHEMAS, [each for each in SCHEMAS if kind_parts(each)[0] not in _RESERVED_CONTRACTS])
+    paths = _optional_table(table, "paths", _Table.text)
+    if paths and ("code" not in paths or paths.keys() & {"kind", "payload"}):
+        raise table.fault("paths", "expected the path of code, and none of kind or payload")
+    for unknown in sorted(paths.keys() - FIELD_NAMES - {"id", "code", "subject", "reference"}):
+        raise table.fault("paths", f"{unknown}: {_NO_SUCH_FIELD}")
+    source = Input(
+        name,
+        transport,
+        kinds,
+        codes=_optional_table(table, "codes", lambda codes, code: _code_steps(codes, code, kinds)),
+        paths=paths,
+        defaults=_optional_table(table, "defaults", _default),
+        declarants=_optional_table(table, "declarants", _participant),
+        carrier=_participant(table, "carrier") if "carrier" in table else "",
+        amends="amend" in table and table.truth("amend"),
+        openings=table.file("openings") if "openings" in table else None,
+    )
+    table.end()
+    return source
+
+
+def _optional_table(table: _Table, key: str, read: Any) -> dict[str, Any]:
+    if key not in table:
+        return {}
+    inner = table.table(key)
+    return {name: read(inner, name) for name in inner.left()}
+
+
+def _default(table: _Table, name: str) -> Any:
+    if name not in FIELD_NAMES:
+        raise table.fault(name, _NO_SUCH_FIELD)
+    return _payload_value(table._take(name, str | int | list | dict, "a value of a payload"))
+
+
+def _payload_value(value: Any) -> Any:
+    """Return a TOML value as payloads have it: a date is text."""
+    if isinstance(value, dict):
+        return {name: _payload_value(each) for name, each in value.items()}
+    if isinstance(value, list):
+        return [_payload_value(each) for each in value]
+    return value.isoformat() if hasattr(value, "isoformat") else value
+
+
+def _code_steps(table: _Table, code: str, kinds: Collection[str]) -> tuple[CodeStep, ...]:
+    given = table._take(code, str | dict | list, "a kind, or a list of kinds")
+    try:
+        steps = tuple(_code_step(each, kinds) for each in (given if isinstance(given, list) else [given]))
+    except ValueError as error:
+        raise table.fault(code, str(error)) from error
+    if len({step.kind for step in steps}) < len(steps):
+        raise table.fault(code, "expected each kind at most once")
+    return steps
+
+
+def _code_step(given: Any, kinds: Collection[str]) -> CodeStep:
+    """Raises ValueError."""
+    payload = _payload_value(given) if isinstance(given, dict) else {"kind": given}
+    kind, side, when = (str(payload.pop(name, "")) for name in ("kind", "side", "when"))
+    if select_kinds([kind]) != {kind} or kind not in kinds:
+        raise ValueError(f"expected one kind of statement that this input may sign, got {kind}")
+    contract = kind_parts(kind)[0]
+    if side and (side not in SIDES or contract != "declaration"):
+        raise ValueError(f"side: expected home or partner, with a kind of declaration, got {side!r}")
+    machines = (machine for (name, _), each in CONTRACTS.items() if name == contract for machine in each.machines)
+    if when and not any(when in machine.states for machine in machines):
+        raise ValueError(f"when: expected a state of {contract}, got {when!r}")
+    fields = {each.name: each for each in SCHEMAS[kind].fields}
+    for name, value in payload.items():
+        if name not in fields:
+            raise ValueError(f"expected only kind, side, when and the fields {', '.join(fields)} of {kind}, got {name}")
+        try:
+            fields[name].type.check(name, value)
+        except PayloadError as error:
+            raise ValueError(str(error)) from error
+    return CodeStep(kind, payload, side, when)

@@ -1,0 +1,93 @@
+"""The serial formats of weighbridge indicators. The frames are model-written from the manuals' tables."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+from comity.api.bridge._drivers.indicators import DRIVERS, FrameReader
+from comity.api.bridge._drivers.indicators.driver import OUT_OF_RANGE, Weighing
+
+
+def toledo(status: bytes, digits: bytes, *, checksum: bool = False) -> bytes:
+    frame = b"\x02" + status + digits + b"\r"
+    return frame + bytes([-sum(frame) % 128]) if checksum else frame
+
+
+def with_even_parity(data: bytes) -> bytes:
+    return bytes(each | (each.bit_count() % 2) << 7 for each in data)
+
+
+FRAMES = [
+    ("xk3190", b"\x02+03340001F\x03", Weighing(None, shown_g=33_400_000)),
+    ("xk3190", b"\x02+33400511B\x03", Weighing(None, shown_g=33_400_500)),
+    ("xk3190", b"\x02-00002001F\x03", Weighing(None, shown_g=-20_000)),
+    ("toledo", toledo(b"*0 ", b"033400000000"), Weighing(True, gross_g=33_400_000, tare_g=0)),
+    ("toledo", toledo(b"18 ", b" 33400     0"), Weighing(False, gross_g=33_400_000, tare_g=0)),
+    ("toledo", toledo(b"*1 ", b"018400015000", checksum=True), Weighing(True, net_g=18_400_000, tare_g=15_000_000)),
+    ("toledo", with_even_parity(toledo(b"+0 ", b"334005000000", checksum=True)), Weighing(True, 33_400_500, None, 0)),
+    ("toledo", toledo(b"*4 ", b"999999000000"), OUT_OF_RANGE),
+    ("cas", b"ST,GS,1\xe4,   33400 kg\r\n", Weighing(True, gross_g=33_400_000)),
+    ("cas", b"US,NT,\r\xa2,  18.400  t\r\n", Weighing(False, net_g=18_400_000)),
+    ("cas", b"ST,GS,\x02\xe4,-     20\nkg\r\n", Weighing(True, gross_g=-20_000)),
+    ("a&d", b"ST,GS,+0033400kg\r\n", Weighing(True, gross_g=33_400_000)),
+    ("a&d", b"OL,GS,+       kg\r\n", OUT_OF_RANGE),
+    ("mt-sics", b"S D      18400 kg\r\n", Weighing(False, net_g=18_400_000)),
+    ("mt-sics", b"S +\r\n", OUT_OF_RANGE),
+]
+
+
+@pytest.mark.parametrize(("protocol", "frame", "weighing"), FRAMES)
+@pytest.mark.parametrize("is_configured", [True, False])
+def test_frames_are_read_wherever_the_stream_begins_and_splits(
+    protocol: str, frame: bytes, weighing: Weighing, is_configured: bool
+) -> None:
+    for start in range(len(frame)):
+        for size in (1, 7, 1000):
+            reader, stream = FrameReader(protocol if is_configured else ""), (frame * 5)[start:]
+            found = [each for at in range(0, len(stream), size) for each in reader.feed(stream[at : at + size])]
+            assert len(found) >= 3
+            assert set(found) == {weighing}
+
+
+def test_every_toledo_checksum_is_accepted() -> None:
+    """It may equal STX, CR or LF."""
+    frames = [toledo(bytes([0x2A, 0x30, 0x20]), b"%06d%06d" % (n * 111, n * 1111), checksum=True) for n in range(900)]
+    found = list(FrameReader().feed(b"".join(frames) + frames[0]))
+    assert [each.gross_g for each in found] == [n * 111_000 for n in range(900)]
+
+
+@pytest.mark.parametrize("frame", [b"\x02+03340001F\x03", toledo(b"*0 ", b"033400000000", checksum=True)])
+def test_a_flipped_bit_never_gives_another_mass(frame: bytes) -> None:
+    for bit in range(len(frame) * 8):
+        damaged = (int.from_bytes(frame) ^ 1 << bit).to_bytes(len(frame))
+        found = [each for each in FrameReader().feed(frame + damaged + frame * 2) if isinstance(each, Weighing)]
+        assert {each.mass_g("Gross") for each in found} == {33_400_000}
+
+
+def test_pounds_are_not_taken_for_kilograms() -> None:
+    assert {type(each) for each in FrameReader().feed(toledo(b"*  ", b"073600000000") * 3)} == {bytes}
+
+
+def test_a_net_mass_is_not_added_to_a_tare_that_changed_meanwhile() -> None:
+    reader = FrameReader("mt-sics")
+    assert list(reader.feed(b"TA A 0 kg\r\nS S 33400 kg\r\nTA A 15000 kg\r\n")) == []
+    (weighing,) = reader.feed(b"S S 18400 kg\r\nTA A 15000 kg\r\n")
+    assert (weighing.mass_g("Gross"), weighing.mass_g("Net")) == (33_400_000, 18_400_000)
+
+
+def test_no_command_goes_to_an_indicator_of_another_make() -> None:
+    """Toledo's continuous mode takes the letter T as the command to tare."""
+    reader = FrameReader()
+    assert reader.request() == b""
+    list(reader.feed(toledo(b"*0 ", b"033400000000") * 3))
+    assert reader.request() == b""
+
+
+@pytest.mark.parametrize("protocol", ["", *DRIVERS])
+def test_noise_gives_no_mass_and_is_not_kept(protocol: str) -> None:
+    reader, rng = FrameReader(protocol), random.Random(1)
+    found = [each for _ in range(200) for each in reader.feed(rng.randbytes(100))]
+    assert {type(each) for each in found} == {bytes}
+    assert len(reader.unread) < 200

@@ -1,0 +1,45 @@
+"""The MQTT listener against a real broker: what is acknowledged, and when."""
+
+from __future__ import annotations
+
+import queue
+from pathlib import Path
+
+from comity.api.bridge._drivers.mqtt import Message, MqttListener
+from tests.api.bridge.fleet.fleet_runner_support import publish
+from tests.api.bridge.fleet.fleets import Mosquitto, mosquitto
+
+PATIENCE_S = 60
+
+
+class Bridge:
+    """`full`: its disk takes nothing."""
+
+    def __init__(self, broker: Mosquitto, *, full: bool = False) -> None:
+        self.heard: queue.Queue[bytes] = queue.Queue()
+        self.said: queue.Queue[str] = queue.Queue()
+        self._full = full
+        self.listener = MqttListener(broker.broker, ["trucks/#"], self._take, self.said.put)
+        self.listener.start()
+        while "connected" not in self.said.get(timeout=PATIENCE_S):
+            pass
+
+    def _take(self, messages: list[Message]) -> None:
+        for message in messages:
+            self.heard.put(message.payload)
+        if self._full:
+            raise OSError("no space left on device")
+
+    def hears(self, number: int) -> list[bytes]:
+        return [self.heard.get(timeout=PATIENCE_S) for _ in range(number)]
+
+
+def test_a_message_that_was_not_stored_is_redelivered(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as broker:
+        dying = Bridge(broker, full=True)
+        publish(broker, [("trucks/1", b"one"), ("trucks/1", b"two")])
+        assert dying.hears(1) == [b"one"]
+        dying.listener.stop()
+        after = Bridge(broker)
+        assert after.hears(2) == [b"one", b"two"]
+        after.listener.stop()

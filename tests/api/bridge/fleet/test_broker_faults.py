@@ -1,0 +1,176 @@
+"""What the bridge says and reports when a real broker refuses it, loses its session or drops its command."""
+
+from __future__ import annotations
+
+import datetime
+import queue
+import socket
+import threading
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from click.testing import CliRunner
+
+from comity.api.bridge._drivers import mqtt
+from comity.api.bridge._drivers.mqtt import Broker, BrokerRefused, Message, MqttListener, publish_once, try_broker
+from comity.api.bridge._drivers.mqtt_connection import connect
+from comity.api.bridge._health import DeviceHealth
+from comity.nodes.cli import comity
+from comity.nodes.transport.certificates import certificate_der, create_authority, issue
+from tests.api.bridge.drivers.jt808_and_seals_support import FILE
+from tests.api.bridge.fleet.fleet_runner_support import publish
+from tests.api.bridge.fleet.fleets import mosquitto
+
+PATIENCE_S = 60
+NOW = datetime.datetime.now(datetime.UTC)
+
+
+@pytest.fixture(autouse=True)
+def sooner(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(mqtt, "RETRY_DELAY_S", 0.05)
+
+
+class Listening:
+    def __init__(self, broker: Broker, topic: str, **options: Any) -> None:
+        self.heard: queue.Queue[list[Message]] = queue.Queue()
+        self.said: queue.Queue[str] = queue.Queue()
+        self.health = DeviceHealth()
+        self.listener = MqttListener(broker, [topic], self.heard.put, self.said.put, health=self.health, **options)
+
+    def says(self, words: str) -> str:
+        while words not in (text := self.said.get(timeout=PATIENCE_S)):
+            pass
+        return text
+
+
+@contextmanager
+def listening(broker: Broker, topic: str = "trucks/#", **options: Any) -> Iterator[Listening]:
+    bridge = Listening(broker, topic, **options)
+    bridge.listener.start()
+    try:
+        yield bridge
+    finally:
+        bridge.listener.stop()
+
+
+def test_a_command_counts_only_if_the_broker_passes_it_on(tmp_path: Path) -> None:
+    (tmp_path / "acl").write_text("pattern readwrite gate/%c/#\n")
+    with mosquitto(tmp_path, f"acl_file {tmp_path}/acl\n") as server:
+        broker = replace(server.broker, clean_client_id="2")
+        with pytest.raises(BrokerRefused, match="refused the message to barrier/2: Not authorized"):
+            publish_once(broker, "barrier/2", b"open", timeout_s=PATIENCE_S)
+        with pytest.raises(BrokerRefused, match="has no subscriber to gate/2/barrier"):
+            publish_once(broker, "gate/2/barrier", b"open", timeout_s=PATIENCE_S)
+        with listening(broker, "gate/2/#", keep_session=False) as lane:
+            lane.says("connected")
+            lane.listener.publish("gate/2/barrier", b"open", timeout_s=PATIENCE_S)
+            assert lane.heard.get(timeout=PATIENCE_S)[0].payload == b"open"
+
+
+def test_a_session_of_version_3_resumes_with_5_and_a_lost_one_is_reported(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as server:
+        with listening(replace(server.broker, version="3.1.1")) as before:
+            before.says("connected")
+        publish(server, [("trucks/1", b"meanwhile")])
+        with listening(server.broker, had_session=True) as bridge:
+            bridge.says("session resumed")
+            assert (bridge.heard.get(timeout=PATIENCE_S)[0].payload, bridge.listener.version) == (b"meanwhile", "5")
+            assert not bridge.health.is_faulty("broker session")
+            server.stop()
+            bridge.says("cannot be reached: Connection refused")
+            assert bridge.health.is_faulty("broker")
+            (tmp_path / "mosquitto.db").unlink()
+            server.start()
+            bridge.says("has lost the bridge's session")
+            bridge.says("connected")
+            assert bridge.health.is_faulty("broker session")
+
+
+def test_a_redelivery_has_the_flag_and_its_first_packet_id(tmp_path: Path) -> None:
+    """The fleet tells a redelivered will from a new one by these."""
+    deliveries: queue.Queue[Any] = queue.Queue()
+    with mosquitto(tmp_path) as server:
+        with closing(
+            connect(server.broker, keep_session=True, on_message=lambda *each: deliveries.put(each[2]))
+        ) as one:
+            one.subscribe(["trucks/#"], deliveries.put)
+            assert deliveries.get(timeout=PATIENCE_S) == []
+            publish(server, [("trucks/1", b"will")])
+            first = deliveries.get(timeout=PATIENCE_S)
+        with listening(server.broker) as bridge:
+            (again,) = bridge.heard.get(timeout=PATIENCE_S)
+    assert (first.dup, again.redelivered, again.packet_id) == (False, True, first.mid)
+
+
+def test_two_bridges_with_one_client_id_are_told_so(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as server, listening(server.broker) as one, listening(server.broker):
+        assert "'comity-test'" in one.says("does another client use the client_id")
+
+
+def test_a_broker_without_version_5_gets_3() -> None:
+    def answer(server: socket.socket) -> None:
+        for code in (1, 0):  # MQTT 3.1.1, 3.2.2.3: unacceptable protocol version, then accepted
+            with server.accept()[0] as client:
+                versions.append(client.recv(200)[8])
+                client.sendall(bytes([0x20, 2, 0, code]))
+                client.recv(200)
+
+    versions: list[int] = []
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        threading.Thread(target=answer, args=(server,), daemon=True).start()
+        assert try_broker(Broker("127.0.0.1", server.getsockname()[1], "x"), (), timeout_s=PATIENCE_S) == "3.1.1"
+    assert versions == [5, 4]
+
+
+@pytest.fixture
+def certificates(tmp_path: Path) -> Path:
+    ca = create_authority("kz-kgd", "KZ", NOW)
+    (tmp_path / "ca.pem").write_bytes(ca.certificate_pem)
+    (tmp_path / "ca.der").write_bytes(certificate_der(ca.certificate_pem))
+    for name in ("broker", "bridge"):
+        certificate, key = issue(ca, name, NOW, extra_names=["127.0.0.1"])
+        (tmp_path / f"{name}.pem").write_bytes(certificate)
+        (tmp_path / f"{name}.key").write_bytes(key)
+    return tmp_path
+
+
+def test_a_running_bridge_says_what_is_wrong_with_tls(certificates: Path) -> None:
+    at = certificates
+    tls = f"cafile {at}/ca.pem\ncertfile {at}/broker.pem\nkeyfile {at}/broker.key\nrequire_certificate true\n"
+    with mosquitto(at, tls) as server:
+        trusting = replace(server.broker, ca_certificate=at / "ca.pem")
+        complete = replace(trusting, certificate=at / "bridge.pem", certificate_key=at / "bridge.key")
+        for broker, words in (
+            (server.broker, "if it requires TLS, set `ca_certificate`"),
+            (trusting, "if it requires a client certificate, set `certificate`"),
+            (replace(complete, host="localhost"), "Hostname mismatch"),
+            (complete, "connected"),
+        ):
+            with listening(broker) as bridge:
+                assert words in bridge.said.get(timeout=PATIENCE_S)
+
+
+@pytest.mark.parametrize("command", ["check", "fleet"])
+@pytest.mark.parametrize(
+    ("settings", "key", "words"),
+    [
+        ('ca_certificate = "absent.pem"', "ca_certificate", "absent.pem: cannot be read"),
+        ('ca_certificate = "ca.der"', "ca_certificate", "ca.der: is in DER"),
+        (
+            'ca_certificate = "ca.pem"\ncertificate = "bridge.pem"\ncertificate_key = "broker.key"',
+            "certificate_key",
+            "broker.key: is not the key",
+        ),
+        ('username = "u"\npassword_file = "bridge.key"', "password_file", "bridge.key: expected one line"),
+    ],
+)
+def test_a_wrong_file_is_named_with_status_2(
+    certificates: Path, command: str, settings: str, key: str, words: str
+) -> None:
+    (certificates / "fleet.toml").write_text(FILE.replace("[jt808]", f"{settings}\n[jt808]"))
+    result = CliRunner().invoke(comity, ["bridge", command, str(certificates / "fleet.toml")])
+    assert (result.exit_code, f"mqtt.{key}: " in result.stderr, words in result.stderr) == (2, True, True)

@@ -1,0 +1,406 @@
+"""A gate lane against the real contracts: from device readings to the open barrier."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from pathlib import Path
+
+import pytest
+
+from comity.api.bridge import alerts
+from comity.api.bridge._drivers.indicators.driver import Weighing
+from comity.api.bridge._drivers.weighbridge import TcpLineSource, Weighbridge
+from comity.api.bridge._lane.readings import ReaderConfig, read
+from comity.api.bridge.report import Unreadable
+from comity.api.client.exchange import ClientError, Unreachable, error_of
+from comity.ledger.keys.token import KeyUnavailable
+from tests.api.bridge.lane.lane_support import (
+    FAR_GATE,
+    JPEG,
+    PHOTO,
+    PLATE,
+    SEALS,
+    VEHICLE,
+    Answer,
+    Gate,
+    Link,
+)
+from tests.contracts import corridor as c
+from tests.contracts.proving import Proven, signed
+
+
+async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_path: Path) -> None:
+    link = Link(c.at("at_border", 3), final=False)
+    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    gate.see_all()
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["offer"], 0)
+    link.final = True
+    await gate.go()
+    assert (link.said, gate.barrier.opened, link.photos) == (["offer"], 1, [JPEG])
+    assert gate.rows == []
+
+
+async def test_a_gateway_response_without_proof_does_not_open_the_barrier(tmp_path: Path) -> None:
+    gate = Gate(tmp_path, Link(c.at("at_border", 3), signers=("kz-kgd-1",)), ("offer",))
+    gate.see_all()
+    gate.now_ms += 91_000
+    await gate.go()
+    assert gate.barrier.opened == 0
+    assert "a person is needed: the gateway gives no answer that helps: the proof of the movement" in gate.told[0]
+
+
+async def test_the_gate_reports_the_border_and_waits_for_the_truck_to_do_so(tmp_path: Path) -> None:
+    link = Link(c.at("started", 3))
+    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    gate.see_all()
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+    link.ledger.must("escort.reach_border", "kz/truck/t-001", c.MRN)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
+
+
+async def test_the_destination_accepts_and_a_difference_becomes_a_dispute(tmp_path: Path) -> None:
+    for folder, mass_g, said, opened in (
+        ("same", c.MASS, ["accept"], 1),
+        ("less", c.MASS // 2, ["accept_with_differences"], 0),
+    ):
+        (tmp_path / folder).mkdir()
+        link = Link(c.at("offered", 3))
+        gate = Gate(tmp_path / folder, link, ("accept",), FAR_GATE)
+        gate.see_all(mass_g)
+        await gate.go()
+        assert (link.said, gate.barrier.opened) == (said, opened)
+    for officer in ("kz-kgd/officer", "cn-gacc/officer"):
+        link.ledger.must("escort.resolve", officer, c.MRN, {"decision": "handed_over", "reason": "weighed again"})
+    await gate.go()
+    assert gate.barrier.opened == 1
+
+
+async def test_incomplete_readings_raise_an_alert_listing_what_is_present_and_missing(tmp_path: Path) -> None:
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))
+    await gate.go()
+    assert gate.rows == []
+    gate.now_ms += 91_000
+    await gate.go()
+    (row,) = gate.rows
+    assert row is not None
+    assert row.missing == (f"seal {c.ESEAL_ID}", "mass")
+    assert row.there == (f"vehicle {VEHICLE}", f"seals {c.SEAL}", "photo")
+    assert (row.movement, link.said) == (c.MRN, [])
+    # It comes after all: the lane goes on, and nobody is needed.
+    gate.see((SEALS, {"tags": [c.ESEAL_ID]}))
+    gate.lane.weighed(c.MASS)
+    await gate.go()
+    assert (link.said, gate.barrier.opened, gate.rows[-1]) == (["offer"], 1, None)
+
+
+async def test_an_unexpected_vehicle_does_not_open_the_barrier(tmp_path: Path) -> None:
+    gate = Gate(tmp_path, Link(c.at("planned", 3)), ("offer",))
+    gate.see_all()
+    gate.now_ms += 91_000
+    await gate.go()
+    (row,) = gate.rows
+    assert row is not None
+    assert (row.why, row.detail) == ("no_movement", VEHICLE)
+    assert gate.barrier.opened == 0
+
+
+async def test_a_lane_killed_at_any_step_resumes_without_duplicates(tmp_path: Path) -> None:
+    link = Link(c.at("started", 3))
+    link.ledger.must("escort.reach_border", "kz/truck/t-001", c.MRN)
+    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    steps = [
+        lambda: gate.see((PLATE, {"plate": VEHICLE})),
+        lambda: gate.see((SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG)),
+        lambda: gate.lane.weighed(c.MASS),
+    ]
+    for step in steps:
+        step()
+        gate.restart()
+    for _ in range(8):
+        await gate.lane.step()
+        gate.restart()
+    assert (link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
+
+
+async def test_a_barrier_that_is_stuck_is_tried_again(tmp_path: Path) -> None:
+    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate.barrier.stuck = True
+    gate.see_all()
+    await gate.go()
+    assert "the barrier does not open: no answer" in gate.told
+    gate.barrier.stuck = False
+    await gate.go(1)
+    assert gate.barrier.opened == 1
+
+
+@pytest.mark.parametrize("without", [Unreachable("no answer"), error_of({"type": "about:blank", "status": 502})])
+async def test_offline_the_pass_decides_and_readings_are_signed_and_sent_later(
+    tmp_path: Path, without: ClientError
+) -> None:
+    ledger = c.at("at_border", 3)
+    link = Link(ledger, away=True, without=without)
+    now_s = int(time.time())
+    crossing_pass = signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.now_ms = now_s * 1000 + 5_000
+    gate.see_all()
+    await gate.go()
+    gate.now_ms += 6_000
+    await gate.go()
+    assert gate.barrier.opened == 0
+    gate.see((ReaderConfig("qr", "pass"), crossing_pass))
+    await gate.go()
+    assert (gate.barrier.opened, link.said) == (1, [])
+    (line,) = (tmp_path / "let-through.jsonl").read_text().splitlines()
+    assert json.loads(line)["movement"] == c.MRN
+    # The same pass again, on the next vehicle that says it is this one.
+    gate.now_ms += 20_000
+    gate.see_all()
+    gate.see((ReaderConfig("qr", "pass"), crossing_pass))
+    gate.now_ms += 91_000
+    await gate.go()
+    assert gate.barrier.opened == 1
+    assert gate.rows[-1] is not None
+    assert gate.rows[-1].why == "used_pass"
+    link.away = False
+    await gate.go()
+    assert link.said == ["offer"]
+
+
+@pytest.mark.parametrize("signs", ["questions", "statements"])
+async def test_the_lane_stays_shut_while_its_key_is_unavailable_and_then_resumes(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, signs: str
+) -> None:
+    """The key signs statements, and also the tokens with which the gateway is asked."""
+
+    def away_now(*_: object) -> None:
+        raise KeyUnavailable("pkcs11:token=gate: the token is not there")
+
+    async def away(*_: object) -> None:
+        away_now()
+
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    with monkeypatch.context() as without_key:
+        without_key.setattr(gate.device, "make", away_now)
+        without_key.setattr(link, "put_attachment", away)
+        if signs == "questions":
+            without_key.setattr(link, "movement", away)
+            without_key.setattr(gate.lane._alerter, "_publish", away)
+        gate.see_all()
+        gate.now_ms += 91_000
+        await gate.go()
+        assert gate.told[0].startswith("a person is needed: the token with the key of this lane cannot be reached")
+        assert [row and row.why for row in gate.rows] == ([] if signs == "questions" else ["no_key"])
+        assert (link.said, gate.barrier.opened) == ([], 0)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["offer"], 1)
+
+
+async def test_the_backlog_also_waits_for_an_unavailable_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def away(*_: object, **__: object) -> None:
+        raise KeyUnavailable("the token is not there")
+
+    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate.device.sign("escort.reach_border", c.MRN, {})
+    stop = asyncio.Event()
+
+    def say(text: str) -> None:
+        gate.told.append(text)
+        stop.set()
+        gate.lane._changed.set()
+
+    monkeypatch.setattr(gate.lane, "_log", say)
+    monkeypatch.setattr(gate.device, "send_async", away)
+    await gate.lane.run(stop)
+    assert gate.told == ["the lane waits for its key: the token is not there"]
+    assert gate.device.waiting == 1
+
+
+async def test_a_silently_dropped_connection_delays_no_vehicle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
+    ledger = c.at("at_border", 3)
+    link = Link(ledger, cut=True)
+    now_s = int(time.time())
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.now_ms = now_s * 1000 + 5_000
+    gate.see_all()  # its photo cannot leave either
+    gate.see((ReaderConfig("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
+    async with asyncio.timeout(120):
+        await gate.go(1)
+        assert gate.barrier.opened == 0
+        gate.now_ms += 6_000
+        await gate.go(1)
+        assert gate.barrier.opened == 1
+        # What it signed waits for an answer, and the next vehicle does not.
+        monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 3600)
+        gate.lane._changed.clear()
+        sending = asyncio.create_task(gate.lane.step())
+        await asyncio.sleep(0.01)
+        gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
+        await sending
+
+
+async def test_the_next_vehicle_is_weighed_while_the_previous_one_leaves(tmp_path: Path) -> None:
+    """A weighbridge tells a mass once: what it says before the next plate is read is of the next vehicle."""
+    for empty_again, said in ((False, ["offer"]), (True, [])):
+        folder = tmp_path / str(empty_again)
+        folder.mkdir()
+        link = Link(c.at("at_border", 3))
+        gate = Gate(folder, link, ("offer",))
+        gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
+        passage = gate.lane._presence.passage
+        assert passage is not None
+        passage.opened_ms = gate.now_ms  # for the vehicle before
+        gate.lane.weighed(0)
+        gate.now_ms += 4_000
+        gate.lane.weighed(c.MASS)
+        if empty_again:
+            gate.lane.weighed(0)
+        gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
+        await gate.go()
+        assert link.said == said
+
+
+async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
+    ledger = c.at("at_border", 3)
+    link = Link(ledger)
+    gate = Gate(tmp_path, link, ("offer",))
+    for number in (7, 8):  # let through while nobody answered
+        gate.device.sign("escort.reach_border", c.make_mrn(number), {})
+    submit, taken = link.submit, []
+
+    async def slowly(raw: bytes, *, wait: str = "committed") -> Answer:
+        taken.append(raw)
+        if len(taken) == 2:
+            gate.now_ms += 11_000
+            await asyncio.Event().wait()
+        return await submit(raw, wait=wait)
+
+    monkeypatch.setattr(link, "submit", slowly)
+    now_s = gate.now_ms // 1000
+    gate.see((ReaderConfig("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
+    gate.see_all()
+    await gate.go(1)
+    assert gate.barrier.opened == 0
+    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 60)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["offer"], 1)
+    assert not (tmp_path / "let-through.jsonl").exists()
+
+
+def on_scale(mass_g: int | None) -> Weighing:
+    """A stable mass, or with None a moving vehicle."""
+    return Weighing(mass_g is not None, mass_g or c.MASS)
+
+
+@pytest.mark.parametrize("lingers_ms", [0, 11_000])
+async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path: Path, lingers_ms: int) -> None:
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("offer",))
+    bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
+    gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
+    bridge._take(on_scale(c.MASS + 10_000))
+    passage = gate.lane._presence.passage
+    assert passage is not None
+    await gate.lane._open(passage)
+    gate.now_ms += lingers_ms
+    bridge._take(on_scale(c.MASS + 20_000))  # it still stands there
+    bridge._take(on_scale(None))  # it goes, and the next one drives on close behind it
+    gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
+    await gate.go()
+    assert link.said == []
+    bridge._take(on_scale(c.MASS + 20_000))  # of the same mass, as it happens
+    await gate.go()
+    offer = link.ledger.movement(c.MRN).offer
+    assert offer is not None
+    assert (link.said, offer.mass_g) == (["offer"], c.MASS + 20_000)
+
+
+def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) -> None:
+    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
+    gate.see((PLATE, {"plate": VEHICLE}))
+    bridge._take(on_scale(c.MASS))
+    passage = gate.lane._presence.passage
+    assert passage is not None
+    passage.refused = "seal_unknown"
+    for mass_g in (None, c.MASS):
+        bridge._take(on_scale(mass_g))
+    assert (passage.seen.mass_g, passage.refused) == (c.MASS, "seal_unknown")
+
+
+async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("comity.api.bridge._lane.lane.POLL_INTERVAL_S", 0.01)
+    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    stop = asyncio.Event()
+    running = asyncio.create_task(gate.lane.run(stop))
+    gate.see_all()
+    async with asyncio.timeout(20):
+        while not gate.barrier.opened:  # noqa: ASYNC110
+            await asyncio.sleep(0.01)
+    stop.set()
+    await running
+
+
+def test_devices_may_use_any_usual_spelling_of_identifiers() -> None:
+    kz = ReaderConfig("lpr", "vehicle", "result.0.plate", "KZ")
+    assert read(kz, b'{"result": [{"plate": "123 abc 02", "score": 0.97}]}').seen.vehicle == "KZ/123ABC02"
+    seals = read(ReaderConfig("r", "seals", "t"), b'{"t": ["hs0000184", {"id": "HS2", "state": "broken"}]}').seen.seals
+    assert seals == {"HS0000184": "intact", "HS2": "broken"}
+
+
+@pytest.mark.parametrize(
+    ("country", "plate", "vehicle"),
+    [
+        ("CN", "京A·12345", "CN/京A12345"),
+        ("", "CN/新G·A1234", "CN/新GA1234"),
+        ("CN", "新GA1234挂", "CN/新GA1234挂"),
+        ("KZ", "123-ABC-02", "KZ/123ABC02"),
+        ("KZ", "123АВС02", "KZ/123ABC02"),  # in Cyrillic letters
+        ("fleet", "bkt-0001", "fleet/BKT-0001"),
+        ("", "fleet/ALPHA", "fleet/ALPHA"),
+    ],
+)
+def test_a_plate_may_be_written_as_it_is_printed(country: str, plate: str, vehicle: str) -> None:
+    found = read(ReaderConfig("lpr", "vehicle", "plate", country), json.dumps({"plate": plate}).encode())
+    assert found.seen.vehicle == vehicle
+
+
+@pytest.mark.parametrize("country", ["KZ", "CN", "fleet"])
+@pytest.mark.parametrize("plate", ["", "unknown", "No Plate", "无车牌", "N-A", "-"])
+def test_a_cameras_no_read_placeholder_is_not_a_plate(country: str, plate: str) -> None:
+    with pytest.raises(Unreadable):
+        read(ReaderConfig("lpr", "vehicle", "plate", country), json.dumps({"plate": plate}).encode())
+
+
+@pytest.mark.parametrize(
+    ("reading", "payload"),
+    [
+        (PLATE, b"{}"),
+        (PLATE, b"plate"),
+        (PLATE, b'{"plate": 7}'),
+        (PLATE, b'{"plate": "?"}'),
+        (SEALS, b'{"tags": [{"id": "HS1", "state": "fine"}]}'),
+        (PHOTO, b"GIF89a"),
+        (ReaderConfig("qr", "pass"), b"no pass"),
+    ],
+)
+def test_invalid_readings_are_refused(reading: ReaderConfig, payload: bytes) -> None:
+    with pytest.raises(Unreadable):
+        read(reading, payload)
+
+
+def test_the_console_has_a_sentence_for_each_reason() -> None:
+    words = (Path(__file__).resolve().parents[4] / "api/verify/words.js").read_text()
+    assert [why for why in (*alerts.HALT_REASONS, *alerts.DEVICE_REASONS) if f'"gate.why.{why}": [' not in words] == []

@@ -1,0 +1,106 @@
+"""Under `escort` 4 the ledger records every reading, so the lane itself must respect the findings."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from comity.api.bridge._lane.readings import ReaderConfig
+from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, VEHICLE, Gate, Link
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import CN, KZ, WHY
+from tests.contracts.proving import Proven, signed
+
+REAR = ReaderConfig("rear", "vehicle", "plate", "KZ", of_trailer=True)
+LIGHT_G = c.MASS - 5_000_000
+
+
+def answer(link: Link, officer: str, verdict: str) -> None:
+    numbers = [each.number for each in link.ledger.movement(c.MRN).course.open_findings()]
+    assert (
+        link.ledger.send("escort.answer", officer, c.MRN, {"findings": numbers, "verdict": verdict, **WHY}).fact
+        == "accepted"
+    )
+
+
+async def test_a_finding_keeps_the_barrier_shut_until_an_officer_answers(tmp_path: Path) -> None:
+    link = Link(c.at("at_border", 4))
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.see_all(LIGHT_G)
+    await gate.go()
+    gate.now_ms += 91_000
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["offer"], 0)
+    assert (gate.rows[-1].why, gate.rows[-1].detail) == ("finding", "mass")
+    answer(link, KZ, "confirmed")
+    await gate.go()
+    assert (link.said, gate.barrier.opened, gate.rows[-1]) == (["offer"], 1, None)
+
+
+async def test_an_older_pass_does_not_open_for_a_blocked_truck_during_an_outage(tmp_path: Path) -> None:
+    link = Link(c.at("at_border", 4))
+    gate = Gate(tmp_path, link, ("offer",))
+    now_s = link.ledger.now_ms // 1000
+    gate.now_ms = now_s * 1000
+    crossing_pass = signed(Proven(link.ledger.state.records).facts(at_s=now_s)).encode()
+    gate.see_all(LIGHT_G)
+    await gate.go()
+    gate.lane.weighed(0)  # it drives round, and the lane loses power and its line
+    link.away = True
+    gate.restart()
+    gate.see_all(LIGHT_G)
+    gate.see((ReaderConfig("qr", "pass"), crossing_pass))
+    for _ in range(2):
+        await gate.go()
+        gate.now_ms += 91_000
+    assert (gate.barrier.opened, gate.rows[-1].why) == (0, "finding")
+
+
+async def test_an_overloaded_truck_does_not_leave_the_loading_lane(tmp_path: Path) -> None:
+    link = Link(c.at("planned", 4))
+    gate = Gate(tmp_path, link, ("load",))
+    containers = list(link.ledger.movement(c.MRN).plan.containers)
+    gate.see((PLATE, {"plate": VEHICLE}), (ReaderConfig("ocr", "containers", "boxes"), {"boxes": containers}))
+    gate.lane.weighed(c.MASS * 2)
+    await gate.go()
+    assert (link.said, link.ledger.movement(c.MRN).state, gate.barrier.opened) == (["load"], "loaded", 0)
+
+
+async def test_a_border_lane_stays_shut_for_a_truck_held_after_its_report(tmp_path: Path) -> None:
+    link = Link(c.at("started", 4), final=False)
+    gate = Gate(tmp_path, link, ("reach_border",))
+    gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG))
+    await gate.go()
+    link.ledger.send("escort.read", KZ, c.MRN, {"found": ["a cut tarpaulin"]})
+    link.final = True
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+
+
+async def test_a_misreading_is_not_signed_again(tmp_path: Path) -> None:
+    link = Link(c.at("offered", 4))
+    gate = Gate(tmp_path, link, ("accept",), FAR_GATE)
+    gate.see_all(LIGHT_G)
+    await gate.go()
+    answer(link, CN, "misread")
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["accept"], 0)
+    gate.lane.weighed(c.MASS)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["accept", "accept"], 1)
+
+
+@pytest.mark.parametrize("version", [3, 4])
+async def test_tare_and_trailer_are_signed_where_the_contract_takes_them(tmp_path: Path, version: int) -> None:
+    link = Link(c.at("at_border", version))
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.see_all()
+    gate.see((REAR, {"plate": "12ABC02"}))
+    gate.lane.weighed(c.MASS, 1000)
+    gate.restart()
+    await gate.go()
+    assert link.said == ["offer"]
+    if version == 4:
+        last = link.ledger.movement(c.MRN).course.readings[-1]
+        assert (last.mass_g, last.tare_g, last.trailer) == (c.MASS, 1000, "KZ/12ABC02")

@@ -1,0 +1,128 @@
+"""Inland lanes: loading and sealing at departure, and arrival at the destination."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from comity.api.bridge._lane import lane as lane_module
+from comity.api.bridge._lane.readings import ReaderConfig
+from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.contracts import corridor as c
+
+INLAND_GATE = "cn/terminal/tacheng"
+BOXES = ReaderConfig("containers", "containers", "numbers")
+
+
+async def settle(gate: Gate) -> None:
+    """Nothing new is read for a while."""
+    await gate.go()
+    gate.now_ms += int(lane_module.SEALS_SETTLE_S * 1000)
+    await gate.go()
+
+
+@pytest.mark.parametrize("version", [2, 3])
+async def test_a_vehicle_is_loaded_and_sealed_in_one_lane(tmp_path: Path, version: int) -> None:
+    link = Link(c.at("planned", version), final=False)
+    gate = Gate(tmp_path, link, ("load", "seal"))
+    gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG), (BOXES, {"numbers": [c.BOX]}))
+    await settle(gate)
+    assert link.said == []
+    gate.lane.weighed(c.MASS)
+    await settle(gate)
+    assert link.said == ["load"]
+    # One reader tells each seal by itself.
+    gate.see((SEALS, {"tags": [c.SEAL]}))
+    await gate.go()
+    gate.see((SEALS, {"tags": [c.ESEAL_ID]}))
+    await settle(gate)
+    movement = link.ledger.movement(c.MRN)
+    assert (link.said, movement.state, movement.loaded_mass_g) == (["load", "seal"], "sealed", c.MASS)
+    assert movement.seals_in_force() == (c.SEAL, c.ESEAL_ID)
+    assert gate.barrier.opened == 0
+    link.final = True
+    await gate.go()
+    assert (gate.barrier.opened, link.photos, gate.rows) == (1, [JPEG], [])
+
+
+async def test_an_open_seal_is_not_recorded_as_applied(tmp_path: Path) -> None:
+    link = Link(c.at("loaded", 3))
+    gate = Gate(tmp_path, link, ("seal",))
+    broken = {"id": c.ESEAL_ID, "state": "broken"}
+    gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG), (SEALS, {"tags": [c.SEAL, broken]}))
+    gate.now_ms += 91_000
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == ([], 0)
+    assert gate.rows[-1] is not None
+    assert gate.rows[-1].missing == (f"seal {c.ESEAL_ID}",)
+    gate.see((SEALS, {"tags": [c.ESEAL_ID]}))  # closed again
+    await settle(gate)
+    assert (link.said, gate.barrier.opened) == (["seal"], 1)
+
+
+async def test_a_load_that_differs_from_the_plan_is_not_accepted(tmp_path: Path) -> None:
+    link = Link(c.at("planned", 3))
+    gate = Gate(tmp_path, link, ("load",))
+    gate.see((PLATE, {"plate": VEHICLE}), (BOXES, {"numbers": [c.BOX, c.make_container(2)]}))
+    gate.lane.weighed(c.MASS)
+    gate.now_ms += 91_000
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == ([], 0)
+    assert gate.rows[-1] is not None
+    assert (gate.rows[-1].why, gate.rows[-1].detail) == ("refused", "containers_differ_from_plan")
+
+
+@pytest.mark.parametrize("late", [False, True])
+async def test_a_vehicle_arrives_however_late(tmp_path: Path, late: bool) -> None:
+    link = Link(c.at("handed_over", 3))
+    if late:
+        link.ledger.pass_time(c.plan()["limit_to_destination_s"] + 1)
+        assert link.ledger.movement(c.MRN).state == "overdue"
+    gate = Gate(tmp_path, link, ("arrive",), FAR_GATE)
+    gate.see((PLATE, {"plate": VEHICLE}))
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["arrive"], 1)
+    assert link.ledger.movement(c.MRN).state == "arrived"
+
+
+@pytest.mark.parametrize("late", [False, True])
+async def test_a_new_gate_also_accepts_an_overdue_vehicle(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, late: bool
+) -> None:
+    monkeypatch.setitem(c.KEYS, INLAND_GATE, c.key_of(INLAND_GATE))
+    link = Link(c.at("handed_over", 3))
+    enrolment = {"key": c.KEYS[INLAND_GATE].cose_key, "roles": ["terminal"]}
+    link.ledger.must("registry.enrol", "cn-gacc/registrar", INLAND_GATE, enrolment)
+    if late:
+        link.ledger.pass_time(c.plan()["limit_to_destination_s"] + 1)
+        assert link.ledger.movement(c.MRN).state == "overdue"
+    gate = Gate(tmp_path, link, ("arrive",), INLAND_GATE)
+    gate.see((PLATE, {"plate": VEHICLE}))
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["arrive"], 1)
+
+
+async def test_a_vehicle_overdue_before_the_border_cannot_arrive(tmp_path: Path) -> None:
+    link = Link(c.at("started", 3))
+    link.ledger.pass_time(c.plan()["limit_to_border_s"] + 1)
+    gate = Gate(tmp_path, link, ("arrive",))
+    gate.see((PLATE, {"plate": VEHICLE}))
+    gate.now_ms += 91_000
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == ([], 0)
+    assert gate.rows[-1] is not None
+    assert (gate.rows[-1].why, gate.rows[-1].detail) == ("other_state", "overdue")
+
+
+async def test_a_loading_lane_killed_at_any_step_signs_nothing_twice(tmp_path: Path) -> None:
+    link = Link(c.at("planned", 3))
+    gate = Gate(tmp_path, link, ("load", "seal"))
+    gate.see((PLATE, {"plate": VEHICLE}), (BOXES, {"numbers": [c.BOX]}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))
+    gate.lane.weighed(c.MASS)
+    for _ in range(10):
+        gate.restart()
+        await gate.lane.step()
+        gate.now_ms += int(lane_module.SEALS_SETTLE_S * 1000)
+        await gate.lane.step()
+    assert (link.said, gate.barrier.opened) == (["load", "seal"], 1)

@@ -1,0 +1,244 @@
+"""A lane whose cameras, readers and barrier use MQTT, against a real broker."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import queue
+import re
+import socket
+import time
+from collections.abc import AsyncIterator, Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from click.testing import CliRunner
+from paho.mqtt.client import Client
+from paho.mqtt.enums import CallbackAPIVersion
+
+from comity.api.bridge._drivers.barrier import BarrierFailed, MqttBarrier
+from comity.api.bridge._lane.passage import LaneReadings
+from comity.api.bridge._lane.presence import Passage
+from comity.api.client import http
+from comity.ledger.algorithms import PrivateKey
+from comity.nodes.cli import comity
+from comity.nodes.cli.bridges.lane import run_lane
+from comity.nodes.config._lane import load_lane_config
+from tests.api.bridge.fleet.fleets import Mosquitto, held_port, mosquitto
+from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
+from tests.contracts import corridor as c
+from tests.contracts.proving import POLICY
+
+BARRIER = "gate/2/barrier"
+PLATE = ("gate/2/plate", json.dumps({"plate": VEHICLE}).encode())
+SEALS = ("gate/2/seals", json.dumps({"tags": [c.SEAL, c.ESEAL_ID]}).encode())
+PHOTO = ("gate/2/photo", JPEG)
+
+
+def written(folder: Path, broker: Mosquitto, gateway: str = "http://gateway.invalid") -> Path:
+    (folder / "gate.key").write_bytes(PrivateKey.generate().to_pem())
+    (folder / "kz.policy").write_bytes(POLICY)
+    text = f"""
+gateway = "{gateway}"
+authority = "kz-kgd"
+log = "comity.example/bakhty-baketu"
+policy = "kz.policy"
+data = "lane"
+participant = "{GATE}"
+key = "gate.key"
+lane = "2"
+signs = ["offer"]
+[mqtt]
+broker = "127.0.0.1:{broker.port}"
+client_id = "gate-2"
+[barrier]
+topic = "{BARRIER}"
+"""
+    kinds = (("plate", "vehicle", "plate"), ("seals", "seals", "tags"), ("photo", "photo", ""))
+    for name, kind, field in kinds:
+        text += f'[[readings]]\nname = "{name}"\nkind = "{kind}"\ntopic = "gate/2/{name}"\n'
+        text += f'field = "{field}"\n' if field else ""
+    file = folder / "lane.toml"
+    file.write_text(text)
+    return file
+
+
+@contextlib.contextmanager
+def device(broker: Mosquitto) -> Iterator[tuple[Client, queue.Queue[bytes]]]:
+    """A client that publishes for the devices, and hears what the barrier is told."""
+    heard: queue.Queue[bytes] = queue.Queue()
+    ready: queue.Queue[None] = queue.Queue()
+    client = Client(CallbackAPIVersion.VERSION2)
+    client.on_connect = lambda *_: client.subscribe(BARRIER, 1)
+    client.on_subscribe = lambda *_: ready.put(None)
+    client.on_message = lambda _, __, message: heard.put(message.payload)
+    client.reconnect_delay_set(1, 1)
+    client.connect("127.0.0.1", broker.port)
+    client.loop_start()
+    ready.get(timeout=20)
+    try:
+        yield client, heard
+    finally:
+        client.disconnect()
+        client.loop_stop()
+
+
+def publish(client: Client, *messages: tuple[str, bytes], retain: bool = False) -> None:
+    deadline_s = time.monotonic() + 60
+    while not client.is_connected() and time.monotonic() < deadline_s:  # again: a broker that restarts is missed twice
+        time.sleep(0.02)
+    for sent in [client.publish(topic, payload, 1, retain) for topic, payload in messages]:
+        sent.wait_for_publish(30)
+
+
+class Said:
+    def __init__(self) -> None:
+        self.troubles: list[str] = []
+
+    def trouble(self, text: str) -> None:
+        self.troubles.append(text)
+
+    def result(self, text: str, **fields: Any) -> None:
+        raise AssertionError(text)
+
+    def connected(self) -> int:
+        return sum(text.endswith(": connected") for text in self.troubles if text.startswith("broker"))
+
+
+async def until(condition: Callable[[], bool], said: Said) -> None:
+    until_s = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < until_s, said.troubles
+        await asyncio.sleep(0.02)
+
+
+@contextlib.asynccontextmanager
+async def lane(file: Path, link: Link, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Said]:
+    """What `comity bridge lane` runs, with a gateway whose contracts decide."""
+
+    @contextlib.asynccontextmanager
+    async def gateway(*_: Any, **__: Any) -> AsyncIterator[Link]:
+        yield link
+
+    monkeypatch.setattr(http, "AsyncClient", gateway)
+    said, told = Said(), asyncio.Event()
+    running = asyncio.create_task(run_lane(load_lane_config(file), told, said, dry_run=False))
+    try:
+        await until(lambda: running.done() or said.connected() == 1, said)
+        yield said
+    finally:
+        told.set()
+        await asyncio.wait_for(running, 30)
+
+
+async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def weigh(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        writer.write(b"ST,GS,+%07dkg\r\n" % (c.MASS // 1000))
+        await writer.drain()
+
+    indicator = await asyncio.start_server(weigh, "127.0.0.1", 0)
+    port = indicator.sockets[0].getsockname()[1]
+    link = Link(c.at("at_border", 3))
+    with mosquitto(tmp_path) as broker, device(broker) as (client, heard):
+        file = written(tmp_path, broker)
+        file.write_text(file.read_text() + f'[weighbridge]\nlines = "127.0.0.1:{port}"\n')
+        async with lane(file, link, monkeypatch) as said:
+            await asyncio.to_thread(publish, client, PLATE, ("gate/2/seals", b"no JSON"), SEALS)
+            await asyncio.to_thread(broker.stop)
+            broker.start()
+            await until(lambda: said.connected() == 2, said)
+            assert (link.said, heard.qsize()) == ([], 0)
+            await asyncio.to_thread(publish, client, PHOTO)
+            assert await asyncio.to_thread(heard.get, timeout=60) == b"open"
+            await until(lambda: any("opened after" in text for text in said.troubles), said)
+            assert (link.said, heard.qsize()) == (["offer"], 0)
+            await until(lambda: link.photos == [JPEG], said)
+    indicator.close()
+    assert any("not understood" in text or "is not valid JSON" in text for text in said.troubles)
+
+
+async def test_retained_messages_are_ignored(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A broker hands retained messages to everybody who subscribes, hours later."""
+    with mosquitto(tmp_path) as broker, device(broker) as (client, _):
+        publish(client, PLATE, retain=True)
+        async with lane(written(tmp_path, broker), Link(c.at("at_border", 3)), monkeypatch):
+            await asyncio.to_thread(publish, client, SEALS)
+            kept = tmp_path / "lane" / "passage.json"
+            await until(kept.exists, Said())
+    found = json.loads(kept.read_text())
+    assert (found["vehicle"], sorted(found["seals"])) == ("", [c.SEAL, c.ESEAL_ID])
+
+
+async def test_a_broker_that_refuses_the_connection_keeps_the_barrier_shut_and_gives_the_reason(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as broker:
+        broker.stop()
+        settings = tmp_path / "mosquitto.conf"
+        settings.write_text(settings.read_text().replace("allow_anonymous true", "allow_anonymous false"))
+        broker.start()
+        with pytest.raises(BarrierFailed, match="refused the connection: Not authorized"):
+            await MqttBarrier(broker.broker, BARRIER).open()
+        broker.stop()
+        with pytest.raises(BarrierFailed, match="refused"):
+            await MqttBarrier(broker.broker, BARRIER).open()
+
+
+async def test_check_tests_a_broker_that_only_the_barrier_uses(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as broker, held_port() as nobody:
+        file = written(tmp_path, broker, f"http://127.0.0.1:{nobody.getsockname()[1]}")
+        over_http = re.sub('topic = "gate/2/(plate|seals|photo)"', "", file.read_text())
+        file.write_text(f'listen = "127.0.0.1:{nobody.getsockname()[1]}"\n{over_http}')
+        done = await asyncio.to_thread(CliRunner().invoke, comity, ["bridge", "check", str(file)])
+    assert f"ok  broker 127.0.0.1:{broker.port}" in done.output
+
+
+async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    link: Any = Link(c.at("offered", 3))
+    alerts: dict[str, Any] = {}
+
+    async def ask_for_person(name: str, need: dict[str, Any] | None) -> None:
+        alerts[name] = need
+
+    link.ask_for_person = ask_for_person
+    (tmp_path / "acl").write_text("topic readwrite gate/2/plate\ntopic read gate/2/#\n")
+    with (
+        mosquitto(tmp_path, f"acl_file {tmp_path}/acl\n") as broker,
+        device(broker) as (client, _),
+        held_port() as dead,
+    ):
+        file = written(tmp_path, broker)
+        file.write_text(
+            f'patience_s = 1\n{file.read_text()}[weighbridge]\nlines = "127.0.0.1:{dead.getsockname()[1]}"\n'
+        )
+        (tmp_path / "lane").mkdir()
+        now_ms = time.time_ns() // 1_000_000
+        waiting = Passage(now_ms, LaneReadings(VEHICLE), movement=c.MRN, seen_ms=now_ms)
+        (tmp_path / "lane" / "passage.json").write_bytes(waiting.encode())
+        async with lane(file, link, monkeypatch) as said:
+            await asyncio.to_thread(publish, client, PLATE)
+            refusal = f"refused the message to {BARRIER}: Not authorized"
+            await until(lambda: refusal in str(alerts.get("2")) and "2: weighbridge" in alerts, said)
+            assert alerts["2"]["why"] == "barrier"
+    assert (alerts["2: weighbridge"]["why"], alerts["2: weighbridge"]["device"]) == ("device_fault", "weighbridge")
+    assert not any("opened after" in text for text in said.troubles)
+
+
+def test_check_tries_the_barrier_without_moving_it_or_showing_its_password(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as broker, held_port() as dead, socket.create_server(("127.0.0.1", 0)) as relay:
+        file = written(tmp_path, broker, f"http://gate:hunter2@127.0.0.1:{dead.getsockname()[1]}")
+        over_mqtt = file.read_text()
+        assert (
+            f"ok  barrier {BARRIER}, over MQTT 5" in CliRunner().invoke(comity, ["bridge", "check", str(file)]).output
+        )
+        for server, line in ((relay, "ok  barrier http://gate:***@"), (dead, "NO  barrier: http://gate:***@")):
+            url = f"http://gate:hunter2@127.0.0.1:{server.getsockname()[1]}/open"
+            file.write_text(over_mqtt.replace(f'topic = "{BARRIER}"', f'url = "{url}"'))
+            output = CliRunner().invoke(comity, ["bridge", "check", str(file)]).output
+            assert (line in output, "hunter2" in output) == (True, False)
+        with relay.accept()[0] as connection:
+            assert connection.recv(100) == b""

@@ -1,0 +1,24 @@
+"""The offline passage log reads back correctly, whatever the machine's default encoding."""
+
+from __future__ import annotations
+
+import io
+from pathlib import Path
+
+import pytest
+
+from comity.api.bridge._lane.offline_passages import OfflinePassageLog
+from comity.api.bridge._lane.passage import LaneReadings
+from comity.api.bridge._lane.presence import Passage
+
+MRN = "26KZ000000000001J9"
+
+
+def test_the_list_is_read_as_it_was_written_on_every_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(io, "text_encoding", lambda encoding, stacklevel=2: encoding or "latin-1")
+    file = tmp_path / "let-through.jsonl"
+    let_through = OfflinePassageLog(file, 0)
+    # In Latin-1 one of its bytes ends a line.
+    let_through.add(Passage(1, LaneReadings(vehicle="CN/内A12345"), movement=MRN), 1_000)
+    let_through.refuse(MRN, "seal_not_intact", 2_000)
+    assert OfflinePassageLog(file, 3_000).refused[MRN].there == ("vehicle CN/内A12345",)

@@ -1,0 +1,240 @@
+"""Tracking the vehicle in a lane: one vehicle's readings are never signed for another."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from comity.api.bridge._lane.passage import LaneReadings
+from comity.api.bridge._lane.presence import VehicleTracker, plates_are_similar
+from comity.api.bridge._lane.readings import DeviceReading
+from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.contracts import corridor as c
+
+READ = ((SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
+MINUTE_MS = 60_000
+
+
+def truck_reports(link: Link) -> None:
+    link.ledger.must("escort.reach_border", "kz/truck/t-001", c.MRN)
+
+
+@pytest.mark.parametrize("next_g", [None, c.MASS + 60_000, c.MASS])
+async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let_through(
+    tmp_path: Path, next_g: int | None
+) -> None:
+    link = Link(c.at("started", 3))
+    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    gate.see_all()
+    await gate.go()
+    gate.now_ms += MINUTE_MS
+    gate.lane.weighed(0)
+    gate.now_ms += 10 * MINUTE_MS
+    if next_g is not None:
+        gate.lane.weighed(next_g)  # its plate is not read yet
+    truck_reports(link)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+    assert gate.told[0] == f"{VEHICLE} has left the weighbridge; the barrier was not opened for it by this bridge"
+    gate.restart()
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+    # It comes back, and everything is read anew.
+    gate.lane.weighed(0)
+    gate.see((PLATE, {"plate": VEHICLE}), *READ)
+    gate.lane.weighed(c.MASS + 20_000)
+    await gate.go()
+    offer = link.ledger.movement(c.MRN).offer
+    assert offer is not None
+    assert (offer.mass_g, gate.barrier.opened) == (c.MASS + 20_000, 1)
+
+
+@pytest.mark.parametrize("how", ["restart", "line"])
+async def test_the_vehicle_may_have_changed_while_the_weighbridge_was_disconnected(tmp_path: Path, how: str) -> None:
+    link = Link(c.at("started", 3))
+    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    gate.see_all()
+    await gate.go()
+    if how == "restart":
+        gate.restart()
+    else:
+        gate.lane.unwatched()
+    gate.lane.weighed(c.MASS + 2_000_000)
+    truck_reports(link)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+
+
+async def test_a_vehicle_may_wait_on_the_weighbridge_for_as_long_as_it_takes(tmp_path: Path) -> None:
+    link = Link(c.at("started", 3))
+    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    gate.see_all()
+    for _ in range(30):
+        gate.now_ms += MINUTE_MS
+        await gate.go(1)
+    gate.restart()
+    gate.lane.weighed(c.MASS)
+    truck_reports(link)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
+
+
+@pytest.mark.parametrize(("read_again", "opened"), [(False, 0), (True, 1)])
+async def test_without_a_weighbridge_a_vehicle_is_present_while_its_plate_is_read(
+    tmp_path: Path, read_again: bool, opened: int
+) -> None:
+    link = Link(c.at("offered", 3))
+    gate = Gate(tmp_path, link, ("arrive",), FAR_GATE)
+    gate.see((PLATE, {"plate": VEHICLE}))
+    for _ in range(3):
+        gate.now_ms += 4 * MINUTE_MS
+        await gate.go(1)
+        if read_again:
+            gate.see((PLATE, {"plate": VEHICLE}))
+    assert gate.rows[-1] is None or read_again
+    reading = {"seals": [{"id": each, "state": "intact"} for each in sorted((c.SEAL, c.ESEAL_ID))], "mass_g": c.MASS}
+    link.ledger.must("escort.accept", FAR_GATE, c.MRN, reading)
+    await gate.go()
+    assert (len(link.said), gate.barrier.opened) == (opened, opened)
+
+
+@pytest.mark.parametrize("first", ["fleet/BKT-000I", "KZ/45AB02"])
+@pytest.mark.parametrize("looked_up", [False, True])
+async def test_a_plate_that_is_corrected_keeps_the_mass(tmp_path: Path, first: str, looked_up: bool) -> None:
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.see((PLATE, {"plate": first}))
+    gate.lane.weighed(c.MASS)
+    if looked_up:
+        await gate.go()
+    gate.see((PLATE, {"plate": VEHICLE}), *READ)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == (["offer"], 1)
+
+
+@pytest.mark.parametrize("other", ["fleet/BKT-000I", "KZ/45AB02"])
+async def test_a_second_plate_on_the_weighbridge_loses_no_readings(tmp_path: Path, other: str) -> None:
+    """A camera reads the trailer, or reads worse than before."""
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.see((PLATE, {"plate": VEHICLE}), *READ)
+    gate.lane.weighed(8_000_000)  # its first axles
+    gate.see((PLATE, {"plate": other}))
+    gate.lane.weighed(c.MASS)
+    gate.see((PLATE, {"plate": VEHICLE}))
+    await gate.go()
+    offer = link.ledger.movement(c.MRN).offer
+    assert offer is not None
+    assert (offer.mass_g, gate.barrier.opened) == (c.MASS, 1)
+
+
+async def test_a_plate_read_before_the_weighbridge_is_empty_does_not_get_the_previous_mass(tmp_path: Path) -> None:
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("offer",))
+    gate.see((PLATE, {"plate": "KZ/45AB02"}))
+    gate.lane.weighed(c.MASS - 10_000)
+    gate.see((PLATE, {"plate": VEHICLE}))
+    gate.lane.weighed(0)
+    gate.see(*READ)
+    gate.lane.weighed(c.MASS)
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == ([], 0)
+
+
+async def test_a_barrier_beyond_the_weighbridge_opens_for_the_vehicle_that_drove_on(tmp_path: Path) -> None:
+    link = Link(c.at("started", 3))
+    gate = Gate(tmp_path, link, ("reach_border", "offer"), weighed_until_open=False)
+    gate.lane.weighed(c.MASS)
+    gate.lane.weighed(0)
+    gate.see((PLATE, {"plate": VEHICLE}), *READ)
+    await gate.go()
+    gate.restart()
+    gate.lane.weighed(c.MASS + 60_000)  # the next one, behind it
+    gate.lane.weighed(0)
+    truck_reports(link)
+    await gate.go()
+    offer = link.ledger.movement(c.MRN).offer
+    assert offer is not None
+    assert (offer.mass_g, gate.barrier.opened) == (c.MASS, 1)
+    gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
+    passage = gate.lane._presence.passage
+    assert passage is not None
+    assert (passage.seen.vehicle, passage.seen.mass_g) == ("fleet/BKT-0009", c.MASS + 60_000)
+
+
+async def test_a_vehicle_that_leaves_during_a_request_is_not_signed_for(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("offer",))
+    asked = link.movement
+
+    async def slowly(mrn: str) -> dict[str, Any]:
+        gate.lane.weighed(0)
+        return await asked(mrn)
+
+    monkeypatch.setattr(link, "movement", slowly)
+    gate.see_all()
+    await gate.go()
+    assert (link.said, gate.barrier.opened) == ([], 0)
+
+
+@pytest.mark.parametrize("stuck", [False, True])
+async def test_a_vehicle_that_leaves_while_the_barrier_opens_counts_as_let_through(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stuck: bool
+) -> None:
+    link = Link(c.at("at_border", 3))
+    gate = Gate(tmp_path, link, ("offer",))
+    opens = gate.barrier.open
+
+    async def slowly() -> None:
+        gate.lane.weighed(0)
+        await opens()
+
+    monkeypatch.setattr(gate.barrier, "open", slowly)
+    gate.barrier.stuck = stuck
+    gate.see_all()
+    await gate.go()
+    gate.barrier.stuck = False
+    await gate.go()
+    assert gate.barrier.opened == (0 if stuck else 1)
+    assert any("has left the weighbridge" in text for text in gate.told) is stuck
+
+
+async def test_a_photo_that_cannot_be_stored_is_not_signed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def full(*_: object) -> None:
+        raise OSError("no space left on device")
+
+    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate.see((PLATE, {"plate": VEHICLE}), READ[0])
+    gate.lane.weighed(c.MASS)
+    with monkeypatch.context() as patched:
+        patched.setattr("comity.api.bridge._lane.pictures.replace_file", full)
+        with pytest.raises(OSError, match="no space"):
+            gate.see((PHOTO, JPEG))
+    await gate.go()
+    assert gate.link.said == []
+
+
+def test_plates_that_a_camera_confuses_are_similar() -> None:
+    assert plates_are_similar("fleet/BKT-000I", "fleet/BKT-0001")
+    assert plates_are_similar("KZ/123ABC02", "KZ/I23A8CO2")
+    assert not plates_are_similar("fleet/BKT-0002", "fleet/BKT-0001")
+
+
+@pytest.mark.parametrize(("other_has_movement", "seals"), [(False, {"HS1": "intact"}), (True, {})])
+def test_the_seals_of_the_next_vehicle_in_the_queue_are_not_attributed_to_this_one(
+    other_has_movement: bool, seals: dict[str, str]
+) -> None:
+    here = VehicleTracker(None, lambda _: None, unseen_s=600, weighed_until_open=True)
+    for second, plate in enumerate(("KZ/1AB02", "KZ/2AB02", "KZ/1AB02")):
+        here.take(DeviceReading(LaneReadings(vehicle=plate)), second * 1000)
+        assert here.passage is not None
+        if second == 1:
+            here.take(DeviceReading(LaneReadings(seals={"HS1": "intact"})), second * 1000)
+        if second == 0 or other_has_movement:
+            here.passage.movement = c.make_mrn(second + 1)
+    assert here.passage is not None
+    assert (here.passage.seen.vehicle, here.passage.seen.seals) == ("KZ/1AB02", seals)

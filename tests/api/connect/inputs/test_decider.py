@@ -1,0 +1,90 @@
+"""Messages about one record are decided in the order of their arrival, each on the record as the last one left it."""
+
+from contextlib import closing
+from types import SimpleNamespace
+
+import pytest
+
+from comity.api.client.errors import ProblemError
+from comity.api.client.responses import Receipt
+from comity.api.connect._errors import BadMessageError
+from comity.api.connect._followers.records import Intent, Records
+from comity.api.connect._inputs.decider import Decider
+from comity.api.connect._inputs.inbox import Inbox
+from comity.api.connect._inputs.planning import Plan
+from comity.api.connect._inputs.signing import SignedIntent
+from comity.api.connect._store import Store
+
+
+class Desk:
+    """Stands in for the judge and the gateway. A message is `NAME SUBJECT`, or `NAME SUBJECT EARLIER`, which is
+    signed only once `EARLIER` is on the log, like a step with `when`."""
+
+    def __init__(self, store, folder):
+        self.store, self.inbox = store, Inbox(store)
+        self.records = Records(store, SimpleNamespace(authority="kz-kgd"), bytes(32), is_complete=True)
+        self.refused, self.log = set(), []
+        config = SimpleNamespace(inputs=[SimpleNamespace(name="in")], patience_s=60, dead_letters=folder)
+        self.decider = Decider(config, SimpleNamespace(client=self), self.inbox, self, lambda index: None)
+
+    def plan(self, source, name, body, digest):
+        name, subject, *earlier = body.decode().split()
+        intent = Intent("declaration.amend", subject, name.encode())
+        self.records.get(intent.key)
+        return Plan(None if self.records.is_signed(intent) or set(earlier) - set(self.log) else intent)
+
+    def sign(self, intent):
+        return SignedIntent(SimpleNamespace(cti=self.records.cti(intent), raw=intent), (), b"")
+
+    def submit_many(self, intents, **_):
+        return [self._submit(intent) for intent in intents]
+
+    def _submit(self, intent):
+        if intent.seed.decode() in self.refused:
+            return ProblemError("not_authenticated", {"status": 401})
+        self.log.append(intent.seed.decode())
+        self.store.run("INSERT INTO signed VALUES (?, 0)", self.records.cti(intent))
+        return Receipt("", "final", len(self.log), 1, 0, False)
+
+    def receive(self, *messages):
+        for text in messages:
+            self.inbox.accept("in", text, text.encode())
+        self.decider.step()
+
+    def finish(self):
+        self.refused.clear()
+        for _ in range(5):
+            self.inbox.wake()
+            self.decider.step()
+        assert not self.store.value("SELECT count(*) FROM inbox WHERE status != 'done'")
+        return self.log
+
+
+@pytest.fixture
+def desk(tmp_path):
+    with closing(Store(tmp_path, durable=False)) as store:
+        yield Desk(store, tmp_path / "dead")
+
+
+def test_a_message_that_the_gateway_did_not_take_is_overtaken_only_by_those_about_other_records(desk):
+    desk.refused.add("first")
+    desk.receive("first A")
+    desk.receive("second A", "other B")
+    assert desk.finish() == ["other", "first", "second"]
+
+
+def test_a_message_is_not_found_needless_while_an_earlier_one_is_about_to_change_its_record(desk):
+    desk.receive("accept A", "release A accept")
+    assert desk.finish() == ["accept", "release"]
+
+
+def test_only_the_dead_letter_keeps_a_reason_that_quotes_the_message(desk, tmp_path, caplog):
+    def refuse(*_):
+        raise BadMessageError("value: expected a number, got '48,250 USD'")
+
+    desk.plan = refuse
+    desk.receive("lodge A")
+    (note,) = (tmp_path / "dead/in").glob("*.reason.json")
+    assert "48,250" in note.read_text()
+    assert note.name in caplog.text
+    assert "48,250" not in caplog.text + str(desk.store.rows("SELECT * FROM inbox"))

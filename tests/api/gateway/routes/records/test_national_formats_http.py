@@ -1,0 +1,49 @@
+"""`POST /v1/import` with national formats and goods lists."""
+
+import pytest
+
+from comity.api.gateway._models.records import ImportReport
+from comity.api.problems import code_of
+from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
+from tests.api.people import declaration, put_declaration
+
+SIDES = {"home": "kz-kgd", "partner": "cn-gacc"}
+
+
+async def post(running, data, media_type="application/xml", **query):
+    headers = running.auth("kz-kgd/officer") | {"content-type": media_type}
+    return await running.http.post("/v1/import", params=SIDES | query, content=data, headers=headers)
+
+
+async def test_the_format_is_detected_and_the_report_has_the_documented_form(running):
+    report = ImportReport.model_validate((await post(running, wheat())).json())
+    assert (report.ready, report.format, report.subject) == (True, "eaeu-r055", EXAMPLE_UCR), report.problems
+    assert {"consignee", "goods/0/value"} <= set(report.commercial)
+
+
+async def test_a_registered_file_is_about_the_draft_that_was_lodged_before(running):
+    assert (await post(running, wheat(NUMBER))).json()["subject"] != EXAMPLE_UCR
+    put_declaration(running.ledger, declaration(EXAMPLE_UCR).amended(number=""))
+    assert (await post(running, wheat(NUMBER))).json()["subject"] == EXAMPLE_UCR
+
+
+async def test_a_goods_list_is_completed_by_the_query(running):
+    given = ["consignor.name=A=B", "consignee.name=Дала", "dispatch_country=CN", "destination_country=KZ"]
+    report = (await post(running, GOODS_CSV.encode(), "text/csv", set=given)).json()
+    assert (report["ready"], report["payload"]["content"]["consignor"]) == (True, "A=B")
+
+
+@pytest.mark.parametrize(
+    ("data", "query", "problem", "words"),
+    [
+        (b"%PDF-1.7", {}, "bad_document", "PDF"),
+        (wheat(), {"set": "colour=red"}, "bad_request", "cannot set colour"),
+        (wheat(), {"set": "colour"}, "bad_request", "FIELD=VALUE"),
+        (wheat(), {"mapping": "["}, "bad_request", "is not TOML"),
+    ],
+    ids=["pdf", "unknown field", "no value", "bad mapping"],
+)
+async def test_a_wrong_file_or_option_is_named(running, data, query, problem, words):
+    answer = (await post(running, data, "application/octet-stream", **query)).json()
+    assert code_of(answer["type"]) == problem
+    assert words in answer["detail"]

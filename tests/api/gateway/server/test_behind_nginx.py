@@ -1,0 +1,135 @@
+"""A gateway behind nginx, with the file that docs/gateways.md gives: what clients and devices send comes through."""
+
+from __future__ import annotations
+
+import asyncio
+import datetime
+import os
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+from collections.abc import AsyncIterator, Callable
+from pathlib import Path
+
+import grpc
+import pytest
+
+from comity.api.attachments.kinds import TELEMETRY
+from comity.api.client.grpc import DeviceClient
+from comity.api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
+from comity.nodes.transport.certificates import create_authority, issue
+from tests.api.conftest import Running
+from tests.api.fakes import ORIGIN, signed_statement
+
+PAGE = Path(__file__).resolve().parents[4] / "docs" / "gateways.md"
+TRUCK = "kz/truck/t-001"
+MAIN = """
+daemon off;
+pid {folder}/pid;
+error_log {folder}/error.log;
+{user}
+events {{}}
+http {{
+    access_log off;
+    client_body_temp_path {folder}/body;
+    proxy_temp_path {folder}/proxy;
+    fastcgi_temp_path {folder}/fastcgi;
+    uwsgi_temp_path {folder}/uwsgi;
+    scgi_temp_path {folder}/scgi;
+    include {folder}/site;
+}}
+"""
+
+pytestmark = pytest.mark.skipif(shutil.which("nginx") is None, reason="there is no nginx here")
+
+
+def documented() -> str:
+    found = re.search(r"```nginx\n(.*?)```", PAGE.read_text(), re.DOTALL)
+    assert found is not None
+    return found[1]
+
+
+Serve = Callable[[str], str]
+
+
+@pytest.fixture
+async def nginx(running: Running, tmp_path: Path) -> AsyncIterator[tuple[Serve, bytes]]:
+    """Starts nginx with a site, for the running gateway, and gives its address; and the CA of its certificate."""
+    ca = create_authority("kz-kgd", "KZ", datetime.datetime.now(datetime.UTC))
+    certificate, key = issue(ca, "gateway.example", datetime.datetime.now(datetime.UTC), extra_names=["127.0.0.1"])
+    (tmp_path / "gateway.pem").write_bytes(certificate)
+    (tmp_path / "gateway.key").write_bytes(key)
+    started: list[subprocess.Popen[bytes]] = []
+
+    def serve(site: str) -> str:
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            address = f"127.0.0.1:{probe.getsockname()[1]}"
+        for before, after in (
+            ("listen 443", f"listen {address}"),
+            ("/etc/comity", str(tmp_path)),
+            ("127.0.0.1:7006", running.url.removeprefix("http://")),
+            ("127.0.0.1:7007", running.grpc_target),
+        ):
+            assert before in site
+            site = site.replace(before, after)
+        (tmp_path / "site").write_text(site)
+        user = "user root;" if os.geteuid() == 0 else ""
+        (tmp_path / "main").write_text(MAIN.format(folder=tmp_path, user=user))
+        started.append(subprocess.Popen(["nginx", "-p", str(tmp_path), "-c", str(tmp_path / "main")]))
+        return address
+
+    yield serve, ca.certificate_pem
+    for process in started:
+        process.terminate()
+        process.wait(20)
+
+
+async def until_there(address: str) -> None:
+    host, port = address.split(":")
+    async with asyncio.timeout(20):
+        while True:
+            try:
+                _, writer = await asyncio.open_connection(host, int(port))
+            except OSError:
+                await asyncio.sleep(0.02)
+                continue
+            writer.close()
+            return
+
+
+def client_of(running: Running, address: str, ca: bytes, who: str = TRUCK) -> AsyncClient:
+    signer = TokenSigner(running.people[who], participant=who, origin=ORIGIN)
+    context = ssl.create_default_context(cadata=ca.decode())
+    return AsyncClient(f"https://{address}", signer=signer, verify=context, retry=Retry(attempts=1))
+
+
+async def test_batches_events_and_devices_come_through(running: Running, nginx: tuple[Serve, bytes]) -> None:
+    serve, ca = nginx
+    address = serve(documented())
+    await until_there(address)
+    async with client_of(running, address, ca) as client:
+        # Larger than one truck's quota, so the error must come from the gateway.
+        with pytest.raises(ProblemError) as refused:
+            await client.put_attachment(TELEMETRY.media_type, bytes(2_500_000))
+        assert refused.value.document["type"] != "about:blank"
+        statement = signed_statement()
+        async with DeviceClient([address], credentials=grpc.ssl_channel_credentials(ca)) as device:
+            receipt = await (await device.submit(statement.raw)).final()
+        assert receipt.index > 0
+    async with client_of(running, address, ca, "kz/auditor") as auditor, asyncio.timeout(10):
+        async for event in auditor.events(first=receipt.index):
+            assert event.statement.id == statement.id
+            break
+
+
+async def test_with_nginx_defaults_the_client_reports_which_server_refused(
+    running: Running, nginx: tuple[Serve, bytes]
+) -> None:
+    serve, ca = nginx
+    address = serve(documented().replace("client_max_body_size 17m;", ""))
+    await until_there(address)
+    async with client_of(running, address, ca) as client:
+        with pytest.raises(ProblemError, match=r"http status 413 \(from a proxy before the gateway\?\)"):
+            await client.put_attachment(TELEMETRY.media_type, bytes(2_500_000))

@@ -1,0 +1,155 @@
+"""Clients that occupy a connection without using it: endless request heads, silence and unread responses."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+from collections.abc import Awaitable, Callable
+
+import pytest
+import uvloop
+
+from comity.api.gateway._server import connections, http
+from comity.api.gateway._server.serve import ListenAddresses, serve_gateway
+from comity.api.gateway.config import GatewayConfig
+from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
+
+ALIVE = b"GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n"
+LONG = b"GET /openapi.json HTTP/1.1\r\nhost: a\r\n\r\n"
+PATIENCE_S = 60
+
+
+@pytest.fixture(params=[asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])
+def run(request: pytest.FixtureRequest) -> Callable[..., None]:
+    """Runs a test against the port of a gateway, on either event loop."""
+
+    async def against_gateway(test: Callable[[int], Awaitable[None]]) -> None:
+        validator = FakeValidator("kz-kgd-1", FakeLedger())
+        endpoint = await validator.start()
+        stop = asyncio.Event()
+        listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
+        config = GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,))
+        serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
+        try:
+            async with asyncio.timeout(PATIENCE_S):
+                await test((await listening).http_port)
+        finally:
+            stop.set()
+            await serving
+            await validator.stop()
+
+    def runner(test: Callable[[int], Awaitable[None]]) -> None:
+        with asyncio.Runner(loop_factory=request.param) as loop:
+            loop.run(against_gateway(test))
+
+    return runner
+
+
+Run = Callable[..., None]
+
+
+async def _status(reader: asyncio.StreamReader) -> bytes:
+    """Read one response completely and return its status."""
+    head = await reader.readuntil(b"\r\n\r\n")
+    length = next(line for line in head.lower().split(b"\r\n") if line.startswith(b"content-length:"))
+    await reader.readexactly(int(length.partition(b":")[2]))
+    return head.split(b" ")[1]
+
+
+@pytest.mark.parametrize("before", [b"", ALIVE])
+def test_an_endless_request_head_is_refused_before_it_fills_memory(run: Run, before: bytes) -> None:
+    async def test(port: int) -> None:
+        reader, writer = await asyncio.open_connection("127.0.0.1", port)
+        if before:
+            writer.write(before)
+            assert await _status(reader) == b"200"
+        writer.write(b"GET /healthz HTTP/1.1\r\n")
+        sent_bytes = 0
+        while not reader.at_eof() and sent_bytes < 64 * connections.HEAD_MAX_BYTES:
+            try:
+                writer.write(b"x-a: " + bytes(1000).replace(b"\0", b"a") + b"\r\n")
+                await writer.drain()
+            except ConnectionError:
+                break
+            sent_bytes += 1000
+            await asyncio.sleep(0)
+        assert sent_bytes < 64 * connections.HEAD_MAX_BYTES
+        writer.close()
+
+    run(test)
+
+
+@pytest.mark.parametrize(
+    "said", [b"", b"GET /a", ALIVE + b"GET /a", b"PUT /v1/none HTTP/1.1\r\nhost: a\r\ncontent-length: 9999\r\n\r\n"]
+)
+def test_a_client_that_never_completes_a_request_is_disconnected(
+    run: Run, said: bytes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(connections, "HEAD_TIMEOUT_S", 0.3)
+
+    async def test(port: int) -> None:
+        reader, writer = await asyncio.open_connection("127.0.0.1", port)
+        for byte in said:
+            writer.write(bytes((byte,)))
+            await asyncio.sleep(0)
+        while not reader.at_eof():
+            try:
+                writer.write(b"a" if said else b"")  # slowly, so that it never is idle
+                await asyncio.wait_for(reader.read(1000), 0.05)
+            except TimeoutError:
+                continue
+            except ConnectionError:
+                break
+        writer.close()
+
+    run(test)
+
+
+def test_a_client_that_never_reads_does_not_block_others(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(connections, "STALLED_TIMEOUT_S", 0.5)
+    monkeypatch.setattr(http, "REQUESTS_MAX", 2)
+
+    async def test(port: int) -> None:
+        loop = asyncio.get_running_loop()
+        silent = []
+        reader, writer = await asyncio.open_connection("127.0.0.1", port)
+        status = b""
+        turned_away = False
+        while not turned_away or status != b"200":
+            # Retry, in case a busy machine disconnected those clients before the next request.
+            for _ in range(0 if turned_away or status == b"429" else 2):
+                sock = socket.socket()
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                sock.setblocking(False)
+                await loop.sock_connect(sock, ("127.0.0.1", port))
+                await loop.sock_sendall(sock, LONG * 100)
+                silent.append(sock)
+            writer.write(b"GET /v1/status HTTP/1.1\r\nhost: a\r\n\r\n")
+            status = await _status(reader)
+            turned_away = turned_away or status == b"429"
+            await asyncio.sleep(0.02)
+        writer.close()
+        for sock in silent:
+            sock.close()
+
+    run(test)
+
+
+def test_a_slow_reader_gets_the_complete_response(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(connections, "STALLED_TIMEOUT_S", 2.0)
+
+    async def test(port: int) -> None:
+        loop = asyncio.get_running_loop()
+        with socket.socket() as sock:
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            sock.setblocking(False)
+            await loop.sock_connect(sock, ("127.0.0.1", port))
+            await loop.sock_sendall(sock, LONG * 20 + ALIVE)
+            tail = b""
+            while b'"alive"' not in tail:
+                piece = await loop.sock_recv(sock, 65536)
+                assert piece
+                tail = (tail + piece)[-200:]
+                await asyncio.sleep(0.001)
+
+    run(test)

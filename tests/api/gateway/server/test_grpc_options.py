@@ -1,0 +1,62 @@
+"""gRPC silently ignores unknown options, so these tests look for each option name in the library itself."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Any
+
+import grpc
+import grpc.aio
+
+from comity.api.client.grpc import CHANNEL_OPTIONS
+from comity.api.gateway._server.serve import grpc_options
+from comity.nodes.transport.peers import SERVER_OPTIONS
+
+
+def test_every_option_that_is_set_is_one_that_the_library_reads() -> None:
+    found = find_spec("grpc._cython.cygrpc")
+    assert found is not None
+    library = Path(str(found.origin)).read_bytes()
+    names = {name for name, _ in (*CHANNEL_OPTIONS, *grpc_options(1), *SERVER_OPTIONS)}
+    assert [name for name in sorted(names) if name.encode() + b"\0" not in library] == []
+
+
+def test_a_gateway_permits_the_keep_alive_pings_of_its_devices() -> None:
+    asked_ms = dict(CHANNEL_OPTIONS)["grpc.keepalive_time_ms"]
+    borne_ms = dict(grpc_options(1))["grpc.http2.min_ping_interval_without_data_ms"]
+    assert borne_ms < asked_ms
+
+
+async def test_unread_data_does_not_accumulate_in_memory_on_a_fast_link() -> None:
+    piece, read, unread = bytes(1024 * 1024), 60, 0
+
+    async def take(request: AsyncIterator[bytes], context: Any) -> bytes:
+        left = read
+        async for _ in request:
+            left -= 1
+            if not left:
+                await asyncio.Event().wait()
+        return b""
+
+    server = grpc.aio.server(options=grpc_options(2))
+    handler: Any = grpc.stream_unary_rpc_method_handler(take)
+    server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("test", {"Take": handler})])
+    port = server.add_insecure_port("127.0.0.1:0")
+    await server.start()
+    async with grpc.aio.insecure_channel(f"127.0.0.1:{port}") as channel:
+        call: Any = channel.stream_unary("/test/Take")()
+        for _ in range(read):
+            await call.write(piece)
+        try:
+            while unread < 100:
+                async with asyncio.timeout(1):
+                    await call.write(piece)
+                unread += 1
+        except TimeoutError:
+            pass
+        call.cancel()
+    await server.stop(None)
+    assert unread <= 3

@@ -1,0 +1,71 @@
+"""docs/corridors.md is followed command by command, next to an existing corridor."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+from comity.nodes.config import load_gateway_config, load_validator_config
+from comity.nodes.exit_status import EXIT_OK
+from tests.docs.documented_commands_support import PAGES, ROOT, documented_commands
+from tests.nodes.cli_support import run
+
+PAGE = ROOT / "docs" / "corridors.md"
+STEPS = ("part", "terms", "agree")
+NODES = ("validators/kz-kgd-1", "validators/kz-kgd-2", "gateways/kz-kgd-gateway-1")
+
+
+def addresses(folder: Path) -> set[str]:
+    """What a node listens on."""
+    if folder.parent.name == "gateways":
+        gateway = load_gateway_config(folder / "gateway.toml")
+        return {f"{gateway.http_host}:{gateway.http_port}", f"{gateway.grpc_host}:{gateway.grpc_port}"}
+    validator = load_validator_config(folder / "validator.toml")
+    return {str(validator.peer_address), str(validator.service_address), str(validator.http_address)}
+
+
+def found(commands: list[list[str]], other_side: Path) -> None:
+    """One side at home. The other side makes its part, and reads out its digits."""
+    part, terms, agree = (next(words for words in commands if words[1:3] == ["network", step]) for step in STEPS)
+    assert run(*part[1:]).exit_code == EXIT_OK
+    assert run(*terms[1:]).exit_code == EXIT_OK
+    other_side.mkdir()
+    made = run(
+        "network", "part", f"{other_side}/cn-gacc", "--authority", "cn-gacc:CN", "--validator", "198.51.100.11:7000"
+    )
+    assert made.exit_code == EXIT_OK, made.output
+    shutil.copy(other_side / "cn-gacc" / "cn-gacc.part", "cn-gacc.part")
+    seen = run("network", "agree", f"{other_side}/cn-gacc", terms[3], f"{part[3]}/kz-kgd.part")
+    assert seen.exit_code == EXIT_OK, seen.output
+    digits = re.findall(r"read to the other side: +([0-9-]+)", seen.output)[0]
+    assert run(*agree[1:]).exit_code == EXIT_OK
+    agreed = run(*agree[1:], "--fingerprint", digits)
+    assert agreed.exit_code == EXIT_OK, agreed.output
+
+
+def test_another_corridor_is_founded_beside_the_first_and_shares_nothing_with_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    first = [words for words in documented_commands(PAGES[0]) if words[1] == "network" and words[3] != "cn-gacc"]
+    another = documented_commands(PAGE)
+    assert [words[2] for words in another if words[1] == "network"] == list(STEPS)
+    found(first, tmp_path / "there")
+    found(another, tmp_path / "there again")
+    for node in NODES:
+        old, new = tmp_path / "kz-kgd" / node, tmp_path / "khorgos-kz" / node
+        moved = tmp_path / new.parent.name / f"khorgos-{new.name}"
+        moved.parent.mkdir(exist_ok=True)
+        new.rename(moved)  # as the page does, for a service of its own
+        assert addresses(old)
+        assert not addresses(old) & addresses(moved)
+    kept, made = (
+        load_validator_config(tmp_path / folder / "validator.toml")
+        for folder in ("kz-kgd/validators/kz-kgd-1", "validators/khorgos-kz-kgd-1")
+    )
+    assert kept.name == made.name
+    assert kept.origin != made.origin
+    assert made.data.is_relative_to(tmp_path / "validators" / "khorgos-kz-kgd-1")

@@ -1,0 +1,59 @@
+"""Links in the documentation point to existing files, folders and headings."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.docs.documents_support import anchors
+
+ROOT = Path(__file__).resolve().parents[2]
+PAGES = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *(ROOT / "docs").rglob("*.md")])
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
+def test_every_relative_link_leads_to_a_file_or_folder(page: Path) -> None:
+    targets = re.findall(r"\]\(([^)\s]+)\)", page.read_text())
+    relative = [target.partition("#")[0] for target in targets if "://" not in target and not target.startswith("#")]
+    assert [target for target in relative if not (page.parent / target).exists()] == []
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
+def test_every_linked_heading_exists(page: Path) -> None:
+    lost = []
+    for target in re.findall(r"\]\(([^)\s]+)\)", page.read_text()):
+        name, _, anchor = target.partition("#")
+        to = page.parent / name if name else page
+        if anchor and "://" not in target and to.suffix == ".md" and anchor not in anchors(to):
+            lost.append(target)
+    assert lost == []
+
+
+def test_every_section_that_the_sources_cite_exists() -> None:
+    named = {
+        (page, anchor)
+        for folder in ("api", "consensus", "contracts", "ledger", "nodes", "tests")
+        for source in (ROOT / folder).rglob("*.py")
+        for page, sections in re.findall(r"(docs/[a-z0-9-]+\.md)((?:(?:, )?#[a-z0-9-]+)+)", source.read_text())
+        for anchor in re.findall(r"#([a-z0-9-]+)", sections)
+    }
+    assert len(named) > 15
+    assert sorted((page, anchor) for page, anchor in named if anchor not in anchors(ROOT / page)) == []
+
+
+def test_every_test_that_a_page_mentions_exists() -> None:
+    """A name after -k that no test has any more would run none."""
+    asked = {asked for page in PAGES for asked in re.findall(r'make test TESTS="?([^"`\n]+)', page.read_text())}
+    assert asked
+    for each in asked:
+        files, _, name = each.partition(" -k ")
+        assert [file for file in files.split() if not (ROOT / file).exists()] == []
+        if name:
+            assert any(re.search(rf"def test_\w*{name}", (ROOT / file).read_text()) for file in files.split())
+
+
+def test_every_page_is_in_the_navigation_of_the_site() -> None:
+    listed = set(re.findall(r"[\w/-]+\.md", (ROOT / "mkdocs.yml").read_text()))
+    assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in (ROOT / "docs").rglob("*.md")}

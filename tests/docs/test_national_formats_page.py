@@ -1,0 +1,130 @@
+"""docs/national-formats.md on a real network: lodged once, sealed, amended, and exported in each way."""
+
+import asyncio
+import json
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from comity.ledger.keys.loader import parse_key_location
+from comity.nodes.cli import comity
+from comity.nodes.cli.connection import connect
+from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, ROOT, many_items, wheat
+from tests.docs.documented_commands_support import documented_commands
+from tests.nodes.network import gateway_of, running
+
+PAGE = ROOT / "docs" / "national-formats.md"
+POLICY = ("--policy", "border/policy/kz-kgd.policy")
+DECLARANT = ("--as", "kz/declarant/agro", "--key", "declarant.key")
+OFFICER = ("--as", "kz-kgd/officer", "--key", "officer.key")
+CONSIGNEE = "塔城样例面粉有限公司"
+
+
+def run(*arguments, status=0):
+    result = CliRunner().invoke(comity, [str(each) for each in arguments])
+    assert result.exit_code == status, (arguments, result.output, result.exception)
+    return result
+
+
+def set_up(url):
+    for authority in ("kz-kgd", "cn-gacc"):
+        registrar = ("--as", f"{authority}/registrar", "--key", f"border/authorities/{authority}/registrar.key")
+        key = f"{authority[:2]}-envelope.key"
+        run("envelope", "new-key", key)
+        run(
+            "envelope",
+            "publish-key",
+            "--gateway",
+            url,
+            *registrar,
+            "--authority",
+            authority,
+            "--public-key",
+            f"{key}.pub",
+        )
+    registrar = ("--as", "kz-kgd/registrar", "--key", "border/authorities/kz-kgd/registrar.key")
+    for (_, name, _, key), role in ((DECLARANT, "declarant"), (OFFICER, "customs.officer")):
+        run("keys", "new", key)
+        run("enrol", "--gateway", url, *registrar, "--participant", name, "--public-key", f"{key}.pub", "--role", role)
+    Path("wheat-r055.xml").write_bytes(wheat())
+    Path("invoice.pdf").write_bytes(b"%PDF-1.7 an invoice")
+    Path("goods.csv").write_text(GOODS_CSV, encoding="utf-8")
+
+
+def lodge(url, name, data, *options, status=0):
+    Path(name).write_bytes(data)
+    result = run(
+        "import", name, *DECLARANT, "--out", "lodged", "--submit", url, *POLICY, "--json", *options, status=status
+    )
+    return json.loads(result.stdout)["documents"][0]
+
+
+def draft(*options, ucr=EXAMPLE_UCR):
+    return json.loads(run("export", "--format", "eaeu-r055", "--declaration", ucr, "--json", *options).stdout)
+
+
+def follow_the_page(url):
+    commands = documented_commands(PAGE)
+    assert len(commands) == 5
+    for words in commands:
+        run(*(url if word == "http://127.0.0.1:7006" else word for word in words[1:]))
+    assert CONSIGNEE in Path("import-draft.xml").read_text(encoding="utf-8")
+    assert CONSIGNEE.encode() not in Path("lodged/wheat-r055.cose").read_bytes()
+    assert CONSIGNEE not in draft("--gateway", url, *DECLARANT)["draft"]
+
+
+def check_second_imports(url):
+    registered = lodge(url, "registered.xml", wheat(NUMBER, ("UTF-8", "UTF-16")).decode().encode("utf-16"))
+    assert (registered["state"], registered["subject"]) == ("already_lodged", EXAMPLE_UCR)
+    changed = lodge(url, "changed.xml", wheat((">CPT<", ">FCA<")), status=1)
+    assert "differs in delivery_terms" in changed["detail"]
+    assert not list(Path("lodged").glob("[rc]*"))
+
+
+def check_amendment_and_archive(url):
+    def decide(event, payload):
+        Path(f"{event}.json").write_text(json.dumps(payload), encoding="utf-8")
+        about = ("--kind", f"declaration.{event}", "--about", EXAMPLE_UCR, "--payload", f"{event}.json")
+        run("sign", *OFFICER, *about, "--out", f"{event}.cose")
+        run("submit", f"{event}.cose", "--gateway", url, "--wait", "final")
+
+    decide("register", {})
+    decide("accept", {"number": "57301/161126/0001234"})
+    amended = lodge(url, "amended.xml", wheat(("8745.00", "9000.10")), "--amend", "new price", "--ucr", EXAMPLE_UCR)
+    assert amended["state"] == "final"
+    online = ("--gateway", url, *OFFICER, *POLICY, "--envelope-key", "kz-envelope.key")
+    assert ">8745<" in draft(*online)["draft"]
+    decide("accept_amendment", {})
+    assert ">9000.1<" in draft(*online)["draft"]
+    run("export", "archive", "--gateway", url, *OFFICER, *POLICY)
+    offline = ("archive", *POLICY, "--envelope-key", "cn-envelope.key", "--attachment", "lodged/amended.envelope")
+    assert ">9000.1<" in draft(*offline)["draft"]
+
+
+def check_large_declaration(url):
+    large = lodge(url, "large.xml", many_items(999))
+    assert large["state"] == "final"
+    written = draft("--gateway", url, *OFFICER, "--envelope-key", "kz-envelope.key", ucr=large["subject"])
+    assert (written["draft"].count("<csdo:CommodityCode>"), ">999.25<" in written["draft"]) == (999, True)
+
+
+def check_routes(url):
+    with connect(url, "kz/declarant/agro", parse_key_location("declarant.key", Path())) as client:
+        assert [file["kind"] for file in client.documents(EXAMPLE_UCR)].count("document") == 3
+        report = client.import_declaration(wheat(NUMBER))
+        assert (report["ready"], report["subject"], report["payload"]["home"]) == (True, EXAMPLE_UCR, "kz-kgd")
+        written = client.draft(EXAMPLE_UCR, "cn-decmessage")
+        assert (written["version"], "sealed" in written["notes"][0], CONSIGNEE in written["draft"]) == (2, True, False)
+
+
+@pytest.mark.processes
+async def test_the_page_can_be_followed(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    async with (
+        running(tmp_path / "border", validators_per_authority=1) as network,
+        gateway_of(network, "kz-kgd") as url,
+    ):
+        steps = (set_up, follow_the_page, check_second_imports, check_amendment_and_archive, check_routes)
+        for step in (*steps, check_large_declaration):
+            await asyncio.to_thread(step, url)

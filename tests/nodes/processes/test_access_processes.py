@@ -1,0 +1,41 @@
+"""Read access on a running network matches docs/access.md, with real validators, gateways and sockets.
+
+`pytest -m soak tests/nodes/processes/test_access_processes.py`
+"""
+
+from __future__ import annotations
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from comity.nodes.docgen.tables import fill
+from tests.api.access.running import SOON_MS, RunningBook, end_the_story, prepare, running_gateways
+from tests.api.access.story import Story
+from tests.api.access.table import NAME, PAGE, leave, rendered, table_of
+from tests.nodes.network import Client, make_network, wait_ready
+
+DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
+
+
+@pytest.mark.soak
+@pytest.mark.processes
+async def test_a_running_network_answers_everybody_as_documented(tmp_path: Path) -> None:
+    processes = make_network(tmp_path / "border", validators_per_authority=1)
+    prepare(processes.network)
+    processes.start()
+    try:
+        names = [each.name for each in processes.network.validators]
+        await wait_ready(processes.network, names)
+        async with running_gateways(processes) as gateways, Client(processes.network, names[0]) as validator:
+            loop = asyncio.get_running_loop()
+            story = await asyncio.to_thread(lambda: Story(RunningBook(processes.network, validator, loop), SOON_MS))
+            await leave(gateways, story)
+            await end_the_story(processes, story.book, gateways)
+            table = await table_of(gateways, story)
+    finally:
+        for name in list(processes.running):
+            processes.kill(name)
+    page = DOCUMENT.read_text(encoding="utf-8")
+    assert fill(page, NAME, iter(rendered(table))).splitlines() == page.splitlines()

@@ -1,0 +1,85 @@
+"""An authority loses all copies of its log key: the page on repair, followed word for word against real processes.
+
+It takes most of a minute: `make soak` runs it.
+"""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner, Result
+
+from comity.nodes.cli import comity as command_line
+from comity.nodes.provisioning.rehearsal_network import load_network
+from tests.docs.documented_commands_support import (
+    LOST_LOG_KEY,
+    PAGES,
+    documented_commands,
+    free_base_port,
+    processes,
+    start_node,
+    start_nodes,
+    wait_until_ready,
+)
+
+__all__ = ["processes"]
+
+DOCUMENTED_BASE_PORT = 7000
+GATEWAYS = (7006, 7014)
+
+
+def comity(*arguments: str) -> str:
+    result: Result = CliRunner().invoke(command_line, list(arguments))
+    assert result.exit_code == 0, (arguments, result.output)
+    return result.stdout
+
+
+@pytest.mark.soak
+@pytest.mark.processes
+def test_both_authorities_agree_on_a_new_log_key_while_nothing_becomes_final(
+    tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    base = free_base_port()
+    urls = {f"http://127.0.0.1:{port}": f"http://127.0.0.1:{base + port - DOCUMENTED_BASE_PORT}" for port in GATEWAYS}
+    url, _ = urls.values()
+    comity("network", "init", "border", "--base-port", str(base), "--parameter", "effect_lead_blocks=1")
+    start_nodes(tmp_path / "border", processes)
+    wait_until_ready(url.removeprefix("http://"), tmp_path)
+
+    printed = ""
+    for words in documented_commands(PAGES[1], LOST_LOG_KEY):
+        if words[1] == "governance" and printed:
+            _put_in_place(tmp_path, printed, processes)
+            wait_until_ready(url.removeprefix("http://"), tmp_path)
+            printed = ""
+        said = comity(*(urls.get(word, word) for word in words[1:]))
+        printed = said if words[1:3] == ["keys", "show"] else printed
+
+    registrar = ("--key", "border/authorities/kz-kgd/registrar.key", "--as", "kz-kgd/registrar")
+    comity("keys", "new", "truck.key")
+    enrolled = ("--participant", "kz/truck/t-1", "--public-key", "truck.key.pub", "--role", "truck")
+    assert "final" in comity("enrol", "--gateway", url, *registrar, *enrolled)
+    # Who verifies with the new policy file verifies all that there is.
+    policy = "border/validators/kz-kgd-1/network.policy"
+    comity("export", "archive", "--gateway", url, "--policy", policy, *registrar)
+    assert "holds" in comity("audit", "archive", "--policy", policy)
+
+
+def _put_in_place(directory: Path, printed: str, processes: list[subprocess.Popen[bytes]]) -> None:
+    """The new key where the old one was, and its line in the policy; then these validators start again."""
+    (line,) = re.findall(r"(?m)^policy_line: (log .*)$", printed)
+    new = (directory / "log-2.key").read_bytes()
+    (directory / "border/authorities/kz-kgd/log.key").write_bytes(new)
+    for position, node in enumerate(load_network(directory / "border").validators):
+        if node.authority != "kz-kgd":
+            continue
+        processes[position].terminate()
+        assert processes[position].wait(60) == 0
+        node.config.with_name("log.key").write_bytes(new)
+        policy = node.config.with_name("network.policy")
+        policy.write_text(re.sub(r"(?m)^log .*$", line, policy.read_text()))
+        processes[position] = start_node("validator", node.config)

@@ -1,0 +1,180 @@
+"""Official documents on real nodes: the manual's commands, a kind added without code, and the demo."""
+
+import asyncio
+import datetime
+import json
+import time
+from importlib.resources import files
+
+import httpx
+import pytest
+from click.testing import CliRunner
+
+from comity.api.client.http import Client, TokenSigner
+from comity.api.formats.sps.reader import read_certificate
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.nodes.cli import comity
+from comity.nodes.provisioning.rehearsal_network import contracts_of, document_statements
+from tests.docs import documented_commands_support as manual
+from tests.nodes.network import ORIGIN, gateway_of, running
+from tests.nodes.people_support import People
+
+pytestmark = pytest.mark.processes
+
+PAGE = manual.ROOT / "docs" / "official-documents.md"
+SCENARIOS = files("comity.nodes.demo") / "scenarios"
+CERTIFICATE = "phytosanitary/KZ/0702-4711"
+PEOPLE = {
+    "$KZ_REGISTRAR": "kz-kgd/registrar",
+    "$CN_REGISTRAR": "cn-gacc/registrar",
+    "$KZ_OFFICER": "kz-kgd/officer",
+    "$CN_OFFICER": "cn-gacc/officer",
+    "$AGENCY": "kz/plants",
+    "$DECLARANT": "kz/agro",
+}
+CONTENT = {
+    "consignor": "Agro LLP",
+    "consignee": "Mill Co",
+    "origin": "KZ",
+    "destination": "CN",
+    "gross_mass_g": 24_500_000,
+    "goods": [{"hs": "100199", "description": "wheat", "mass_g": 24_000_000}],
+    "containers": [],
+}
+
+
+def until(ask):
+    deadline = time.monotonic() + 60
+    while not (answer := ask()):
+        assert time.monotonic() < deadline
+        time.sleep(0.2)
+    return answer
+
+
+class Desk:
+    """Runs commands in the present folder, as the manual's participants."""
+
+    def __init__(self, network, urls, folder):
+        self.urls, self.people = urls, People(network)
+        self.people.keys |= {name: PrivateKey.generate(EDDSA) for name in ("kz/plants", "kz/agro")}
+        self.options = {}
+        for variable, name in PEOPLE.items():
+            key = folder / f"{name.replace('kz/', '').replace('/', '-')}.key"
+            key.write_bytes(self.people.keys[name].to_pem())
+            key.chmod(0o600)
+            self.options[variable] = ["--gateway", urls[name[:2]], "--as", name, "--key", str(key)]
+        (folder / "plants.key.pub").write_bytes(self.people.keys["kz/plants"].public.cose_key)
+        (folder / "kz-kgd.policy").write_bytes(network.authorities[0].policy.read_bytes())
+        today = datetime.datetime.now(datetime.UTC).date().isoformat().encode()
+        (folder / "ephyto.xml").write_bytes((SCENARIOS / "ephyto-wheat.xml").read_bytes().replace(b"2026-11-20", today))
+        with self.client("kz-kgd/registrar") as client:
+            for side, kind, subject, payload in document_statements(network):
+                self.people.say(client, kind, f"{side}/registrar", subject, payload)
+            for side in ("kz-kgd", "cn-gacc"):
+                self.people.enrol(client, f"{side}/officer", f"{side}/registrar", "customs.officer")
+            self.people.enrol(client, "kz/agro", "kz-kgd/registrar", "declarant")
+            lodged = {"home": "kz-kgd", "partner": "cn-gacc", "content": CONTENT}
+            self.people.say(client, "declaration.lodge", "kz/agro", "KZ-WHEAT-1", lodged)
+
+    def client(self, name):
+        return Client(self.urls[name[:2]], signer=TokenSigner(self.people.keys[name], participant=name, origin=ORIGIN))
+
+    def run(self, line, status=0):
+        words = line.split() if isinstance(line, str) else line
+        done = CliRunner().invoke(comity, [each for word in words for each in self.options.get(word, [word])])
+        assert status is None or done.exit_code == status, f"{words}: {done.output}"
+        with Client(self.urls["kz"]) as kz, Client(self.urls["cn"]) as cn:  # one gateway may be a block behind
+            until(lambda: kz.status()["final_size"] == cn.status()["final_size"])
+        return done.output
+
+    def follow(self, section):
+        return "".join(self.run(command[1:]) for command in manual.documented_commands(PAGE, section))
+
+
+def follow_the_manual(desk, folder):
+    desk.follow("Agree on what is required")
+    assert "required from kz-kgd to cn-gacc: 10 12 -1006" in desk.run(f"document kinds --gateway {desk.urls['kz']}")
+    lacking = "Phytosanitary certificate for goods 100199 is missing"
+    assert lacking in desk.run("document check KZ-WHEAT-1 $DECLARANT", 1)
+    imported = f"import {SCENARIOS / 'wheat.xml'} --home kz-kgd --partner cn-gacc --out signed --open --submit"
+    assert f"LACKING: {lacking[:30]}" in desk.run([*imported.split(), *desk.options["$DECLARANT"][1:]])
+    desk.follow("Issue and recognise")
+    exported = read_certificate((folder / "exported.xml").read_bytes())
+    assert (exported.fields["number"], exported.fields["mass_g"]) == ("0702/4711", 75_000_000)
+    assert "takes 24000 kg" in desk.follow("Find out what is lacking")
+    assert "has the status in force" in desk.follow("Prove the status")
+    until(lambda: "ephyto.xml" in desk.run(f"document original {CERTIFICATE} --out china $CN_OFFICER", None))
+    assert (folder / "china" / "ephyto.xml").read_bytes() == (folder / "ephyto.xml").read_bytes()
+
+
+def check_before_lodging(desk):
+    def ask(name, **content):
+        signer = TokenSigner(desk.people.keys[name], participant=name, origin=ORIGIN)
+        draft = {"home": "kz-kgd", "partner": "cn-gacc", "declarant": "kz/agro", "content": {**CONTENT, **content}}
+        headers = {"authorization": f"Bearer {signer.token()}"}
+        return httpx.post(f"{desk.urls['kz']}/v1/document-checks", json=draft, headers=headers, trust_env=False)
+
+    cited = [{"kind": "phytosanitary", "number": str(number)} for number in (*range(500), "0702 / 4711")]
+    assert not ask("kz/agro").json()["complete"]
+    assert ask("kz/agro", documents=cited).json()["complete"]
+    assert ask("kz-kgd/officer", documents=cited).json()["complete"]
+    assert not ask("kz/plants", documents=cited).json()["complete"]  # only customs may ask for somebody else
+    refused = ask("kz/agro", goods=[{"hs": "wheat"}])
+    assert (refused.status_code, refused.json()["detail"].partition(":")[0]) == (400, "content.goods.0.hs")
+
+
+def decide_and_misuse(desk):
+    assert "recognition suspended" in desk.run(f"document suspend {CERTIFICATE} --reason pests $CN_OFFICER")
+    assert "reason of cn-gacc: pests" in desk.run("document show phytosanitary/kz/0702/4711 $CN_OFFICER")
+    assert "recognition resumed" in desk.run(f"document resume {CERTIFICATE} --reason clean $CN_OFFICER")
+    for line, status, message in (
+        ("document issue veterinary 1 --holder kz/agro --mass 5t $AGENCY", 1, "issued by an agency that is enrolled"),
+        ("document issue phytosanitary 1 --holder kz/agro $AGENCY", 1, "mass_g"),
+        ("document issue phytosanitary 1 --mass 1,5 $AGENCY", 2, "such as 75t"),
+        ("document import ephyto.xml --holder kz/agro $AGENCY", 2, "--policy"),
+        ("document import ephyto.xml --holder kz/agro --policy kz-kgd.policy $AGENCY", 1, "already"),
+        ("document import kz-kgd.policy $AGENCY", 1, "expected an SPSCertificate"),
+        ("document show aeo/KZ/0017 $AGENCY", 1, "there is no document"),
+        ("document export aeo/KZ/0017 --out aeo.xml $KZ_OFFICER", 1, "not aeo"),
+        ("document show 0017 $AGENCY", 2, "kind, country and number"),
+    ):
+        assert message in desk.run(line, status), line
+
+
+def add_a_kind(desk):
+    desk.follow("Add a kind")
+    desk.run("document authorise kz/plants phytosanitary halal --reason agreed $KZ_REGISTRAR")
+    desk.run("document issue halal HL-2026-0815 --holder kz/agro --mass 20t --goods 02 $AGENCY")
+    with desk.client("cn-gacc/officer") as officer:
+        (item,) = until(lambda: [each for each in officer.work() if each["key"] == "document/halal/KZ/HL-2026-0815"])
+        assert "document.recognise" in {each["kind"] for each in item["possible"] if each["refused"] is None}
+        desk.run("document recognise halal/KZ/HL-2026-0815 $CN_OFFICER")
+        assert officer.record("document", "halal/KZ/HL-2026-0815")["record"]["status"] == "in_force"
+        until(lambda: item["key"] not in [each["key"] for each in officer.work()])
+        assert item["key"] in [each["key"] for each in officer.find("hl 2026 0815")]
+
+
+async def test_the_manual_works_and_a_new_kind_reaches_the_partners_queue(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    options = {"contracts": contracts_of([]), "parameters": {"effect_lead_blocks": 1}, "documents": True}
+    async with (
+        running(tmp_path / "net", validators_per_authority=1, **options) as processes,
+        gateway_of(processes, "kz-kgd") as kz,
+        gateway_of(processes, "cn-gacc") as cn,
+    ):
+        desk = await asyncio.to_thread(Desk, processes.network, {"kz": kz, "cn": cn}, tmp_path)
+        await asyncio.to_thread(follow_the_manual, desk, tmp_path)
+        await asyncio.to_thread(check_before_lodging, desk)
+        await asyncio.to_thread(decide_and_misuse, desk)
+        await asyncio.to_thread(add_a_kind, desk)
+
+
+def test_the_demo_takes_wheat_and_beef_across(tmp_path):
+    done = manual.comity(["demo", "--scenario", "farm-goods", "--json"], tmp_path)
+    assert done.returncode == 0, done.stderr
+    report = json.loads(done.stdout)
+    assert {"shared", "suspension", "trusted", "waiver", "verify", "audit"} <= {
+        step["name"] for step in report["steps"]
+    }
+    used = {each["kind"]: len(each["write_offs"]) for each in report["documents"]}
+    assert used == {"phytosanitary": 3, "veterinary": 1, "producer": 1, "aeo": 3, "road_permit": 4, "inspection": 1}
