@@ -11,9 +11,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts
+from comity.contracts.declaration._newest import MAX_DOCUMENTS, Fault, consistency_fault, figures_fault
 from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
-from comity.contracts.declaration.v3.content_rules import Fault, consistency_fault, figures_fault
-from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS
 from comity.contracts.identify import require_canonical
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome

@@ -18,10 +18,10 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from comity.api.attachments.envelope import Envelope, seal_envelope
+from comity.contracts.declaration._newest import IMPORT_FIGURES
 from comity.contracts.declaration.commitments import Opening, Salts
 from comity.contracts.declaration.goods_list import GoodsList, check_full_content, fold_if_large, unfold
 from comity.contracts.declaration.private_fields import ENVELOPE, conceal, private_fields_refusal, reveal
-from comity.contracts.declaration.v3.payloads import IMPORT_FIGURES
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.registry.envelope_keys import X25519_KEY_BYTES
 from comity.ledger.errors import Misuse, Untrue

@@ -14,9 +14,15 @@ from comity.api.formats.model import MAX_ITEMS, Charge, Declaration, Document, I
 from comity.api.formats.registry import document_table
 from comity.api.formats.report import Report, Value, ValueDisposition, parent_field
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+from comity.contracts.declaration._newest import (
+    CONTENT,
+    DOCUMENT,
+    GOODS_ITEM,
+    MAX_DOCUMENTS,
+    consistency_fault,
+    mass_fault,
+)
 from comity.contracts.declaration.quantities import DECIMALS
-from comity.contracts.declaration.v3.content_rules import consistency_fault, mass_fault
-from comity.contracts.declaration.v3.payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container
 from comity.contracts.kernel.schema import PayloadError, Schema
@@ -114,13 +120,13 @@ class ContentBuilder:
         self._check_required(content)
         for index, item in enumerate(content["goods"]):
             # A placeholder for what is already reported as missing lets the schema find the other problems.
-            self._check_schema(GOODS_ITEM_3, f"goods[{index}]", {"hs": "010121"} | item)
+            self._check_schema(GOODS_ITEM, f"goods[{index}]", {"hs": "010121"} | item)
         for index, document in enumerate(documents):
-            self._check_schema(DOCUMENT_3, f"documents[{index}]", document)
+            self._check_schema(DOCUMENT, f"documents[{index}]", document)
         if len(documents) > MAX_DOCUMENTS:
             self._problem("documents", f"expected at most {MAX_DOCUMENTS} documents, got {len(documents)}")
         placeholders = {"origin": "AA", "destination": "AA", "gross_mass_g": 1}
-        self._check_schema(CONTENT_3, "", placeholders | content | {"goods": [{"hs": "010121"}], "documents": []})
+        self._check_schema(CONTENT, "", placeholders | content | {"goods": [{"hs": "010121"}], "documents": []})
         if not self._report.problems:
             self._check_consistency(content)
 

@@ -1,4 +1,4 @@
-"""Converts between the model and the content of version 3 of the contract `declaration`.
+"""Converts between the model and the content of the newest version of the contract `declaration`.
 
 `from_content(ucr, to_content(declaration, report))` returns every value, with two exceptions that the report shows: the
 ledger counts whole grams and whole minor units of a currency, and it has no place for a document without a number.

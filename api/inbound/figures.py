@@ -14,6 +14,7 @@ from typing import Any
 from comity.api.attachments.envelope import Envelope, seal_envelope
 from comity.api.formats import model
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+from comity.contracts.declaration._newest import IMPORT_FIGURES, MAX_QUANTITIES
 from comity.contracts.declaration.commitments import Salts
 from comity.contracts.declaration.private_fields import COMMITMENTS, ENVELOPE, conceal, default_sealed_fields
 from comity.contracts.declaration.quantities import (
@@ -24,7 +25,6 @@ from comity.contracts.declaration.quantities import (
     from_millionths,
     item_quantities,
 )
-from comity.contracts.declaration.v3.payloads import IMPORT_FIGURES, MAX_QUANTITIES
 from comity.contracts.kernel.identifiers import MAX_UCR_CHARS, IdentifierError
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_size

@@ -22,7 +22,7 @@ from typing import Any
 
 from comity.contracts.catalogue import CONTRACTS, kind_parts
 from comity.contracts.declaration import record as d
-from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
+from comity.contracts.declaration._newest import IMPORT_SCHEMAS
 from comity.contracts.escort import record as m
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.incidents import SAME as CONSEQUENCE_SAME

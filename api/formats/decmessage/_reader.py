@@ -16,7 +16,7 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report, ValueDisposition
 from comity.api.formats.xml import Element
-from comity.contracts.declaration.v3.payloads import MAX_DESCRIPTION_CHARS, MAX_NATIONAL_FIELDS
+from comity.contracts.declaration._newest import MAX_DESCRIPTION_CHARS, MAX_NATIONAL_FIELDS
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
 from comity.ledger.parsing.codes import code_digits, normalise_code

@@ -25,7 +25,7 @@ from comity.api.formats.model import (
 from comity.api.formats.r055 import _schema as schema
 from comity.api.formats.report import Report
 from comity.api.formats.xml import Element
-from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS
+from comity.contracts.declaration._newest import MAX_DOCUMENTS
 
 # By code of the EAEU's classifier of documents; the longest prefix counts. Section 01 is permits and certificates.
 _CERTIFICATES = {

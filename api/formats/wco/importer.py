@@ -26,10 +26,10 @@ from comity.api.formats.wco.xml_reader import (
     XmlRefused,
     read_document,
 )
+from comity.contracts.declaration._newest import GOODS_ITEM
 from comity.contracts.declaration.content_schemas import GOODS_ITEM_2
 from comity.contracts.declaration.goods_list import fold_if_large
 from comity.contracts.declaration.private_fields import every_private_field, private_fields_refusal
-from comity.contracts.declaration.v3.payloads import GOODS_ITEM_3
 from comity.contracts.kernel.identifiers import parse_ucr
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS, validate_size
@@ -364,7 +364,7 @@ class _Import:
         content = payload.get("content")
         if not isinstance(content, dict) or not isinstance(content.get("goods"), list):
             return payload
-        item_schema = GOODS_ITEM_3 if self._given.contract_version >= 3 else GOODS_ITEM_2
+        item_schema = GOODS_ITEM if self._given.contract_version >= 3 else GOODS_ITEM_2
         try:
             for position, item in enumerate(content["goods"]):
                 item_schema.check(f"content.goods[{position}]", item)

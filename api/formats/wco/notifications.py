@@ -16,7 +16,7 @@ from typing import Any, cast
 from xml.sax.saxutils import escape
 
 from comity.api.history import History, RecordedStatement
-from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
+from comity.contracts.declaration._newest import IMPORT_SCHEMAS
 from comity.contracts.kernel.reasons import REASON_CODES
 
 RESPONSE_NAMESPACE = "urn:wco:datamodel:WCO:RES-DMS:2"

@@ -6,9 +6,9 @@ from typing import Annotated
 
 from pydantic import BaseModel, Field
 
+from comity.contracts.declaration._newest import MAX_DOCUMENTS, MAX_QUANTITIES
 from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity.contracts.declaration.quantities import DECIMAL_PATTERN
-from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS, MAX_QUANTITIES
 
 _Name = Annotated[str, Field(max_length=100)]
 _Mass = Annotated[int, Field(ge=1, le=10**15)]

@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from hashlib import sha256
 from typing import Any, Final
 
-from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
+from comity.contracts.declaration._newest import IMPORT_SCHEMAS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS
