@@ -22,7 +22,7 @@ class TomlText:
     """A parsed TOML document: its `values`, and the line number of each field. Raises UnparsableInput."""
 
     def __init__(self, data: bytes | str) -> None:
-        self._text = decode_text(data) if isinstance(data, bytes) else data
+        self._text = decode_text(data if isinstance(data, bytes) else data.encode(errors="surrogatepass"))
         try:
             self.values: dict[str, Any] = tomllib.loads(self._text)
         except ValueError as error:  # a TOMLDecodeError, or a number with thousands of digits

@@ -120,7 +120,8 @@ def test_empty_lines_in_json_lines_are_skipped() -> None:
 
 def test_toml_is_the_same_with_a_mark_and_windows_line_ends_and_faults_have_lines() -> None:
     text = 'name = "бахты"\n\n[[peers]]\nname = "a"\n[[peers]]\nname = "b"\n'
-    for data in (text.encode("utf-8-sig"), text.replace("\n", "\r\n").encode(), text.encode("utf-16")):
+    saved = (text.encode("utf-8-sig"), text.replace("\n", "\r\n").encode(), text.encode("utf-16"))
+    for data in (*saved, "\ufeff" + text, text.replace("\n", "\r")):  # the gateway gets a mapping as text
         document = TomlText(data)
         assert document.values == {"name": "бахты", "peers": [{"name": "a"}, {"name": "b"}]}
         assert document.line_of("peers[1].name") == 6

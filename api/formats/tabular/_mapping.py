@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any
 
 from comity.api.formats.errors import FormatError
+from comity.ledger.parsing._toml_table import TomlTable
 from comity.ledger.parsing.text import CODE_PAGES
 
 # What a column can hold. The first five are added up, and are checked against total rows.
@@ -19,6 +20,8 @@ COLUMNS = (
 )
 MASS_UNITS = ("kg", "t", "g", "lb")
 _ENCODINGS = tuple(page.lower() for page in (*CODE_PAGES, "KZ1048"))
+_ROW = "a row number, or 0 for none"
+_ROWS = "a list of row numbers, such as [27, 28]"
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,65 +49,55 @@ def lookup_key(text: str) -> str:
 
 def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
     """Check the values of a mapping file. Raise FormatError for the first that is wrong."""
+    table = _MappingTable("", values)
     known = [each.name for each in fields(ColumnMapping)]
-    for key in values:
-        if key not in known:
-            raise _error(key, f"one of the keys {', '.join(known)}", key)
-    columns = _table(values, "columns")
+    for key in table.left():
+        table.expect(key in known, key, f"one of the keys {', '.join(known)}", key)
+    columns = table.strings("columns")
     for name in columns:
-        if name not in COLUMNS:
-            raise _error(f"columns.{name}", f"one of {', '.join(COLUMNS)}", name)
-    heading_row, skip_rows = values.get("heading_row"), values.get("skip_rows", [])
-    if heading_row is not None and not _is_row(heading_row):
-        raise _error("heading_row", "a row number, or 0 for none", heading_row)
-    if not isinstance(skip_rows, list) or not all(map(_is_row, skip_rows)):
-        raise _error("skip_rows", "a list of row numbers, such as [27, 28]", skip_rows)
+        table.expect(name in COLUMNS, f"columns.{name}", f"one of {', '.join(COLUMNS)}", name)
+    heading_row = table.take("heading_row", int | None, _ROW) if "heading_row" in table else None
+    table.expect(heading_row is None or heading_row >= 0, "heading_row", _ROW, heading_row)
+    skip_rows = table.take_list("skip_rows", int, _ROWS) if "skip_rows" in table else []
+    table.expect(all(row >= 0 for row in skip_rows), "skip_rows", _ROWS, skip_rows)
     return ColumnMapping(
-        sheet=_text(values, "sheet"),
-        encoding=_text(values, "encoding", "|".join(_ENCODINGS), " or ".join(_ENCODINGS)).lower(),
+        sheet=table.text("sheet", ""),
+        encoding=table.matching("encoding", "|".join(_ENCODINGS), " or ".join(_ENCODINGS)).lower(),
         heading_row=heading_row,
         skip_rows=frozenset(skip_rows),
-        decimal=_text(values, "decimal", "[.,]", '"." or ","'),
-        currency=_text(values, "currency", "[a-z]{3}", "an ISO 4217 code such as USD").upper(),
-        mass_unit=_text(values, "mass_unit", "|".join(MASS_UNITS), " or ".join(MASS_UNITS)).lower(),
-        unit=_text(values, "unit"),
+        decimal=table.matching("decimal", "[.,]", '"." or ","'),
+        currency=table.matching("currency", "[a-z]{3}", "an ISO 4217 code such as USD").upper(),
+        mass_unit=table.matching("mass_unit", "|".join(MASS_UNITS), " or ".join(MASS_UNITS)).lower(),
+        unit=table.text("unit", ""),
         columns=columns,
-        codes=_lookup(values, "codes"),
-        units=_lookup(values, "units"),
-        countries=_lookup(values, "countries"),
+        codes=table.lookup("codes"),
+        units=table.lookup("units"),
+        countries=table.lookup("countries"),
     )
 
 
-def _is_row(value: object) -> bool:
-    return type(value) is int and value >= 0
+class _MappingTable(TomlTable):
+    def refuse(self, key: str, message: str) -> None:
+        raise FormatError("bad_table", message, found="mapping", where=f"{self.field(key):.80}")
 
+    def expect(self, holds: bool, key: str, expected: str, got: object) -> None:
+        if not holds:
+            self.refuse(key, f"expected {expected}, got {got!r:.60}")
 
-def _text(values: Mapping[str, Any], key: str, pattern: str = ".*", expected: str = "text in quotation marks") -> str:
-    value = values.get(key, "")
-    if not isinstance(value, str) or (value and not re.fullmatch(pattern, value, re.IGNORECASE | re.ASCII)):
-        raise _error(key, expected, value)
-    return value
+    def matching(self, key: str, pattern: str, expected: str) -> str:
+        value = self.text(key, "")
+        self.expect(not value or bool(re.fullmatch(pattern, value, re.IGNORECASE | re.ASCII)), key, expected, value)
+        return value
 
+    def strings(self, key: str) -> dict[str, str]:
+        if key not in self:
+            return {}
+        table = self.subtable(key)
+        return {name: table.text(name).strip() for name in table.left()}
 
-def _table(values: Mapping[str, Any], key: str) -> dict[str, str]:
-    table = values.get(key, {})
-    if not isinstance(table, Mapping):
-        raise _error(key, f"a table [{key}]", table)
-    for name, value in table.items():
-        if not isinstance(value, str):
-            raise _error(f"{key}.{name}", "text in quotation marks", value)
-    return {name: value.strip() for name, value in table.items()}
-
-
-def _lookup(values: Mapping[str, Any], key: str) -> dict[str, str]:
-    found: dict[str, str] = {}
-    for name, value in _table(values, key).items():
-        if value and found.setdefault(lookup_key(name), value) != value:
-            raise _error(
-                f"{key}.{name}", f"one value for this key, which is also given {found[lookup_key(name)]}", value
-            )
-    return found
-
-
-def _error(key: str, expected: str, got: object) -> FormatError:
-    return FormatError("bad_table", f"expected {expected}, got {got!r:.60}", found="mapping", where=f"{key:.80}")
+    def lookup(self, key: str) -> dict[str, str]:
+        found: dict[str, str] = {}
+        for name, value in self.strings(key).items():
+            first = value and found.setdefault(lookup_key(name), value)
+            self.expect(first == value, f"{key}.{name}", f"one value for this key, which is also given {first}", value)
+        return found
