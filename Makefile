@@ -61,9 +61,8 @@ test: setup
 	$(BIN)/pytest -q -n 3 --dist worksteal -m 'not slow and not soak' $(TESTS)
 
 # The quick tests, then the slow ones: real processes, browsers, long simulations. These mostly wait, so three run at once.
-SLOW ?= slow and not soak
 test-all: test
-	$(BIN)/pytest -q -n 3 --dist worksteal -m '$(SLOW)' $(TESTS)
+	$(BIN)/pytest -q -n 3 --dist worksteal -m 'slow and not soak' $(TESTS)
 
 check: setup web-check
 	$(BIN)/ruff format --no-cache --check .

@@ -9,7 +9,7 @@ import pytest
 
 TESTS = Path(__file__).resolve().parent
 # Third parties' samples and schemas, which are not part of the repository (docs/testing.md).
-REFERENCE_DATA = TESTS.parent.parent / "shared" / "data"
+REFERENCE_DATA = Path(os.environ.get("COMITY_SHARED_DATA", TESTS.parent.parent / "shared" / "data"))
 
 
 def read_list(name):
@@ -22,37 +22,37 @@ def is_listed(node_id, entries):
     return any(node_id == entry or node_id.startswith((f"{entry}/", f"{entry}::", f"{entry}[")) for entry in entries)
 
 
+def lacks_reference_data(item):
+    return item.get_closest_marker("reference_data") is not None and not REFERENCE_DATA.is_dir()
+
+
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects
 def pytest_collection_modifyitems(items):
-    slow, extended, quarantined = map(read_list, ("slow.txt", "extended.txt", "quarantine.txt"))
+    slow, quarantined = map(read_list, ("slow.txt", "quarantine.txt"))
     for item in items:
         if item.get_closest_marker("processes") or is_listed(item.nodeid, slow):
             item.add_marker(pytest.mark.slow)
-        if is_listed(item.nodeid, extended):
-            item.add_marker(pytest.mark.extended)
+        if lacks_reference_data(item):
+            item.add_marker(pytest.mark.skip(reason=f"the reference data is not in {REFERENCE_DATA}"))
         if is_listed(item.nodeid, quarantined):
             item.add_marker(pytest.mark.flaky(reruns=1))
     # Tests on real processes mostly wait, and a long one that starts last leaves a core idle.
     items.sort(key=lambda item: item.get_closest_marker("processes") is None)
 
 
-def is_expected_skip(reason):
-    """Only what `.ci/run` cannot install or grant: the reference data, and being root."""
-    lacks_data = not REFERENCE_DATA.exists() and "shared/data" in reason
-    return lacks_data or (os.geteuid() != 0 and "only root" in reason)
-
-
 def fail_unexpected_skip(report):
+    """`.ci/run` installs every tool. It cannot provide the reference data, or make its user root."""
     if os.environ.get("COMITY_FAIL_ON_SKIP") and report.skipped and not hasattr(report, "wasxfail"):
         reason = report.longrepr[2]
-        if not is_expected_skip(reason):
+        if os.geteuid() == 0 or "only root" not in reason:
             report.outcome, report.longrepr = "failed", f"unexpected skip (COMITY_FAIL_ON_SKIP is set): {reason}"
     return report
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
-def pytest_runtest_makereport():
-    return fail_unexpected_skip((yield))
+def pytest_runtest_makereport(item):
+    report = yield
+    return report if lacks_reference_data(item) else fail_unexpected_skip(report)
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

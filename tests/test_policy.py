@@ -10,7 +10,7 @@ import pytest
 from tests.policy import TESTS, is_listed, read_list
 
 
-@pytest.mark.parametrize("name", ["slow.txt", "extended.txt", "quarantine.txt"])
+@pytest.mark.parametrize("name", ["slow.txt", "quarantine.txt"])
 def test_every_listed_test_exists(name):
     for entry in read_list(name):
         path, *names = entry.split("::")
@@ -29,6 +29,13 @@ def test_an_entry_does_not_match_a_longer_name():
     assert not is_listed("tests/a/test_b.py::test_cd", ["tests/a/test_b.py::test_c", "tests/a/test"])
 
 
+def run_as_in_ci(folder, source, **variables):
+    (folder / "test_skipped.py").write_text(f"import pytest\n{source}\n")
+    environment = {"PYTHONPATH": str(TESTS.parent), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "COMITY_FAIL_ON_SKIP": "1"}
+    command = [sys.executable, "-m", "pytest", "-q", "-W", "ignore", "-p", "tests.policy"]
+    return subprocess.run(command, cwd=folder, env=os.environ | environment | variables, capture_output=True, text=True)
+
+
 @pytest.mark.parametrize(
     "source",
     [
@@ -38,12 +45,27 @@ def test_an_entry_does_not_match_a_longer_name():
     ],
 )
 def test_a_skip_fails_when_ci_forbids_it(tmp_path, source):
-    (tmp_path / "test_skipped.py").write_text(f"import pytest\n{source}\n")
-    environment = {"PYTHONPATH": str(TESTS.parent), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "COMITY_FAIL_ON_SKIP": "1"}
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "tests.policy"]
-    done = subprocess.run(command, cwd=tmp_path, env=os.environ | environment, capture_output=True, text=True)
+    done = run_as_in_ci(tmp_path, source)
     assert done.returncode in (1, 2)
     assert "unexpected skip" in done.stdout
+
+
+@pytest.mark.parametrize(("folder", "summary"), [("absent", "2 skipped"), (".", "1 failed, 1 error")])
+def test_marked_tests_are_skipped_only_without_the_reference_data(tmp_path, folder, summary):
+    source = (
+        "pytestmark = pytest.mark.reference_data\n"
+        "def test_it(): raise AssertionError\n"
+        "@pytest.mark.parametrize('sample', [])\n"
+        "def test_samples(sample): pass"
+    )
+    assert summary in run_as_in_ci(tmp_path, source, COMITY_SHARED_DATA=str(tmp_path / folder)).stdout
+
+
+def test_only_the_policy_knows_where_the_reference_data_is():
+    """A test that looks for the data itself would skip for a reason that CI does not excuse."""
+    mentions = re.compile(r"COMITY_SHARED_DATA|shared/data|/ .shared. /")
+    found = {path.name for path in TESTS.rglob("*.py") if mentions.search(path.read_text(encoding="utf-8"))}
+    assert found == {"policy.py", "test_policy.py"}
 
 
 def test_no_test_module_is_imported():

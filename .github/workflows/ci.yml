@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     # The script installs Debian's packages, as root.
     container: python:3.11-bookworm
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:

@@ -82,7 +82,7 @@ def test_every_movement_meets_the_epcis_requirements(tales: Tales) -> None:
         assert [error.message for error in OUR_SCHEMA.iter_errors(document)] == [], mrn
 
 
-@pytest.mark.skipif(not SCHEMA.exists(), reason=f"no schema {SCHEMA}")
+@pytest.mark.reference_data
 def test_every_movement_is_valid_by_the_schema_of_gs1(tales: Tales) -> None:
     validator = jsonschema.Draft7Validator(json.loads(SCHEMA.read_text()))
     for mrn in tales.subjects("escort"):

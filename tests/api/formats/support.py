@@ -5,17 +5,17 @@ import functools
 import re
 from pathlib import Path
 
-import pytest
 from lxml import etree
 
 from comity.api.formats.exporting import export_draft
 from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile, WriteOptions
+from tests.policy import REFERENCE_DATA
 
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLE = ROOT / "docs" / "examples" / "wheat-r055.xml"
 EXAMPLE_UCR = "KZ-ZHQQMOHAYQSDRAGCTPGY"
-NATIONAL = ROOT.parent / "shared" / "data" / "national"
+NATIONAL = REFERENCE_DATA / "national"
 CREATED = datetime.datetime(2026, 11, 16, 4, 40, tzinfo=datetime.UTC)
 GOODS_CSV = (
     "HS code,Description,Net weight (kg),Gross weight (kg),Amount (USD)\n"
@@ -28,8 +28,6 @@ NUMBER = (
     "<csdo:DocCreationDate>2026-11-16</csdo:DocCreationDate><casdo:CustomsDocumentId>0001234</casdo:CustomsDocumentId>"
     "</cacdo:CustomsDeclarationIdDetails><casdo:DeclarationKindCode>",
 )
-
-needs_samples = pytest.mark.skipif(not NATIONAL.is_dir(), reason="the national samples are not on this machine")
 
 
 def wheat(*changes):

@@ -24,7 +24,6 @@ from tests.api.formats.support import (
     content_of,
     imported,
     many_items,
-    needs_samples,
     wheat,
 )
 from tests.api.formats.wco.documents import lodged
@@ -82,7 +81,7 @@ LACKING = {
 }
 
 
-@needs_samples
+@pytest.mark.reference_data
 def test_every_sample_declaration_imports_or_lacks_something():
     paths = [*NATIONAL.glob("eaeu-r055/*.xml"), *NATIONAL.glob("cn-decmessage/*.xml")]
     assert len(paths) >= 8
@@ -95,7 +94,7 @@ def test_every_sample_declaration_imports_or_lacks_something():
         assert content_of(path.read_bytes(), overrides=lacking)
 
 
-@needs_samples
+@pytest.mark.reference_data
 @pytest.mark.parametrize(
     ("pattern", "name"), [("cn-manifest/*", "manifest"), ("cn-receipts/*", "receipt"), ("sps/*", "SPS certificate")]
 )

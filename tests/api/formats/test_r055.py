@@ -18,7 +18,6 @@ from tests.api.formats.support import (
     draft_of,
     imported,
     many_items,
-    needs_samples,
     official_schema,
     texts,
     wheat,
@@ -178,13 +177,13 @@ def test_a_value_that_the_schema_does_not_allow_is_listed_and_never_cut():
     assert texts(draft, "DocId") == []
 
 
-@needs_samples
+@pytest.mark.reference_data
 @pytest.mark.parametrize("make", [lambda: content_of(wheat(NUMBER)), samples.wheat, chinese_export, awkward])
 def test_drafts_are_valid_against_the_official_schema(make):
     official_schema().assertValid(etree.fromstring(draft_of(make(), "1.0.0").content))
 
 
-@needs_samples
+@pytest.mark.reference_data
 def test_the_example_is_valid_against_the_official_schema_but_for_its_version():
     older = wheat(NUMBER, ("v1.2.0", "v1.0.0"), ("v0.4.16", "v0.4.14"), ("v1.10.4", "v1.8.1"))
     official_schema().assertValid(etree.fromstring(older))

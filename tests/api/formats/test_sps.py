@@ -9,7 +9,7 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.sps.reader import read_certificate
 from comity.api.formats.sps.writer import write_certificate
 from comity.contracts.official_documents.views import document_view
-from tests.api.formats.decmessage.support import SHARED, needs_shared
+from tests.api.formats.decmessage.support import SHARED
 from tests.contracts.official_documents import support as s
 
 WHEAT = (files("comity.nodes.demo") / "scenarios" / "ephyto-wheat.xml").read_text(encoding="utf-8")
@@ -93,7 +93,7 @@ def test_a_withdrawn_certificate_is_not_exported_as_issued():
     assert "status 40" in read_certificate(written(ledger, name)).problems[0]
 
 
-@needs_shared
+@pytest.mark.reference_data
 def test_other_peoples_certificates_are_read():
     plants = read_certificate((SHARED / "sps" / "ephyto-851.xml").read_bytes())
     assert (plants.kind, plants.fields["number"], plants.replaces_number) == ("phytosanitary", "123ABC", "3214356")
@@ -111,7 +111,7 @@ def _children_by_path(element, path=(), found=None):
     return found
 
 
-@needs_shared
+@pytest.mark.reference_data
 def test_an_export_has_only_elements_of_a_real_ephyto_in_the_same_order():
     theirs = _children_by_path(ElementTree.parse(SHARED / "sps" / "ephyto-851.xml").getroot())
     goods = [{"hs": "1001", "description": "wheat", "scientific_name": "Triticum"}]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import csv
 import io
-import os
 from pathlib import Path
 from typing import Any
 
@@ -25,8 +24,7 @@ from comity.api.gateway.reference_tables import (
 from comity.api.gateway.upstream.submission import IncomingStatement
 from comity.api.problems import Problem
 from tests.api.gateway.reference_tables_support import GOODS, LOCODES, lodged
-
-DATA = Path(os.environ.get("COMITY_SHARED_DATA", Path(__file__).parents[3] / "../shared/data"))
+from tests.policy import REFERENCE_DATA
 
 
 @pytest.fixture
@@ -331,12 +329,11 @@ def test_a_gateway_does_not_start_without_its_configured_tables(paths: tuple[Pat
         listing(paths)
 
 
+@pytest.mark.reference_data
 def test_the_published_tables_are_read_completely() -> None:
-    if not DATA.exists():
-        pytest.skip(f"reference data is not here: {DATA}")
     tables = read_tables(
-        [DATA / "unlocode" / f"{country}.csv" for country in ("KZ", "CN", "MN")],
-        DATA / "hs" / "harmonized-system.csv",
+        [REFERENCE_DATA / "unlocode" / f"{country}.csv" for country in ("KZ", "CN", "MN")],
+        REFERENCE_DATA / "hs" / "harmonized-system.csv",
     )
     assert tables.lists_place("CNBKT")
     assert not tables.lists_place("KZBHT")

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import csv
-import os
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.contracts.kernel import identifiers as i
-
-DATA = Path(os.environ.get("COMITY_SHARED_DATA", Path(__file__).parents[3] / "../shared/data"))
+from tests.policy import REFERENCE_DATA
 
 VALID: list[tuple[Callable[[str], object], str]] = [
     (i.parse_ucr, "KZ26/AGRO-000001"),
@@ -257,10 +254,9 @@ def test_the_parts_of_identifiers_are_read() -> None:
     assert i.parse_vehicle("fleet/BKT-0001").fleet_id == "BKT-0001"
 
 
+@pytest.mark.reference_data
 def test_every_code_of_the_published_harmonized_system_parses() -> None:
-    path = DATA / "hs" / "harmonized-system.csv"
-    if not path.exists():
-        pytest.skip(f"reference data is not here: {path}")
+    path = REFERENCE_DATA / "hs" / "harmonized-system.csv"
     with path.open(encoding="utf-8") as lines:
         codes = [row["hscode"] for row in csv.DictReader(lines) if len(row["hscode"]) == 6 and row["hscode"].isdigit()]
     assert len(codes) > 5000
@@ -268,10 +264,9 @@ def test_every_code_of_the_published_harmonized_system_parses() -> None:
         i.parse_hs(code)
 
 
+@pytest.mark.reference_data
 def test_every_published_locode_of_the_corridor_parses() -> None:
-    paths = [DATA / "unlocode" / f"{country}.csv" for country in ("CN", "KZ", "MN")]
-    if not all(path.exists() for path in paths):
-        pytest.skip(f"reference data is not here: {paths[0].parent}")
+    paths = [REFERENCE_DATA / "unlocode" / f"{country}.csv" for country in ("CN", "KZ", "MN")]
     seen = set()
     for path in paths:
         with path.open(encoding="utf-8", newline="") as lines:

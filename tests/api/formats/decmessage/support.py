@@ -1,18 +1,15 @@
 """Model-written Chinese declarations and receipts, and third parties' samples where the shared data is present."""
 
-import os
 from pathlib import Path
-
-import pytest
 
 from comity.api.formats import registry
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report
+from tests.policy import REFERENCE_DATA
 
 ROOT = Path(__file__).parents[4]
 EXAMPLES = ROOT / "docs/examples"
-SHARED = Path(os.environ.get("COMITY_SHARED_DATA", ROOT / "../shared/data")) / "national"
-needs_shared = pytest.mark.skipif(not SHARED.is_dir(), reason="third parties' samples are not here")
+SHARED = REFERENCE_DATA / "national"
 NUMBER = "940520261000000017"
 
 

@@ -8,7 +8,7 @@ from comity.api.formats import model
 from comity.api.formats.content import to_content
 from comity.api.formats.errors import FormatError
 from comity.api.formats.report import ValueDisposition
-from tests.api.formats.decmessage.support import SHARED, example, needs_shared, read
+from tests.api.formats.decmessage.support import SHARED, example, read
 
 
 def export(*changes):
@@ -164,7 +164,7 @@ LACKING = {
 }
 
 
-@needs_shared
+@pytest.mark.reference_data
 def test_third_parties_samples_are_refused_only_for_what_they_lack():
     found = {}
     for path in (SHARED / "cn-decmessage").glob("*.xml"):

@@ -8,7 +8,7 @@ from comity.api.formats.codes import CodeTables
 from comity.api.formats.decmessage.receipts import read_receipts
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile
-from tests.api.formats.decmessage.support import NUMBER, SHARED, needs_shared, receipt
+from tests.api.formats.decmessage.support import NUMBER, SHARED, receipt
 
 
 def one(data, tables=None):
@@ -60,7 +60,7 @@ def test_the_operator_can_replace_the_table(tmp_path):
         one(receipt("P"), tables)
 
 
-@needs_shared
+@pytest.mark.reference_data
 def test_real_receipts_are_read():
     found = {path.stem: one(path.read_bytes()) for path in (SHARED / "cn-receipts").glob("*.xml")}
     assert {name: (each.action, each.number) for name, each in found.items()} == {

@@ -6,9 +6,9 @@ from collections import Counter
 import pytest
 
 from comity.api.formats.codes import CodeTables, built_in_tables
-from tests.api.formats.decmessage.support import SHARED, needs_shared
+from tests.api.formats.decmessage.support import SHARED
 
-pytestmark = needs_shared
+pytestmark = pytest.mark.reference_data
 TABLES = CodeTables()
 
 

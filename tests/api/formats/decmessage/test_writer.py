@@ -3,6 +3,7 @@
 from decimal import Decimal
 from xml.etree import ElementTree
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -12,7 +13,7 @@ from comity.api.formats.content import from_content, to_content
 from comity.api.formats.decmessage import FORMAT
 from comity.api.formats.interface import WriteOptions
 from comity.api.formats.report import ValueDisposition
-from tests.api.formats.decmessage.support import SHARED, example, needs_shared, read
+from tests.api.formats.decmessage.support import SHARED, example, read
 from tests.contracts import corridor as c
 from tests.contracts.declaration.v3.samples import wheat
 
@@ -140,7 +141,7 @@ def test_a_chinese_export_comes_back_with_every_element():
     assert filled(through_the_ledger(data)[0]) == filled(data)
 
 
-@needs_shared
+@pytest.mark.reference_data
 def test_the_elements_are_in_the_order_of_the_blank_form():
     declaration = kazakh_wheat()
     declaration.containers = [c.BOX]

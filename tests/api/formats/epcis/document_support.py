@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-from pathlib import Path
 from typing import Any
 
 import jsonschema
@@ -11,11 +9,9 @@ import jsonschema
 from tests.api.formats.epcis.structure import DOCUMENT
 from tests.contracts import corridor as c
 from tests.contracts import stages
+from tests.policy import REFERENCE_DATA
 
-SCHEMA = (
-    Path(os.environ.get("COMITY_SHARED_DATA", Path(__file__).parents[4] / "../shared/data"))
-    / "epcis/EPCIS-JSON-Schema.json"
-)
+SCHEMA = REFERENCE_DATA / "epcis/EPCIS-JSON-Schema.json"
 OUR_SCHEMA = jsonschema.Draft202012Validator(DOCUMENT)
 Steps = list[tuple[str, str, dict[str, Any]]]
 HAPPY = [(f"escort.{event}", iss, payload) for _, event, iss, payload in c.ESCORT_STEPS]

@@ -290,7 +290,7 @@ def test_our_own_schema_detects_each_fault(fault: str) -> None:
 ONLY_OURS = {"children of nobody"}
 
 
-@pytest.mark.skipif(not SCHEMA.exists(), reason=f"no schema {SCHEMA}")
+@pytest.mark.reference_data
 @pytest.mark.parametrize("fault", FAULTS)
 def test_what_the_schema_of_gs1_refuses_ours_refuses_too(fault: str) -> None:
     assert _gs1().is_valid(_with_fault(fault)) == (fault in ONLY_OURS)
@@ -302,7 +302,7 @@ def _gs1() -> jsonschema.Draft7Validator:
     )
 
 
-@pytest.mark.skipif(not SCHEMA.exists(), reason=f"no schema {SCHEMA}")
+@pytest.mark.reference_data
 @pytest.mark.parametrize("name", TALES)
 def test_documents_are_valid_by_the_schema_of_gs1(name: str) -> None:
     validator = jsonschema.Draft7Validator(

@@ -1,9 +1,7 @@
 """Saved mappings, and a real exporter's workbooks, which need one."""
 
-import os
 import tomllib
 from decimal import Decimal
-from pathlib import Path
 
 import openpyxl
 import pytest
@@ -25,9 +23,9 @@ from tests.api.formats.tabular.sheets import (
     read,
     read_cleanly,
 )
+from tests.policy import REFERENCE_DATA
 
-EXCEL = Path(os.environ.get("COMITY_SHARED_DATA", Path(__file__).parents[4] / "../shared/data")) / "national/excel"
-needs_samples = pytest.mark.skipif(not EXCEL.is_dir(), reason="the sample workbooks are not here")
+EXCEL = REFERENCE_DATA / "national/excel"
 
 
 def drafted(data):
@@ -102,7 +100,7 @@ def content_of(name, *, with_codes, **mapping):
     return to_content(declaration, report), report
 
 
-@needs_samples
+@pytest.mark.reference_data
 def test_the_packing_list_lacks_only_tariff_codes():
     _, report = content_of("packing-list-1.xlsx", with_codes=False)
     assert [problem.field for problem in report.problems] == ["items[*].hs"]
@@ -117,7 +115,7 @@ def test_the_packing_list_lacks_only_tariff_codes():
     assert len(report.values) == sum(cell is not None for cell in cells)
 
 
-@needs_samples
+@pytest.mark.reference_data
 def test_the_invoice_lacks_only_tariff_codes_a_currency_and_a_mass():
     _, report = content_of("invoice.xlsx", with_codes=False)
     assert [problem.message.partition(",")[0] for problem in report.problems] == [

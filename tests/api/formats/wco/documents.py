@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import os
-from pathlib import Path
+from tests.policy import REFERENCE_DATA
 
-DATA = Path(os.environ.get("COMITY_SHARED_DATA", Path(__file__).parents[4] / "../shared/data")) / "wco"
+DATA = REFERENCE_DATA / "wco"
 SAMPLES = sorted(DATA.glob("TT_EX*.xml"))
 # One of the published samples closes a comment with `>`, and so is no XML. Mended as its author must have meant it.
 UNCLOSED, CLOSED = b"on a C1.>", b"on a C1.-->"

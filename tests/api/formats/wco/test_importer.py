@@ -21,7 +21,7 @@ from comity.api.formats.wco.importer import (
 from comity.api.formats.wco.mapping import ROWS, ValueDisposition, row_of
 from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.contracts.payloads import validate_payload
-from tests.api.formats.wco.documents import CLOSED, DATA, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
+from tests.api.formats.wco.documents import CLOSED, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
 from tests.api.formats.wco.importer_support import ITEM, many
 
 SIDES = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
@@ -551,7 +551,7 @@ LACKING: dict[str, Any] = {
 }
 
 
-@pytest.mark.skipif(not SAMPLES, reason=f"no sample declarations in {DATA}")
+@pytest.mark.reference_data
 class TestThePublishedSamples:
     def test_there_are_twenty_samples(self) -> None:
         assert len(SAMPLES) == 20

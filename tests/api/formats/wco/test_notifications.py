@@ -201,7 +201,7 @@ def test_the_table_has_exactly_one_row_for_each_authority_decision() -> None:
     assert set(ROWS) <= events
 
 
-@pytest.mark.skipif(not (DATA / "xsd").exists(), reason=f"no schemas in {DATA}")
+@pytest.mark.reference_data
 @pytest.mark.parametrize("name", TALES)
 def test_documents_are_valid_against_the_data_types_of_the_profile(name: str, tmp_path: Path) -> None:
     shutil.copytree(DATA / "xsd", tmp_path / "xsd", copy_function=shutil.copyfile)
@@ -210,7 +210,7 @@ def test_documents_are_valid_against_the_data_types_of_the_profile(name: str, tm
     SchemaValidator(tmp_path / "xsd").check(notifications_document(c.UCR, tales.history(TALES[name], c.UCR)))
 
 
-@pytest.mark.skipif(not DATA.exists(), reason=f"no sample notifications in {DATA}")
+@pytest.mark.reference_data
 def test_every_function_code_that_is_used_is_one_of_the_published_samples() -> None:
     published = {path.name.split("_")[1]: path.stem.split("_")[2] for path in DATA.glob("notification_*.xml")}
     for row in ROWS.values():

@@ -80,7 +80,7 @@ def test_a_folder_without_the_schemas_needed_is_unusable(tmp_path: Path) -> None
         SchemaValidator(tmp_path / "schemas")
 
 
-@pytest.mark.skipif(not SAMPLES, reason=f"no sample declarations in {DATA}")
+@pytest.mark.reference_data
 def test_the_published_samples_are_valid_against_their_schemas() -> None:
     schemas = SchemaValidator(DATA / "xsd")
     for path in SAMPLES:
