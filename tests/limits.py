@@ -90,7 +90,7 @@ SUBJECTS: dict[str, str] = {
     "founding a network": "nodes.provisioning.founding_documents nodes.provisioning.rehearsal_network",
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
     "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
-    " nodes.config:MAX_CONFIG_BYTES ledger.parsing.*",
+    " nodes.config._table:MAX_CONFIG_BYTES ledger.parsing.*",
     "between gateways": "api.gateway.files.copying",
     "between validators": "nodes.transport._link:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
     "connector": "api.connect.* nodes.config._connect",
@@ -109,6 +109,7 @@ INTERNAL = """
     ledger.tlog.witness_protocol nodes.cli.archives.* nodes.cli.declarations._import_run
     nodes.cli.declarations._inbound_recorder nodes.cli.files.attachments nodes.cli.files.documents
     nodes.cli.proofs.evidence nodes.demo.* nodes.docgen.* nodes.execution.* nodes.finality.* nodes.intake.*
+    nodes.config._gateway
     nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.*
     nodes.transport.*
 """.split()  # noqa: SIM905

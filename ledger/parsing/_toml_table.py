@@ -68,7 +68,9 @@ class TomlTable(ABC):
         return str(self.take(key, str, "text in quotation marks", ""))
 
     def choice(self, key: str, choices: tuple[str, ...], default: str | None = None) -> str:
-        value = self.text(key, default)
+        if default is not None and key not in self:
+            return default
+        value = self.text(key)
         if value not in choices:
             expected = " or ".join(choices) if len(choices) <= 2 else f"one of {', '.join(choices)}"
             self.refuse(key, f"expected {expected}, got {value!r:.80}")

@@ -24,8 +24,8 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_participa
 from comity.contracts.queries.route_deviation import positions_of
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.keys.loader import KeyLocation, parse_key_location
-from comity.nodes.config import _read, _Table, parse_address
 from comity.nodes.config._device_settings import read_login, read_tls_files
+from comity.nodes.config._table import ConfigTable, parse_address, read_config
 from comity.nodes.config._url import read_url as read_url
 
 MAX_TRUCKS = 5000
@@ -41,26 +41,26 @@ REFERENCE_POINTS = 2
 def load_fleet_config(path: str | Path) -> FleetConfig:
     """Read the file of `comity bridge fleet`. Raises ConfigError."""
     file = Path(path).resolve()
-    table = _read(file)
+    table = read_config(file)
     data = table.file("data")
     ledger = read_ledger(table)
-    broker = read_broker(table.table("mqtt"))
+    broker = read_broker(table.subtable("mqtt"))
     border_nodes: tuple[str, ...] = ()
     sources = []
     interface = ""
     maps: dict[str, LocalMap] = {}
     if "vda5050" in table:
-        interfaces, maps, border_nodes = _vda5050(table.table("vda5050"))
+        interfaces, maps, border_nodes = _vda5050(table.subtable("vda5050"))
         interface = without_share(interfaces[0])
         topics = tuple(topic for each in interfaces for topic in vda5050.topics(each))
         sources.append(MessageSource(VDA5050, topics, partial(vda5050.read, maps=maps)))
     if "jt808" in table:
-        given = table.table("jt808")
+        given = table.subtable("jt808")
         datum = given.choice("datum", (WGS_84, GCJ_02, jt808.BY_STATUS)) if "datum" in given else ""
         sources.append(MessageSource(JT808, read_topics(given), partial(jt808.read, datum=datum)))
         given.end()
     if "seals" in table:
-        sources.append(_seals(table.table("seals")))
+        sources.append(_seals(table.subtable("seals")))
     if not sources:
         raise table.fault("vda5050", "is missing: expected one of vda5050, jt808 and seals")
     rules = _rules(table, border_nodes)
@@ -71,7 +71,7 @@ def load_fleet_config(path: str | Path) -> FleetConfig:
     return FleetConfig(file, ledger, data, broker, tuple(sources), rules, trucks, keys, interface, maps, **pace)
 
 
-def read_topics(table: _Table) -> tuple[str, ...]:
+def read_topics(table: ConfigTable) -> tuple[str, ...]:
     """Read and validate MQTT topic filters. A broker closes the connection if one filter is invalid."""
     topics = table.texts("topics")
     levels = [topic.split("/") for topic in topics]
@@ -89,13 +89,13 @@ def _has_misplaced_wildcard(level: str) -> bool:
     return level not in ("+", "#") and bool(set("+#") & set(level))
 
 
-def read_ledger(table: _Table) -> LedgerConfig:
+def read_ledger(table: ConfigTable) -> LedgerConfig:
     gateway = read_url(table, "gateway", "http://", "https://")
     policy = table.file("policy") if "policy" in table else None
     return LedgerConfig(gateway, table.text("authority"), table.text("log"), policy)
 
 
-def read_broker(table: _Table) -> Broker:
+def read_broker(table: ConfigTable) -> Broker:
     text = table.text("broker")
     if "@" in text or "://" in text:  # not quoted, because it may contain a password
         raise table.fault("broker", "expected host:port; a login goes in username and password_file")
@@ -107,7 +107,7 @@ def read_broker(table: _Table) -> Broker:
     return broker
 
 
-def _vda5050(table: _Table) -> tuple[tuple[str, ...], dict[str, LocalMap], tuple[str, ...]]:
+def _vda5050(table: ConfigTable) -> tuple[tuple[str, ...], dict[str, LocalMap], tuple[str, ...]]:
     interfaces = table.one_or_more_texts("interface") if "interface" in table else _DEFAULT_INTERFACES
     for interface in interfaces:
         if set("+#") & set(interface):
@@ -129,7 +129,7 @@ def _vda5050(table: _Table) -> tuple[tuple[str, ...], dict[str, LocalMap], tuple
     return interfaces, maps, border_nodes
 
 
-def _seals(table: _Table) -> MessageSource:
+def _seals(table: ConfigTable) -> MessageSource:
     zone: datetime.tzinfo = datetime.UTC
     if "zone" in table:
         try:
@@ -144,17 +144,17 @@ def _seals(table: _Table) -> MessageSource:
     return MessageSource(SEALS, topics, partial(seals.read, fields=fields))
 
 
-def _reference_point(table: _Table, datum: str) -> ReferencePoint:
+def _reference_point(table: ConfigTable, datum: str) -> ReferencePoint:
     x, y = (table.decimal(name, -MAX_METRES, MAX_METRES) for name in ("x", "y"))
     degrees = table.decimal("latitude", -89, 89), table.decimal("longitude", -180, 180)
     table.end()
     return ReferencePoint(x, y, *(gcj02_to_wgs84(*degrees) if datum == GCJ_02 else degrees))
 
 
-def _rules(table: _Table, border_nodes: tuple[str, ...]) -> FleetRules:
+def _rules(table: ConfigTable, border_nodes: tuple[str, ...]) -> FleetRules:
     if "corridor" not in table:
         return FleetRules(frozenset(border_nodes))
-    corridor = table.table("corridor")
+    corridor = table.subtable("corridor")
     try:
         route = positions_of(corridor.texts("route"), {})
     except (IdentifierError, Misuse) as error:
@@ -167,7 +167,7 @@ def _rules(table: _Table, border_nodes: tuple[str, ...]) -> FleetRules:
     return FleetRules(frozenset(border_nodes), route, width_m, **patience)
 
 
-def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[str, KeyLocation]]:
+def _trucks(table: ConfigTable, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[str, KeyLocation]]:
     trucks: list[TruckConfig] = []
     keys: dict[str, KeyLocation] = {}
     known: dict[tuple[str, str], str] = {}
@@ -192,7 +192,7 @@ def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[
             except Unreadable:
                 what = f"expected the digits of a phone number, as the terminal sends it, got {devices[JT808]!r}"
                 raise item.fault("jt808", what) from None
-        own_seals = _seals_of(item.table("seals")) if "seals" in item else {}
+        own_seals = _seals_of(item.subtable("seals")) if "seals" in item else {}
         if not devices and not own_seals:
             raise item.fault("participant", "expected a device identifier for this truck: vda5050, jt808 or seals")
         for name, device in (*devices.items(), *((SEALS, each) for each in own_seals)):
@@ -206,7 +206,7 @@ def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[
     return tuple(trucks), keys
 
 
-def _seals_of(table: _Table) -> dict[str, str]:
+def _seals_of(table: ConfigTable) -> dict[str, str]:
     """Read the seal numbers, keyed by device name."""
     found = {}
     for device in table.left():

@@ -33,7 +33,7 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_participa
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS
 from comity.contracts.queries._kinds import UnknownKindError, select_kinds
-from comity.nodes.config import _read, _Table
+from comity.nodes.config._table import ConfigTable, read_config
 from comity.nodes.config._url import read_url
 
 MAX_CHANNELS = 32
@@ -47,7 +47,7 @@ _NO_SUCH_FIELD = "no statement has such a field: docs/contracts.md lists them"
 def load_connector_config(path: str | Path) -> ConnectorConfig:
     """Raises ConfigError."""
     file = Path(path).resolve()
-    table = _read(file)
+    table = read_config(file)
     data = table.file("data")
     config = ConnectorConfig(
         path=file,
@@ -70,33 +70,33 @@ def load_connector_config(path: str | Path) -> ConnectorConfig:
     taken: set[str | Path] = {config.data, config.dead_letters}
     outputs = tuple(_output(name, each, taken) for name, each in _channels(table, "out", taken))
     inputs = tuple(_input(name, each, taken) for name, each in _channels(table, "in", taken))
-    tables = _tables(table.table("tables"), bool(config.envelope_keys)) if "tables" in table else None
+    tables = _tables(table.subtable("tables"), bool(config.envelope_keys)) if "tables" in table else None
     table.end()
     if not 1 <= len(outputs) + len(inputs) + (tables is not None) <= MAX_CHANNELS:
         raise table.fault("out", f"expected 1 to {MAX_CHANNELS} sections such as [out.NAME], [in.NAME] and [tables]")
     return replace(config, outputs=outputs, inputs=inputs, tables=tables)
 
 
-def _tables(table: _Table, has_envelope_keys: bool) -> Tables:
+def _tables(table: ConfigTable, has_envelope_keys: bool) -> Tables:
     texts = {key: table.text(key) for key in ("postgres", "schema") if key in table}
-    sealed_values = "sealed_values" in table and table.truth("sealed_values")
+    sealed_values = table.flag("sealed_values")
     if sealed_values and not has_envelope_keys:
         raise table.fault("sealed_values", "needs envelope_keys")
     table.end()
     return Tables(**texts, sealed_values=sealed_values)
 
 
-def _channels(table: _Table, direction: str, taken: set[str | Path]) -> Iterator[tuple[str, _Table]]:
+def _channels(table: ConfigTable, direction: str, taken: set[str | Path]) -> Iterator[tuple[str, ConfigTable]]:
     if direction in table:
-        channels = table.table(direction)
+        channels = table.subtable(direction)
         for name in channels.left():
             if not _NAME.fullmatch(name) or name in taken:
                 raise channels.fault(name, "expected a name of a-z, 0-9, - and _ that no other input or output has")
             taken.add(name)
-            yield name, channels.table(name)
+            yield name, channels.subtable(name)
 
 
-def _participant(table: _Table, key: str) -> str:
+def _participant(table: ConfigTable, key: str) -> str:
     text = table.text(key)
     try:
         parse_participant_id(text)
@@ -105,7 +105,7 @@ def _participant(table: _Table, key: str) -> str:
     return text
 
 
-def _kinds(table: _Table, known: Collection[str], default: Collection[str]) -> frozenset[str]:
+def _kinds(table: ConfigTable, known: Collection[str], default: Collection[str]) -> frozenset[str]:
     if "kinds" not in table:
         return frozenset(default)
     try:
@@ -120,14 +120,14 @@ def _kinds(table: _Table, known: Collection[str], default: Collection[str]) -> f
 # ---- transports
 
 
-def _transport_key(table: _Table, *keys: str) -> str:
+def _transport_key(table: ConfigTable, *keys: str) -> str:
     given = [key for key in keys if key in table]
     if len(given) != 1:
         raise table.fault(given[-1] if given else keys[0], f"expected exactly one of {', '.join(keys)}")
     return given[0]
 
 
-def _folder(table: _Table, taken: set[str | Path]) -> Folder:
+def _folder(table: ConfigTable, taken: set[str | Path]) -> Folder:
     path = table.file("folder")
     if path in taken:
         raise table.fault("folder", f"{path} has another use in this file: each folder has one")
@@ -135,7 +135,7 @@ def _folder(table: _Table, taken: set[str | Path]) -> Folder:
     return Folder(path)
 
 
-def _secret_text(table: _Table, key: str) -> str:
+def _secret_text(table: ConfigTable, key: str) -> str:
     path = table.file(key)
     try:
         return path.read_text(encoding="utf-8-sig").strip()
@@ -153,7 +153,7 @@ def _secret_bytes(secret: str) -> int:
         return 0
 
 
-def _secrets(table: _Table) -> tuple[str, ...]:
+def _secrets(table: ConfigTable) -> tuple[str, ...]:
     secrets = tuple(_secret_text(table, "secret_file").split())
     if min(map(_secret_bytes, secrets), default=0) < _LEAST_SECRET_BYTES:
         expected = f"on each line whsec_ and at least {_LEAST_SECRET_BYTES} bytes in base64"
@@ -161,32 +161,32 @@ def _secrets(table: _Table) -> tuple[str, ...]:
     return secrets
 
 
-def _require_tls(table: _Table, key: str, address: str, has_tls: bool) -> None:
-    allowed = "plaintext" in table and table.truth("plaintext")
+def _require_tls(table: ConfigTable, key: str, address: str, has_tls: bool) -> None:
+    allowed = table.flag("plaintext")
     if not (has_tls or allowed or is_loopback(address)):
         raise table.fault(key, "messages have opened prices: use TLS, or set plaintext = true on a protected network")
 
 
-def _optional_file(table: _Table, key: str) -> Path | None:
+def _optional_file(table: ConfigTable, key: str) -> Path | None:
     path = table.file(key) if key in table else None
     if path is not None and not path.is_file():
         raise table.fault(key, f"{path} is not a file")
     return path
 
 
-def _webhook(table: _Table) -> Webhook:
+def _webhook(table: ConfigTable) -> Webhook:
     url = read_url(table, "webhook", "https://", "http://")
     _require_tls(table, "webhook", url, url.lower().startswith("https:"))
     return Webhook(url, _secrets(table), _optional_file(table, "ca_certificate"))
 
 
-def _listener(table: _Table) -> Listener:
+def _listener(table: ConfigTable) -> Listener:
     address, certificate = table.address("listen"), _optional_file(table, "certificate")
     _require_tls(table, "listen", str(address), certificate is not None)
     return Listener(address.host, address.port, _secrets(table), certificate, _optional_file(table, "certificate_key"))
 
 
-def _amqp(table: _Table, *destinations: str) -> Amqp:
+def _amqp(table: ConfigTable, *destinations: str) -> Amqp:
     url = table.text("amqp")
     try:
         parts = urlsplit(url)
@@ -206,7 +206,7 @@ def _amqp(table: _Table, *destinations: str) -> Amqp:
 # ---- outputs
 
 
-def _output(name: str, table: _Table, taken: set[str | Path]) -> Output:
+def _output(name: str, table: ConfigTable, taken: set[str | Path]) -> Output:
     key = _transport_key(table, "folder", "webhook", "amqp")
     transport: Folder | Webhook | Amqp
     if key == "folder":
@@ -227,16 +227,16 @@ def _output(name: str, table: _Table, taken: set[str | Path]) -> Output:
         kinds,
         chosen,
         subjects=table.texts("subjects") if "subjects" in table else (),
-        side=table.choice("side", SIDES) if "side" in table else "",
+        side=table.choice("side", SIDES, ""),
         first=_first(table) if "from" in table else 0,
-        opens=table.truth("open") if chosen == CLOUDEVENTS and "open" in table else True,
+        opens=table.flag("open") if chosen == CLOUDEVENTS and "open" in table else True,
     )
     table.end()
     return output
 
 
-def _first(table: _Table) -> int | None:
-    value = table._take("from", int | str, 'the index of an entry, or "now"')
+def _first(table: ConfigTable) -> int | None:
+    value = table.take("from", int | str, 'the index of an entry, or "now"')
     if value != "now" and (isinstance(value, str) or not 0 <= value < 2**63):
         raise table.fault("from", f'expected the index of an entry, or "now", got {value!r}')
     return None if value == "now" else int(value)
@@ -245,7 +245,7 @@ def _first(table: _Table) -> int | None:
 # ---- inputs
 
 
-def _input(name: str, table: _Table, taken: set[str | Path]) -> Input:
+def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
     key = _transport_key(table, "folder", "listen", "amqp")
     transport: Folder | Listener | Amqp
     if key == "folder":
@@ -254,7 +254,7 @@ def _input(name: str, table: _Table, taken: set[str | Path]) -> Input:
     else:
         transport = _listener(table) if key == "listen" else _amqp(table, "queue")
     kinds = _kinds(table, SCHEMAS, [each for each in SCHEMAS if kind_parts(each)[0] not in _RESERVED_CONTRACTS])
-    paths = _optional_table(table, "paths", _Table.text)
+    paths = _optional_table(table, "paths", ConfigTable.text)
     if paths and ("code" not in paths or paths.keys() & {"kind", "payload"}):
         raise table.fault("paths", "expected the path of code, and none of kind or payload")
     for unknown in sorted(paths.keys() - FIELD_NAMES - {"id", "code", "subject", "reference"}):
@@ -268,24 +268,24 @@ def _input(name: str, table: _Table, taken: set[str | Path]) -> Input:
         defaults=_optional_table(table, "defaults", _default),
         declarants=_optional_table(table, "declarants", _participant),
         carrier=_participant(table, "carrier") if "carrier" in table else "",
-        amends="amend" in table and table.truth("amend"),
+        amends=table.flag("amend"),
         openings=table.file("openings") if "openings" in table else None,
     )
     table.end()
     return source
 
 
-def _optional_table(table: _Table, key: str, read: Any) -> dict[str, Any]:
+def _optional_table(table: ConfigTable, key: str, read: Any) -> dict[str, Any]:
     if key not in table:
         return {}
-    inner = table.table(key)
+    inner = table.subtable(key)
     return {name: read(inner, name) for name in inner.left()}
 
 
-def _default(table: _Table, name: str) -> Any:
+def _default(table: ConfigTable, name: str) -> Any:
     if name not in FIELD_NAMES:
         raise table.fault(name, _NO_SUCH_FIELD)
-    return _payload_value(table._take(name, str | int | list | dict, "a value of a payload"))
+    return _payload_value(table.take(name, str | int | list | dict, "a value of a payload"))
 
 
 def _payload_value(value: Any) -> Any:
@@ -297,8 +297,8 @@ def _payload_value(value: Any) -> Any:
     return value.isoformat() if hasattr(value, "isoformat") else value
 
 
-def _code_steps(table: _Table, code: str, kinds: Collection[str]) -> tuple[CodeStep, ...]:
-    given = table._take(code, str | dict | list, "a kind, or a list of kinds")
+def _code_steps(table: ConfigTable, code: str, kinds: Collection[str]) -> tuple[CodeStep, ...]:
+    given = table.take(code, str | dict | list, "a kind, or a list of kinds")
     try:
         steps = tuple(_code_step(each, kinds) for each in (given if isinstance(given, list) else [given]))
     except ValueError as error:

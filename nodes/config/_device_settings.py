@@ -12,11 +12,11 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from comity.api.bridge._drivers.opcua import MODES, POLICIES, OpcUaAccess, is_node_id
 from comity.api.runtime._credentials import CredentialError, read_certificates, read_key_pair, read_password
-from comity.nodes.config import _Table
+from comity.nodes.config._table import ConfigTable
 
 
 @contextmanager
-def _naming_keys(table: _Table, files: dict[str, Path]) -> Iterator[None]:
+def _naming_keys(table: ConfigTable, files: dict[str, Path]) -> Iterator[None]:
     try:
         yield
     except CredentialError as error:
@@ -24,9 +24,9 @@ def _naming_keys(table: _Table, files: dict[str, Path]) -> Iterator[None]:
         raise table.fault(key, str(error)) from error
 
 
-def read_login(table: _Table) -> tuple[str, str]:
+def read_login(table: ConfigTable) -> tuple[str, str]:
     """Read `username` and the content of `password_file`; "" where absent."""
-    username = table.text("username") if "username" in table else ""
+    username = table.text("username", "")
     if "password_file" not in table:
         return username, ""
     if not username:
@@ -36,7 +36,7 @@ def read_login(table: _Table) -> tuple[str, str]:
         return username, read_password(file)
 
 
-def read_tls_files(table: _Table) -> tuple[Path | None, Path | None, Path | None]:
+def read_tls_files(table: ConfigTable) -> tuple[Path | None, Path | None, Path | None]:
     """Read and check `ca_certificate`, `certificate` and `certificate_key`."""
     keys = ("ca_certificate", "certificate", "certificate_key")
     files = {key: table.file(key) for key in keys if key in table}
@@ -52,14 +52,14 @@ def read_tls_files(table: _Table) -> tuple[Path | None, Path | None, Path | None
     return ca, certificate, key_file
 
 
-def read_node_id(table: _Table, key: str) -> str:
+def read_node_id(table: ConfigTable, key: str) -> str:
     node = table.text(key)
     if not is_node_id(node):
         raise table.fault(key, f"expected a node id such as ns=2;s=Open or nsu=urn:plc;i=7, got {node!r}")
     return node
 
 
-def read_opcua_access(table: _Table) -> OpcUaAccess | None:
+def read_opcua_access(table: ConfigTable) -> OpcUaAccess | None:
     """Read the settings for logging in to an OPC UA server, if there are any. Certificates may be PEM or DER."""
     username, password = read_login(table)
     keys = ("certificate", "certificate_key", "server_certificate")

@@ -21,9 +21,9 @@ from comity.api.bridge.config import FleetConfig, LaneConfig
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.ledger.errors import Malformed
 from comity.ledger.keys.loader import parse_key_location
-from comity.nodes.config import _read, _Table
 from comity.nodes.config._bridge import load_fleet_config, read_broker, read_ledger, read_url
 from comity.nodes.config._device_settings import read_node_id, read_opcua_access
+from comity.nodes.config._table import ConfigTable, read_config
 
 SEAL_CLASSES = ("I", "S", "H")
 OPC_UA = "opc.tcp://"
@@ -33,13 +33,13 @@ MAX_NAME_CHARS = 40
 
 def load_bridge_config(path: Path) -> FleetConfig | LaneConfig:
     """Read the file of a lane bridge if it has the key `lane`, otherwise that of a fleet bridge. Raises ConfigError."""
-    return load_lane_config(path) if "lane" in _read(path) else load_fleet_config(path)
+    return load_lane_config(path) if "lane" in read_config(path) else load_fleet_config(path)
 
 
 def load_lane_config(path: str | Path) -> LaneConfig:
     """Read the file of `comity bridge lane`. Raises ConfigError."""
     file = Path(path).resolve()
-    table = _read(file)
+    table = read_config(file)
     ledger = read_ledger(table)
     if ledger.policy is None:
         raise table.fault("policy", "is missing: crossing passes are verified with it")
@@ -53,9 +53,9 @@ def load_lane_config(path: str | Path) -> LaneConfig:
     except Malformed as error:
         raise table.fault("key", str(error)) from error
     listen = table.address("listen") if "listen" in table else None
-    broker = read_broker(table.table("mqtt")) if "mqtt" in table else None
+    broker = read_broker(table.subtable("mqtt")) if "mqtt" in table else None
     readings, topics = _readings(table, broker, listen is not None)
-    weighbridge = table.table("weighbridge") if "weighbridge" in table else None
+    weighbridge = table.subtable("weighbridge") if "weighbridge" in table else None
     config = LaneConfig(
         file,
         ledger,
@@ -65,7 +65,7 @@ def load_lane_config(path: str | Path) -> LaneConfig:
         key,
         replace(_rules(table, weighbridge), reads_trailers=any(each.of_trailer for each in readings)),
         readings,
-        _barrier(table.table("barrier"), broker),
+        _barrier(table.subtable("barrier"), broker),
         None if listen is None else (listen.host, listen.port),
         broker,
         topics,
@@ -75,14 +75,14 @@ def load_lane_config(path: str | Path) -> LaneConfig:
     return config
 
 
-def _rules(table: _Table, weighbridge: _Table | None) -> LaneRules:
+def _rules(table: ConfigTable, weighbridge: ConfigTable | None) -> LaneRules:
     signs = table.texts("signs")
     order = [event for event in EXPECTING_STATES if event in signs]
     if not signs or list(signs) != order:
         raise table.fault(
             "signs", f"expected some of {', '.join(EXPECTING_STATES)}, in this order, got {', '.join(signs)}"
         )
-    seal_class = table.choice("seal_class", SEAL_CLASSES) if "seal_class" in table else "H"
+    seal_class = table.choice("seal_class", SEAL_CLASSES, "H")
     name = table.text("lane")
     if len(name) > MAX_NAME_CHARS:
         raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(name)}")
@@ -92,21 +92,21 @@ def _rules(table: _Table, weighbridge: _Table | None) -> LaneRules:
     if "unseen_s" in table:
         rules = replace(rules, unseen_s=float(table.number("unseen_s", 10, 86_400)))
     if weighbridge is not None and "until_open" in weighbridge:
-        rules = replace(rules, weighed_until_open=weighbridge.truth("until_open"))
+        rules = replace(rules, weighed_until_open=weighbridge.flag("until_open"))
     return rules
 
 
-def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[ReaderConfig, ...], dict[str, str]]:
+def _readings(table: ConfigTable, broker: Broker | None, http: bool) -> tuple[tuple[ReaderConfig, ...], dict[str, str]]:
     readings: dict[str, ReaderConfig] = {}
     topics: dict[str, str] = {}
     for item in table.tables("readings"):
         name = item.text("name")
         if name in readings or "/" in name:
             raise item.fault("name", f"expected a unique name without /, got {name!r}")
-        field = item.text("field") if "field" in item else ""
+        field = item.text("field", "")
         country, *more = _countries(item) if "country" in item else ("",)
-        silent_s = item.number("silent_s", 1, 86_400) if "silent_s" in item else 0
-        of_trailer = "trailer" in item and item.truth("trailer")
+        silent_s = item.number("silent_s", 1, 86_400, 0)
+        of_trailer = item.flag("trailer")
         kind = item.choice("kind", KINDS)
         readings[name] = ReaderConfig(name, kind, field, country, tuple(more), silent_s, of_trailer)
         if "topic" in item:
@@ -120,7 +120,7 @@ def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[R
     return tuple(readings.values()), topics
 
 
-def _countries(table: _Table) -> list[str]:
+def _countries(table: ConfigTable) -> list[str]:
     countries = [each.upper() for each in table.one_or_more_texts("country")]
     for country in countries:
         if not re.fullmatch("[A-Z]{2}|FLEET", country):
@@ -128,7 +128,7 @@ def _countries(table: _Table) -> list[str]:
     return countries
 
 
-def _barrier(table: _Table, broker: Broker | None) -> Barrier:
+def _barrier(table: ConfigTable, broker: Broker | None) -> Barrier:
     barrier: Barrier
     if "url" in table:
         barrier = HttpBarrier(read_url(table, "url", "http://", "https://"))
@@ -146,7 +146,7 @@ def _barrier(table: _Table, broker: Broker | None) -> Barrier:
     return barrier
 
 
-def _weighbridge(table: _Table) -> OpcUaSource | TcpLineSource:
+def _weighbridge(table: ConfigTable) -> OpcUaSource | TcpLineSource:
     source: OpcUaSource | TcpLineSource
     value = table.choice("value", ("Gross", "Net")) if "value" in table else "Gross"
     steady_s = table.decimal("steady_s", 0.5, 60) if "steady_s" in table else 3.0

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Protocol, Self
+from typing import TYPE_CHECKING
+
+from comity.nodes.config._table import ConfigTable
 
 if TYPE_CHECKING:
     from comity.api.gateway.config import MapSettings
@@ -15,22 +16,11 @@ _EXAMPLE = "https://tiles.example/{z}/{x}/{y}.png"
 _UDEG = 1_000_000
 
 
-class _Table(Protocol):
-    """The part of a configuration file's table that this module reads."""
-
-    def __contains__(self, key: str) -> bool: ...
-    def text(self, key: str) -> str: ...
-    def decimal(self, key: str, low: float, high: float) -> float: ...
-    def tables(self, key: str) -> Sequence[Self]: ...
-    def fault(self, key: str, what: str) -> Exception: ...
-    def end(self) -> None: ...
-
-
-def read_map_settings(table: _Table) -> MapSettings:
+def read_map_settings(table: ConfigTable) -> MapSettings:
     """Return the settings of the console's map. Raises ConfigError."""
     from comity.api.gateway.config import MapSettings
 
-    tiles = table.text("tiles") if "tiles" in table else ""
+    tiles = table.text("tiles", "")
     if tiles and not (_TEMPLATE.fullmatch(tiles) and all(part in tiles for part in ("{z}", "{x}", "{y}"))):
         raise table.fault("tiles", f"expected a URL template such as {_EXAMPLE}, got {tiles!r}")
     places = {}
@@ -38,6 +28,6 @@ def read_map_settings(table: _Table) -> MapSettings:
         latitude, longitude = place.decimal("latitude", -90, 90), place.decimal("longitude", -180, 180)
         places[place.text("code")] = (round(latitude * _UDEG), round(longitude * _UDEG))
         place.end()
-    attribution = table.text("attribution") if "attribution" in table else ""
+    attribution = table.text("attribution", "")
     table.end()
     return MapSettings(tiles, attribution, places)

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from urllib.parse import urlsplit
 
-from comity.nodes.config import _Table
+from comity.nodes.config._table import ConfigTable
 
 
-def read_url(table: _Table, key: str, *begins: str) -> str:
+def read_url(table: ConfigTable, key: str, *begins: str) -> str:
     url = table.text(key)
     try:
         parts = urlsplit(url)

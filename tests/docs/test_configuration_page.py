@@ -12,7 +12,6 @@ import pytest
 
 from comity.api.gateway.config import AttachmentLimits, RequestLimits
 from comity.api.runtime.tracing import TracingTarget
-from comity.nodes import config as reading
 from comity.nodes.config import (
     ConfigError,
     ExtraCosignatureSettings,
@@ -20,6 +19,8 @@ from comity.nodes.config import (
     load_gateway_config,
     load_validator_config,
 )
+from comity.nodes.config._table import ConfigTable
+from comity.nodes.config._validator import _TUNING_LIMITS
 from comity.nodes.provisioning.rehearsal_network import init_network
 
 PAGE = (Path(__file__).parents[2] / "docs" / "configuration.md").read_text()
@@ -90,22 +91,22 @@ def made(tmp_path: Path, name: str) -> tuple[Path, Callable[[Path], object]]:
 def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
     """Every key that a loader looks for, whether it is there or not."""
     keys: set[str] = set()
-    take, contains = reading._Table._take, reading._Table.__contains__
+    take, contains = ConfigTable.take, ConfigTable.__contains__
 
     def note(table: Any, key: str) -> None:
-        where = table._where.partition("[")[0]
+        where = table.where.partition("[")[0]
         keys.add(f"{where}.{key}" if where else key)
 
-    def noted_take(table: Any, key: str, kind: type, expected: str) -> Any:
+    def noted_take(table: Any, key: str, *more: Any) -> Any:
         note(table, key)
-        return take(table, key, kind, expected)
+        return take(table, key, *more)
 
     def noted_contains(table: Any, key: str) -> bool:
         note(table, key)
         return contains(table, key)
 
-    monkeypatch.setattr(reading._Table, "_take", noted_take)
-    monkeypatch.setattr(reading._Table, "__contains__", noted_contains)
+    monkeypatch.setattr(ConfigTable, "take", noted_take)
+    monkeypatch.setattr(ConfigTable, "__contains__", noted_contains)
     return keys
 
 
@@ -136,7 +137,7 @@ def test_every_key_that_a_node_looks_for_is_on_the_page_and_no_other(
 
 def test_the_page_has_the_defaults_and_limits_of_tuning() -> None:
     page = {key.removeprefix("tuning."): row for key, row in rows(VALIDATOR).items() if key.startswith("tuning.")}
-    for key, (low, high) in reading._TUNING_LIMITS.items():
+    for key, (low, high) in _TUNING_LIMITS.items():
         default = "half the cores" if key == "signature_threads" else str(getattr(Tuning(), key))
         assert page[key][:3] == [default, str(low), str(high)], key
 

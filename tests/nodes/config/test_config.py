@@ -34,7 +34,11 @@ def files(tmp_path: Path) -> tuple[Path, Path]:
         ('authority = "kz-kgd"\norigin', 'authority = "xx"\norigin', "not listed under authorities"),
         ('name = "cn-gacc-2"', 'name = "cn-gacc-1"', "is listed twice"),
         ("[listen]", "[listen", "is not TOML"),
-        ('data = "data"', 'data = "data"\nlog_level = "loud"', "log_level: expected debug or info or warning or error"),
+        (
+            'data = "data"',
+            'data = "data"\nlog_level = "loud"',
+            "log_level: expected one of debug, info, warning",
+        ),
     ],
 )
 def test_every_mistake_in_a_validators_file_names_the_key(

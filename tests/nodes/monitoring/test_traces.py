@@ -154,6 +154,6 @@ def test_without_the_packages_the_configuration_says_what_to_install(
     network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1)
     file = network.validators[0].config
     file.write_text(file.read_text() + '\n[tracing]\nendpoint = "http://127.0.0.1:4318/v1/traces"\n')
-    monkeypatch.setattr("comity.nodes.config.tracing_is_installed", lambda: False)
+    monkeypatch.setattr("comity.nodes.config._observability.tracing_is_installed", lambda: False)
     with pytest.raises(ConfigError, match=r"install comity\[tracing\]"):
         load_validator_config(file)
