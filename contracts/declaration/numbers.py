@@ -19,7 +19,8 @@ from comity.contracts.declaration.record import (
     Declaration,
     number_key,
 )
-from comity.contracts.kernel.identifiers import NATIONAL_NUMBERS, CnNumber, IdentifierError, KzNumber, parse_ucr
+from comity.contracts.kernel._released_tables import parse_national_number_1
+from comity.contracts.kernel.identifiers import CnNumber, IdentifierError, KzNumber
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.official_time import local_date
 from comity.contracts.kernel.outcome import Outcome
@@ -42,7 +43,7 @@ def _number_refusal(ctx: Context) -> Outcome | None:
     """Return why the sender's authority cannot give the payload's number to this declaration, or None."""
     country, text = ctx.issuer.country, ctx.payload["number"]
     try:
-        number = NATIONAL_NUMBERS.get(country, parse_ucr)(text)
+        number = parse_national_number_1(country, text)
     except IdentifierError:
         return Outcome.DECLARATION_NUMBER_INVALID
     today = local_date(country, ctx.time_ms, ctx.parameters.zones)

@@ -34,6 +34,7 @@ from comity.contracts.governance.record import (
     network_hash,
     pending_key,
 )
+from comity.contracts.kernel._released_tables import KEY_ALGORITHMS_1
 from comity.contracts.kernel.machine import Context
 from comity.contracts.kernel.official_time import local_date, parse_zones
 from comity.contracts.kernel.outcome import Outcome
@@ -301,6 +302,8 @@ def _registrar_refusal(ctx: Context, change: Fields) -> Outcome | None:
     try:
         key = (PublicKey.from_canonical_cose_key if strict else PublicKey.from_cose_key)(change["key"])
     except Malformed:
+        return Outcome.GOVERNED_KEY_MALFORMED
+    if key.alg not in KEY_ALGORITHMS_1:
         return Outcome.GOVERNED_KEY_MALFORMED
     taken = any(ctx.working.row(key_index_key(kid)) is not None for kid in (key.kids if strict else (key.kid,)))
     return Outcome.GOVERNED_KEY_TAKEN if taken else None

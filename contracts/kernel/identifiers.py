@@ -475,7 +475,8 @@ def parse_date(text: str) -> datetime.date:
     return _expect_date(kind, 0, int(text[:4]), int(text[5:7]), int(text[8:]))
 
 
-# Parser of national declaration numbers, by the country of the issuing authority.
+# Parser of national declaration numbers, by the country of the issuing authority. No released contract version
+# reads it (`_released_tables`).
 NATIONAL_NUMBERS: dict[str, Callable[[str], object]] = {"CN": parse_cn_number, "KZ": parse_kz_number}
 
 

@@ -1,6 +1,6 @@
 """Coded reasons for decisions, so that each side can read a reason in its own language.
 
-The list is part of the payload schemas that use it. Once one of those is released, a new code needs a new version.
+Released versions accept only `REASON_CODES_1`, so a new code needs a new contract version before it can be sent.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from functools import wraps
 from types import MappingProxyType
 from typing import Any
 
+from comity.contracts.kernel._released_tables import REASON_CODES_1
 from comity.contracts.kernel.machine import OFFICER, Context, Contract, Effect, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Field, choice
@@ -36,7 +37,7 @@ REASON_CODES: Mapping[str, str] = MappingProxyType(
     }
 )
 _REASON_FIELDS = ("reason", "reasons")
-REASON_CODE = Field("reason_code", choice(*REASON_CODES), False, "the reason, which each side reads in its language")
+REASON_CODE = Field("reason_code", choice(*REASON_CODES_1), False, "the reason, which each side reads in its language")
 
 
 def reason_code_of(reason: str) -> str | None:

@@ -6,7 +6,8 @@ key must be canonical, and so has one kid. A stored key may have `true` in place
 
 `ledger.keys` loads keys from files and hardware tokens.
 
-To add an algorithm, add a module with the same functions and list it in `_MODULES`.
+To add an algorithm, add a module with the same functions and list it in `_MODULES`. Its keys can be enrolled only
+under a new version of `registry`.
 """
 
 from __future__ import annotations

@@ -1,24 +1,32 @@
 """Records the definition of each released contract version as comparable lines of text.
 
-To release a version, run `python -m tests.contracts.frozen`, which writes a record for every version without one.
+At a release, run `python -m tests.contracts.frozen VERSION`, which writes a record for every version without one.
 Existing records are never rewritten, because old statements must always execute under the same rules.
 """
 
 from __future__ import annotations
 
+import argparse
+import json
 import re
 import sys
 from collections.abc import Callable, Iterator
-from dataclasses import fields
+from dataclasses import astuple, fields
 from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 from comity import contracts
-from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.catalogue import CONTRACTS, MANDATORY_CONTRACTS
+from comity.contracts.declaration import field_forms, quantities
+from comity.contracts.escort.course import FINDING_KINDS
+from comity.contracts.escort.v4 import _quantities
+from comity.contracts.kernel import _released_tables, canonical, container_types, identifiers
 from comity.contracts.kernel.machine import Contract, Machine, refusals
-from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter
+from comity.contracts.kernel.parameters import BINDABLE_ROLES, GENESIS_PARAMETERS, PARAMETERS, IntegerParameter
 from comity.contracts.kernel.schema import Schema, Type
+from comity.contracts.official_documents import ids
+from comity.contracts.official_documents.kinds import DEFAULT_KINDS
 
 RELEASED = Path(__file__).with_name("released")
 _PACKAGE = contracts.__name__
@@ -156,18 +164,53 @@ def parameter_lines() -> list[str]:
     return lines
 
 
+def table_lines() -> list[str]:
+    """A line for each table that released rules read and no payload shows. A replay cannot notice an added entry."""
+    tables = {
+        "national_numbers": {key: parse.__name__ for key, parse in _released_tables.NUMBER_FORMATS_1.items()},
+        "key_algorithms": _released_tables.KEY_ALGORITHMS_1,
+        "mandatory_contracts": MANDATORY_CONTRACTS,
+        "genesis_parameters": GENESIS_PARAMETERS,
+        "bindable_roles": BINDABLE_ROLES,
+        "mass_units": quantities._MILLIGRAMS,
+        "measured_units": sorted(_quantities._MEASURED),
+        "container_tares": container_types._USUAL_G,
+        "dry_container_tares": (container_types._DRY_G, container_types._DRY_HIGH_G, container_types._DRY_45_FEET_G),
+        "sealable_fields": field_forms.SEALABLE_FIELDS,
+        "sealable_item_fields": field_forms.SEALABLE_ITEM_FIELDS,
+        "finding_kinds": sorted(FINDING_KINDS),
+        "invisible_characters": sorted(map(ord, canonical._INVISIBLE)),
+        "document_number_folding": sorted({**ids._FULL_WIDTH, **ids._CAPITALS}.items()),
+        "document_kinds": [astuple(kind) for kind in DEFAULT_KINDS],
+        "identifier_characters": {
+            name: "".join(sorted(getattr(identifiers, f"{name}_CHARS")))
+            for name in ("UCR", "SEAL", "FLEET", "LOCODE_PLACE", "PARTICIPANT_FIRST", "PARTICIPANT")
+        },
+    }
+    return [f"{name} {json.dumps(table, ensure_ascii=False)}" for name, table in tables.items()]
+
+
+def recorded(what: str) -> list[str]:
+    """The lines that the releases have recorded of `parameters` or `tables`."""
+    paths = sorted(RELEASED.glob(f"{what}.*txt"))
+    return [line for path in paths for line in path.read_text(encoding="utf-8").splitlines()]
+
+
+def _write(path: Path, lines: list[str]) -> None:
+    if lines and not path.exists():
+        path.write_text("\n".join(lines) + "\n", encoding="utf-8")
+        sys.stdout.write(f"recorded {path.name}\n")
+
+
 def main() -> None:
-    RELEASED.mkdir(exist_ok=True)
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("release", help="such as 0.3.0")
+    release = parser.parse_args().release
     for (name, version), contract in CONTRACTS.items():
-        path = path_of(name, version)
-        if not path.exists():
-            path.write_text("\n".join(lines_of(contract)) + "\n", encoding="utf-8")
-            sys.stdout.write(f"released: {name} version {version}, {path.name}\n")
-    parameters = RELEASED / "parameters.txt"
-    known = parameters.read_text(encoding="utf-8").splitlines() if parameters.exists() else []
-    names = {line.split()[0] for line in known}
-    new = [line for line in parameter_lines() if line.split()[0] not in names]
-    parameters.write_text("\n".join((*known, *new)) + "\n", encoding="utf-8")
+        _write(path_of(name, version), lines_of(contract))
+    for what, lines in (("parameters", parameter_lines()), ("tables", table_lines())):
+        names = {line.split()[0] for line in recorded(what)}
+        _write(RELEASED / f"{what}.{release}.txt", [line for line in lines if line.split()[0] not in names])
 
 
 if __name__ == "__main__":

@@ -35,13 +35,19 @@ def test_only_the_newest_version_of_a_contract_may_still_change() -> None:
 
 
 def test_a_released_parameter_keeps_its_default_and_its_limits() -> None:
-    then = (frozen.RELEASED / "parameters.txt").read_text(encoding="utf-8").splitlines()
+    then = frozen.recorded("parameters")
     now = frozen.parameter_lines()
     assert [line for line in then if line not in now] == [], RULE
     # One that is new is governed only where a version is in force that no release before this had.
     for line in set(now) - set(then):
         contract, version = line.rpartition(" since ")[2].split()
         assert (contract, int(version)) not in frozen.released()
+
+
+def test_a_table_that_a_released_version_reads_keeps_its_entries() -> None:
+    then, now = frozen.recorded("tables"), frozen.table_lines()
+    assert then
+    assert [line for line in then if line not in now] == [], f"{RULE}, with a table of its own"
 
 
 def test_what_differs_is_said_in_words() -> None:

@@ -54,7 +54,8 @@ from comity.contracts.declaration.record import (
 from comity.contracts.declaration.v1.payloads import SCHEMAS
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.governance.legal_basis import legal_basis_is_registered
-from comity.contracts.kernel.identifiers import IdentifierError, parse_national_number, parse_ucr
+from comity.contracts.kernel._released_tables import parse_national_number_1
+from comity.contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity.contracts.kernel.machine import (
     ABSENT,
     CARRIER,
@@ -169,7 +170,7 @@ def goods_fit_gross_mass(ctx: Context) -> Outcome | None:
 def _number_refusal(ctx: Context, country: str) -> Outcome | None:
     number = ctx.payload["number"]
     try:
-        parse_national_number(country, number)
+        parse_national_number_1(country, number)
     except IdentifierError:
         return Outcome.DECLARATION_NUMBER_INVALID
     holder = ctx.working.row(number_key(country, number))

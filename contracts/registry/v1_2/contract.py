@@ -20,6 +20,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any, cast
 
+from comity.contracts.kernel._released_tables import KEY_ALGORITHMS_1
 from comity.contracts.kernel.identifiers import ParticipantId, parse_participant_id
 from comity.contracts.kernel.machine import (
     ABSENT,
@@ -91,10 +92,10 @@ def namespace_is_own(ctx: Context) -> Outcome | None:
 def key_is_well_formed(ctx: Context) -> Outcome | None:
     """The key is a canonical COSE_Key of a supported algorithm."""
     try:
-        PublicKey.from_cose_key(ctx.payload["key"])
+        key = PublicKey.from_cose_key(ctx.payload["key"])
     except Malformed:
         return Outcome.KEY_MALFORMED
-    return None
+    return None if key.alg in KEY_ALGORITHMS_1 else Outcome.KEY_MALFORMED
 
 
 @refuses(Outcome.KEY_ALREADY_ENROLLED)

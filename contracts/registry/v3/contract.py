@@ -20,6 +20,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import cast
 
+from comity.contracts.kernel._released_tables import KEY_ALGORITHMS_1
 from comity.contracts.kernel.identifiers import parse_participant_id, parse_place
 from comity.contracts.kernel.machine import ABSENT, DECLARANT, TERMINAL, Context, Transition, Transitions, refuses
 from comity.contracts.kernel.outcome import Outcome
@@ -79,10 +80,10 @@ SCHEMAS_3: dict[str, Schema] = {
 def key_is_canonical(ctx: Context) -> Outcome | None:
     """The key is the canonical COSE_Key of a supported key."""
     try:
-        PublicKey.from_canonical_cose_key(ctx.payload["key"])
+        key = PublicKey.from_canonical_cose_key(ctx.payload["key"])
     except Malformed:
         return Outcome.KEY_MALFORMED
-    return None
+    return None if key.alg in KEY_ALGORITHMS_1 else Outcome.KEY_MALFORMED
 
 
 @refuses(Outcome.KEY_ALREADY_ENROLLED)

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.kernel.machine import ABSENT, AGENCY, OFFICER, REGISTRAR, ROLES, Context, Transition, refuses
+from comity.contracts.kernel._released_tables import ROLES_4
+from comity.contracts.kernel.machine import ABSENT, AGENCY, OFFICER, REGISTRAR, Context, Transition, refuses
 from comity.contracts.kernel.notes import with_notes
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Field, Schema, choice, identifier, list_of, text
@@ -19,7 +20,7 @@ from comity.contracts.registry.v1_2.contract import ENROLLED
 from comity.contracts.registry.v3.contract import PARTICIPANT_TRANSITIONS_3, REGISTRY_3, enrol_at_post
 from comity.contracts.registry.v4 import _emergencies
 
-_ROLES = Field("roles", list_of(choice(*ROLES), 1, len(ROLES), unique=True))
+_ROLES = Field("roles", list_of(choice(*ROLES_4), 1, len(ROLES_4), unique=True))
 _KINDS = Field(
     "document_kinds",
     list_of(identifier(parse_kind_name, "kind of document"), 1, MAX_KINDS, unique=True),
