@@ -223,6 +223,9 @@ def _subjects(declaration: Declaration, options: ImportOptions, report: Report) 
         basis = "customs number" if declaration.number else "parties, transport, documents and goods"
         report.note(f"the UCR is derived from the {basis}")
         return derived_ucrs(declaration)
+    if declaration.ucr not in ("", given):
+        report.note("ucr: given with the import")
+        report.discard(["ucr"], "replaced by a value that was given with the import")
     try:
         return (require_canonical(parse_ucr, given),)
     except IdentifierError as error:

@@ -127,11 +127,14 @@ class _Reader:
             element = parent.find(name)
             if not element.text or element.fate is not ValueDisposition.NOT_CARRIED or element.why == _ZERO:
                 continue
-            if len(fields) >= MAX_NATIONAL_FIELDS or len(element.text) > MAX_DESCRIPTION_CHARS:
+            field = national_name(name, group, key)
+            # A repeated row, such as a second line of one licence, would replace the first.
+            taken = fields[field] != element.text if field in fields else len(fields) >= MAX_NATIONAL_FIELDS
+            if taken or len(element.text) > MAX_DESCRIPTION_CHARS:
                 element.skip("the national fields have no room for it")
                 self._report.warn("some values are only in the original file: the national fields have no more room")
             else:
-                fields[national_name(name, group, key)] = element.take(to)
+                fields[field] = element.take(f"{to}.{field}")
 
     def _translate(self, element: Element, to: str, table_name: str) -> str:
         """Return the standard code of an optional element. One without an equivalent is left for `_keep`."""
@@ -196,6 +199,7 @@ class _Reader:
             declaration.ucr = found[1]
             if rest := remarks.take("ucr").replace(found[0], "", 1).strip():
                 declaration.national_fields[national_name("NoteS")] = rest
+                remarks.take(f"national_fields.{national_name('NoteS')}")
 
     def _read_parties(self) -> None:
         declaration, head, direction = self._declaration, self._head, self._direction
