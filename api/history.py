@@ -2,7 +2,7 @@
 
 The entries come from a gateway, or offline from an archive. For an archive, this module verifies that the checkpoint is
 final under the policy and that the entries match it. It does not check statement signatures; `comity audit` does.
-The archive is executed only if a movement's course is needed.
+The archive is executed only if a movement's timeline is needed.
 """
 
 from __future__ import annotations
@@ -11,9 +11,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from comity.contracts.escort.course import Course
 from comity.contracts.escort.record import decode_movement, movement_key
-from comity.contracts.queries._courses import introduces_courses
+from comity.contracts.escort.timeline import Timeline
+from comity.contracts.queries._timelines import introduces_timelines
 from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.archive.entries import read_entries
 from comity.ledger.archive.export import CHECKPOINT
@@ -55,7 +55,7 @@ class History:
     time_ms: int
     authorities: tuple[Authority, ...]
     entries: tuple[RecordedStatement, ...]
-    course: Course | None = None  # of a movement, from `escort` 4: what its statements did
+    timeline: Timeline | None = None  # of a movement, from `escort` 4: what its statements did
 
     def authority_of(self, participant_id: str) -> str:
         """Return the authority that owns a participant's namespace (its name or country), or "" if none does."""
@@ -84,14 +84,14 @@ def read_archive(
     time_ms = 0
     waiting: list[tuple[int, Statement]] = []
     found: list[RecordedStatement] = []
-    has_courses = False
+    has_timelines = False
     for number in range(-(-checkpoint.size // TILE_WIDTH)):
         width = tile_width(ENTRIES, number, checkpoint.size)
         for raw in decode_entry_bundle(_read(directory / entries_path(number, width)), width):
             index = tree.size
             tree.append(leaf_hash(raw))
             entry = parse_entry(raw)
-            has_courses |= introduces_courses(entry)
+            has_timelines |= introduces_timelines(entry)
             if isinstance(entry, Genesis):
                 genesis = entry
             elif isinstance(entry, BlockRecord):
@@ -106,28 +106,28 @@ def read_archive(
             progress(tree.size, checkpoint.size)
     if tree.root() != checkpoint.root or genesis is None:
         raise Untrue("archive_differs", f"the entries of {directory} are not those of its checkpoint")
-    course = None
-    if has_courses and any(each.statement.kind == "escort.plan" for each in found):
+    timeline = None
+    if has_timelines and any(each.statement.kind == "escort.plan" for each in found):
         with ArchivedState() as state:
             state.read(read_entries(directory, checkpoint), checkpoint.size)
-            course = decode_movement(state.get(movement_key(subject)) or b"").course
-    signed = ruling_statements(course)
+            timeline = decode_movement(state.get(movement_key(subject)) or b"").timeline
+    signed = ruling_statements(timeline)
     entries = tuple(each for each in found if each.statement.sub == subject or each.statement.id in signed)
-    return History(checkpoint.origin, checkpoint.size, time_ms, authorities_of(genesis), entries, course)
+    return History(checkpoint.origin, checkpoint.size, time_ms, authorities_of(genesis), entries, timeline)
 
 
 def _rules_on(statement: Statement, mrn: str) -> bool:
     return statement.kind == "escort.rule" and mrn.encode() in statement.raw
 
 
-def ruling_statements(course: Course | None) -> list[bytes]:
+def ruling_statements(timeline: Timeline | None) -> list[bytes]:
     """Return the ids of all statements that may be a joint ruling on a movement. One on a list has another subject."""
-    if course is None or not course.rulings:
+    if timeline is None or not timeline.rulings:
         return []
-    signed = [signature[2] for ruling in course.rulings for signature in ruling.signatures]
+    signed = [signature[2] for ruling in timeline.rulings for signature in ruling.signatures]
     # The record keeps fewer rulings than steps and periods of custody.
-    ruled = [step.statement for step in course.steps if step.event == "rule" and step.statement]
-    return [*signed, *ruled, *(period.statement for period in course.custody)]
+    ruled = [step.statement for step in timeline.steps if step.event == "rule" and step.statement]
+    return [*signed, *ruled, *(period.statement for period in timeline.custody)]
 
 
 def _read(path: Path) -> bytes:

@@ -16,11 +16,11 @@ from pathlib import Path
 from comity.contracts.declaration.record import declaration_key
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.official_documents.record import OfficialDocument
-from comity.contracts.proofs._course_history import document_row_keys, documents_of
+from comity.contracts.proofs._recorded_history import document_row_keys, documents_of
 from comity.contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
 from comity.contracts.proofs.certificate_check import check_certificate
-from comity.contracts.proofs.certificate_selection import CourseSelector, SelectedStatement, StatementSelector
-from comity.contracts.queries._courses import may_introduce_courses
+from comity.contracts.proofs.certificate_selection import SelectedStatement, StatementSelector, TimelineSelector
+from comity.contracts.queries._timelines import may_introduce_timelines
 from comity.contracts.state_from_archive import ArchivedState
 from comity.ledger.archive.export import CHECKPOINT, MAX_BUNDLE_BYTES
 from comity.ledger.errors import Malformed, Untrue
@@ -89,10 +89,10 @@ def certificate_of_archive(
     tree = Frontier()
     genesis = b""
     plans: list[Statement] = []
-    has_courses, last = False, b""
+    has_timelines, last = False, b""
     for raw in _archive_entries(directory, size, lambda done: progress and progress(done, 2 * size)):
         genesis, last = genesis or raw, raw
-        has_courses = has_courses or may_introduce_courses(tree.size, raw)
+        has_timelines = has_timelines or may_introduce_timelines(tree.size, raw)
         statement = None if plans else _statement_naming(raw, (mrn.encode(),))
         if statement is not None and (statement.kind, statement.sub) == (PLAN, mrn):
             plans.append(statement)
@@ -101,11 +101,11 @@ def certificate_of_archive(
         raise Untrue("archive_differs", f"the entries of {directory} are not those of its checkpoint")
     planned = declarations_of(plans, mrn)
     ucrs = planned if declarations else ()
-    record, states = _execute(directory, size, mrn, declarations) if has_courses else (None, None)
+    record, states = _execute(directory, size, mrn, declarations) if has_timelines else (None, None)
     if record is None or states is None:
         selector, subjects = StatementSelector(mrn, ucrs, Genesis.decode(genesis), size), (mrn, *ucrs)
     else:
-        selector = CourseSelector(decode_movement(record[0]), states, Genesis.decode(genesis), size)
+        selector = TimelineSelector(decode_movement(record[0]), states, Genesis.decode(genesis), size)
         subjects = selector.subjects
     reading = _archive_entries(directory, size, lambda done: progress and progress(size + done, 2 * size))
     _feed(selector, reading, tuple(subject.encode() for subject in subjects))
@@ -126,11 +126,11 @@ def certificate_of_archive(
 def _execute(
     directory: Path, size: int, mrn: str, related: bool
 ) -> tuple[tuple[bytes, bytes], tuple[ProvenState, ...]] | tuple[None, None]:
-    """Execute an archive. Return the movement's proven record and the related states, unless it has no course."""
+    """Execute an archive. Return the movement's proven record and the related states, unless it has no timeline."""
     with ArchivedState() as state:
         state.read(_archive_entries(directory, size, lambda _: None), size)
         _, raw, proof = state.prove(movement_key(mrn))
-        if raw is None or (movement := decode_movement(raw)).course is None:
+        if raw is None or (movement := decode_movement(raw)).timeline is None:
             return None, None
         keys = related_keys(movement, {key: state.get(key) for key in document_row_keys(mrn)}) if related else []
         return (raw, proof), states_that_fit(map(state.prove, keys))

@@ -6,7 +6,7 @@ The texts come from the verification page (`api/verify/words.js`). The English o
 from __future__ import annotations
 
 from comity.api.certificates.translations import translate, utc, word
-from comity.contracts.proofs._course_history import CourseHistory
+from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate_check import CertificateReport
 from comity.ledger.errors import Misuse
 from comity.ledger.time_format import time_text
@@ -89,7 +89,7 @@ def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
     lines += [translate(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
     if report.record is None:
         lines += [translate(language, "check.not.last"), translate(language, "check.not.version")]
-    if not isinstance(report.story, CourseHistory):
+    if not isinstance(report.story, RecordedHistory):
         lines.append(translate(language, "check.not.record"))
     elif report.story.documents is None:
         lines.append(translate(language, "check.not.documents"))

@@ -33,7 +33,6 @@ from reportlab.platypus import (
     Table,
 )
 
-from comity.api.certificates._course_sections import course_sections, is_delayed
 from comity.api.certificates._tables import (
     _BREAK_BEFORE_HEADING,
     _CELL_PADDING,
@@ -42,6 +41,7 @@ from comity.api.certificates._tables import (
     _title,
     _UnsplitRowTable,
 )
+from comity.api.certificates._timeline_sections import is_delayed, timeline_sections
 from comity.api.certificates.check_summary import check_findings, not_checked, signers
 from comity.api.certificates.graphics import (
     AUTHORITY_COLORS,
@@ -89,7 +89,7 @@ from comity.api.certificates.typography import BOLD as BOLD  # released here
 from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.escort.incidents import INCIDENTS, SAME
-from comity.contracts.proofs._course_history import CourseHistory
+from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Certificate
 from comity.contracts.proofs.certificate_check import CertificateReport, check_certificate
 from comity.contracts.proofs.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
@@ -145,8 +145,8 @@ def certificate_pdf(
     shown = _disclosed(report.certificate, disclosures)
     told = [statement.payload for _, statement in report.certificate.statements]
     opened: list[Any] = [opening.value for openings in shown.values() for opening in openings]
-    if isinstance(report.story, CourseHistory):
-        opened += [course_sections(report.story, each) for each in languages]
+    if isinstance(report.story, RecordedHistory):
+        opened += [timeline_sections(report.story, each) for each in languages]
     out = BytesIO()
     places = [LANGUAGES.index(each) for each in languages]
     own = [said[place] for key, said in WORDS.items() if key.startswith(_OWN_WORDS) for place in places]
@@ -249,7 +249,7 @@ class _Document:
         )
         frame = Frame(MARGIN, FOOT, WIDTH, HEIGHT, 0, 0, 0, 0)
         document.addPageTemplates([PageTemplate("page", [frame], onPage=self._foot)])
-        parts: list[Flowable] = [*self._head(), *self._custody(), *self._course()]
+        parts: list[Flowable] = [*self._head(), *self._custody(), *self._record_sections()]
         parts += [*self._declarations(), *self._timeline(), *self._seals(), *self._incidents(), *self._checked()]
         document.build(parts)
 
@@ -309,7 +309,7 @@ class _Document:
         return [*notice, Spacer(0, GAP)]
 
     def _state_color(self) -> Color:
-        if isinstance(self._story, CourseHistory) and self._story.course.breaches:
+        if isinstance(self._story, RecordedHistory) and self._story.timeline.breaches:
             return BAD
         return GOOD if self._story.discharged is not None else INK
 
@@ -366,11 +366,11 @@ class _Document:
             for each in self._story.custody
         )
 
-    def _course(self) -> list[Flowable]:
-        if not isinstance(self._story, CourseHistory):
+    def _record_sections(self) -> list[Flowable]:
+        if not isinstance(self._story, RecordedHistory):
             return []
         parts: list[Flowable] = []
-        for sections in zip(*(course_sections(self._story, each) for each in self._languages), strict=True):
+        for sections in zip(*(timeline_sections(self._story, each) for each in self._languages), strict=True):
             titles, tables = zip(*sections, strict=True)
             rows = [
                 (row[0][0], " / ".join(dict.fromkeys(text for _, text in row))) for row in zip(*tables, strict=True)

@@ -9,7 +9,7 @@ from typing import Any
 from comity.api.formats import registry
 from comity.api.formats.content import from_content
 from comity.api.formats.errors import FormatError
-from comity.api.formats.interface import Draft, WriteOptions
+from comity.api.formats.interface import DeclarationDraft, WriteOptions
 from comity.api.formats.model import Declaration
 from comity.api.history import History
 
@@ -19,7 +19,7 @@ def format_names() -> list[str]:
     return list(_writers())
 
 
-def _writers() -> dict[str, Callable[[Declaration, WriteOptions], Draft]]:
+def _writers() -> dict[str, Callable[[Declaration, WriteOptions], DeclarationDraft]]:
     return {name: each.write for name, each in registry.formats().items() if each.write is not None}
 
 
@@ -33,7 +33,7 @@ def check_choice(name: str, version: str = "") -> None:
         raise FormatError("bad_option", f"expected {expected}, got {version!r:.40}", found=found.title)
 
 
-def export_draft(name: str, ucr: str, content: Mapping[str, Any], options: WriteOptions) -> Draft:
+def export_draft(name: str, ucr: str, content: Mapping[str, Any], options: WriteOptions) -> DeclarationDraft:
     """Write a draft from a content whose goods items are in place. Values that are still sealed count as missing."""
     check_choice(name, options.version)
     draft = _writers()[name](from_content(ucr, content, options.tables), options)

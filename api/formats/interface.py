@@ -1,4 +1,4 @@
-"""What a format provides (`Format`), what it is given, and what an export returns (`Draft`)."""
+"""What a format provides (`Format`), what it is given, and what an export returns (`DeclarationDraft`)."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ class MissingField:
 
 
 @dataclass(frozen=True, slots=True)
-class Draft:
+class DeclarationDraft:
     """A national declaration to complete. It has only values that the ledger has, or that follow from them."""
 
     content: bytes
@@ -94,7 +94,7 @@ class Format:
     title: str  # for people: `EAEU goods declaration R.055`
     detect: Callable[[InputFile], bool]
     read: Callable[[InputFile, ReadOptions, Report], Declaration]
-    write: Callable[[Declaration, WriteOptions], Draft] | None = None
+    write: Callable[[Declaration, WriteOptions], DeclarationDraft] | None = None
     versions: tuple[str, ...] = ()  # that `write` can produce, the default first
     goods_only: bool = False  # its files list goods, and need a declaration or options for the rest
     country: str = ""  # whose document codes `document_table` translates

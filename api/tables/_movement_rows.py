@@ -6,9 +6,9 @@ from typing import Any
 
 from comity.api.tables._rows import Rows, Source, joined, time_or_none
 from comity.api.tables._schema import Row, time_text
-from comity.contracts.escort.changeover import course_of
-from comity.contracts.escort.course import Course, Finding, Reading
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import Finding, Reading, Timeline
 from comity.ledger.statement import Statement
 
 # Before version 4, the record has no list of readings or findings: they come from these statements.
@@ -18,15 +18,15 @@ _EARLIER_READINGS = frozenset(
 
 
 def of_movement(record: Movement, source: Source) -> Rows:
-    plan, course = record.plan, course_of(record)
+    plan, timeline = record.plan, timeline_of(record)
     planned_at = time_text(plan.planned_ms)
     yield (
         "movements",
         {
             "mrn": plan.mrn,
             "state": record.state,
-            "phase": course.phase,
-            "flags": joined(course.flags),
+            "phase": timeline.phase,
+            "flags": joined(timeline.flags),
             "departure": plan.departure,
             "destination": plan.destination,
             "custody": record.custody.authority,
@@ -34,27 +34,27 @@ def of_movement(record: Movement, source: Source) -> Rows:
             "carrier": plan.carrier,
             "receiver": plan.receiver,
             "vehicle": record.vehicle,
-            "trailer": course.trailer or None,
+            "trailer": timeline.trailer or None,
             "containers": joined(plan.containers),
             "exit_post": plan.exit_post,
             "entry_post": plan.entry_post,
             "planned_at": planned_at,
-            **_border_times(record, course),
+            **_border_times(record, timeline),
             "incidents": record.incident_count,
-            "open_findings": len(course.open_findings()),
-            "breaches": len(course.breaches),
+            "open_findings": len(timeline.open_findings()),
+            "breaches": len(timeline.breaches),
             **source.columns(),
         },
     )
-    for lot in course.lots:
+    for lot in timeline.lots:
         load: Row = {"mrn": plan.mrn, "ucr": lot.ucr, "mass_g": lot.mass_g, "counted": lot.booked, "place": lot.place}
         yield "loads", {**load, "planned_at": planned_at, **source.columns()}
 
 
-def _border_times(record: Movement, course: Course) -> Row:
-    arrivals = [step.happened_ms for step in course.steps if step.event == "reach_border" and not step.void]
+def _border_times(record: Movement, timeline: Timeline) -> Row:
+    arrivals = [step.happened_ms for step in timeline.steps if step.event == "reach_border" and not step.void]
     arrival_ms = min(arrivals or filter(None, (record.truck_at_border_ms, record.gate_at_border_ms)), default=None)
-    handover = next((each for each in course.custody if each.authority == record.plan.destination), None)
+    handover = next((each for each in timeline.custody if each.authority == record.plan.destination), None)
     handover_ms = None if handover is None else handover.happened_ms
     wait_ms = handover_ms - arrival_ms if handover_ms and arrival_ms else -1
     return {
@@ -67,15 +67,15 @@ def _border_times(record: Movement, course: Course) -> Row:
 
 def of_change(record: Movement, statement: Statement | None, source: Source) -> Rows:
     """Yield the reading and the findings that a statement or a deadline has just added or answered."""
-    course = record.course
-    if course is None:
+    timeline = record.timeline
+    if timeline is None:
         if statement is not None and statement.kind in _EARLIER_READINGS:
             yield from _of_earlier_version(record, statement, source)
         return
     mrn = record.plan.mrn
-    if course.readings and course.readings[-1].statement == source.statement:
-        yield "readings", {"mrn": mrn, **_reading(course.readings[-1]), **source.columns()}
-    for finding in course.findings:
+    if timeline.readings and timeline.readings[-1].statement == source.statement:
+        yield "readings", {"mrn": mrn, **_reading(timeline.readings[-1]), **source.columns()}
+    for finding in timeline.findings:
         is_new = (finding.statement, finding.recorded_ms) == (source.statement, source.time_ms)
         if is_new or (finding.answer_statement, finding.answered_ms) == (source.statement, source.time_ms):
             yield "findings", {"mrn": mrn, **_finding(finding), **source.columns()}

@@ -6,7 +6,6 @@
 // files; tests compare the two.
 
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
-import { checkStatements, describe, readCourse, supportingDocuments, withWarnings } from "./course.js";
 import { Said, said, term } from "./languages.js";
 import {
   checkUnaltered,
@@ -39,6 +38,7 @@ import {
   readRecord,
 } from "./records.js";
 import { EVENTS } from "./tables.js";
+import { checkStatements, describe, readTimeline, supportingDocuments, withWarnings } from "./timeline.js";
 import {
   inclusionRoot,
   leafHash,
@@ -582,7 +582,7 @@ const LONGEST_PASS_S = 24 * 60 * 60;
 
 function parsePass(data) {
   const parts = decode(data.subarray(2), MAX_BYTES.pass);
-  if (!Array.isArray(parts) || parts.length !== 4) throw new Malformed("pass must be an array of four");
+  if (!Array.isArray(parts) || parts.length !== 4) throw new Malformed("pass: expected a COSE_Sign array of 4 items");
   const [body, unprotected, payload, signed] = parts;
   if (!(body instanceof Uint8Array) || !equal(body, PASS_HEADER) || !(unprotected instanceof Map) || unprotected.size)
     throw new Malformed("pass has another header");
@@ -924,14 +924,14 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   }
   const last = certificate.entries.at(-1);
   const key = `escort/${certificate.mrn}`;
-  let course;
+  let timeline;
   try {
     if (!last.block || BigInt(last.index) !== checkpoint.size - 1n)
       throw new Untrue("the block record that closes the log is not in the certificate");
     for (const [name, value, proof] of [[key, ...certificate.record], ...certificate.states])
       await verifyStateProof(last.block.state_root, name, value, parseStateProof(decode(proof, 16_384)));
-    course = readCourse(certificate.record[0]);
-    if (course === null) throw new Untrue("the record has no history");
+    timeline = readTimeline(certificate.record[0]);
+    if (timeline === null) throw new Untrue("the record has no history");
   } catch (error) {
     if (!(error instanceof Malformed || error instanceof Untrue)) throw error;
     checks.notReached("story", "the movement's record");
@@ -940,12 +940,12 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   const { custody, liable, ...record } = readRecord(key, certificate.record[0]);
   const state = term("movement.state", record.state);
   await checks.make("story", async () => {
-    checkStatements(certificate, course);
+    checkStatements(certificate, timeline);
     const at = (time_ms) => time(Math.floor(Number(time_ms) / 1000));
     for (const { index, statement } of certificate.statements)
       report.told.push({
         at: at(times.get(index)),
-        what: describe(course, hex(statement.id), eventOf(statement.kind), at),
+        what: describe(timeline, hex(statement.id), eventOf(statement.kind), at),
         by: statement.issuer,
         index,
       });
@@ -954,9 +954,9 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   const states = new Map(certificate.states);
   report.documents = supportingDocuments(certificate.mrn, states);
   if (report.documents === null) report.notChecked.push(said("not.documents"));
-  const untold = course.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
+  const untold = timeline.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
   if (untold.length) report.notChecked.push(said("not.declarations", { names: untold }));
-  report.summary = withWarnings(course, said("says.movement", { mrn: certificate.mrn, state, custody, liable }));
+  report.summary = withWarnings(timeline, said("says.movement", { mrn: certificate.mrn, state, custody, liable }));
   return checks.holds("record", said("record", { state, index: last.index }));
 }
 

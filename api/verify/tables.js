@@ -591,7 +591,7 @@ export const MOVEMENT_PROGRESS = [
   "guarantee_free_ms"
 ];
 
-export const COURSE = [
+export const TIMELINE = [
   "phase",
   "milestone",
   "moved_ms",
@@ -625,7 +625,7 @@ export const COURSE = [
   "claims"
 ];
 
-export const COURSE_ENTRIES = {
+export const TIMELINE_ENTRIES = {
   "custody": [
     "authority",
     "liable",

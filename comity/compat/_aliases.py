@@ -9,7 +9,7 @@ from collections.abc import Callable
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from comity.compat._renames import MEMBERS, MODULES, NAMES
+from comity.compat._renames import KEYWORDS, MEMBERS, MODULES, NAMES
 
 _PREFIX = "comity."
 _Function = Callable[..., Any]
@@ -51,7 +51,7 @@ def enable_calls(module: str) -> None:
 
 def has_extensions(relative: str) -> bool:
     """Return whether `extend` has anything to add to this module."""
-    return relative in NAMES or relative in MEMBERS or relative in ADAPTERS or relative in _FORMER_PARENTS
+    return any(relative in table for table in (NAMES, MEMBERS, KEYWORDS, ADAPTERS, _FORMER_PARENTS))
 
 
 def extend(module: ModuleType) -> None:
@@ -62,6 +62,8 @@ def extend(module: ModuleType) -> None:
     for owner, members in MEMBERS.get(relative, {}).items():
         for old, new in members.items():
             setattr(getattr(module, owner), old, _MemberAlias(new))
+    for path, keywords in KEYWORDS.get(relative, {}).items():
+        _accept_keywords(module, path, keywords)
     for adapter in ADAPTERS.get(relative, ()):
         _adapt(module, adapter)
 
@@ -107,6 +109,27 @@ class _MemberAlias:
 
     def __set__(self, instance: object, value: object) -> None:
         setattr(instance, self._current, value)
+
+
+def _accept_keywords(module: ModuleType, path: str, keywords: dict[str, str]) -> None:
+    """Let a function take renamed arguments by their released names. Unlike `_adapt`, this is cheap on each call."""
+    import inspect  # slow to import, and most programs never get here
+
+    *owners, name = path.split(".")
+    owner = functools.reduce(getattr, owners, module)
+    current = getattr(owner, name)
+
+    @functools.wraps(current)
+    def either_name(*args: Any, **kwargs: Any) -> Any:
+        for old in keywords:
+            if old in kwargs:
+                kwargs[keywords[old]] = kwargs.pop(old)  # it wins, because `dataclasses.replace` passes both
+        return current(*args, **kwargs)
+
+    form, released = inspect.signature(current), {new: old for old, new in keywords.items()}
+    parameters = [each.replace(name=released.get(each.name, each.name)) for each in form.parameters.values()]
+    vars(either_name)["released_forms"] = (form.replace(parameters=parameters),)
+    setattr(owner, name, either_name)
 
 
 def _adapt(module: ModuleType, adapter: Adapter) -> None:

@@ -49,6 +49,7 @@ MODULES: Final[dict[str, str]] = {
     "api.bridge.vda5050": "api.bridge._drivers.vda5050",
     "api.bridge.weighbridge": "api.bridge._drivers.weighbridge",
     "api.bridge.weighing": "api.bridge._drivers.weighbridge",
+    "api.certificates._course_sections": "api.certificates._timeline_sections",
     "api.certificates.certifying": "api.certificates.builder",
     "api.certificates.checked": "api.certificates.check_summary",
     "api.certificates.drawn": "api.certificates.graphics",
@@ -123,6 +124,7 @@ MODULES: Final[dict[str, str]] = {
     "api.gateway.refusals": "api.gateway.rejection_filter",
     "api.gateway.routes._any_contract": "api.gateway.routes._records.any_contract",
     "api.gateway.routes._bundles": "api.gateway.routes._proofs.bundles",
+    "api.gateway.routes._courses": "api.gateway.routes._final_movement",
     "api.gateway.routes._enrolment_lists": "api.gateway.routes._network.enrolment_lists",
     "api.gateway.routes._figures": "api.gateway.routes._reports.figures",
     "api.gateway.routes._fleet": "api.gateway.routes._records.fleet",
@@ -202,7 +204,7 @@ MODULES: Final[dict[str, str]] = {
     "contracts.document_contract.v1.payloads": "contracts.document.v1.payloads",
     "contracts.document_contract.v1.validity": "contracts.document.v1.validity",
     "contracts.documents": "contracts.proofs",
-    "contracts.documents._course_history": "contracts.proofs._course_history",
+    "contracts.documents._course_history": "contracts.proofs._recorded_history",
     "contracts.documents._retired_keys": "contracts.proofs._retired_keys",
     "contracts.documents.certificate": "contracts.proofs.certificate",
     "contracts.documents.certificate_check": "contracts.proofs.certificate_check",
@@ -223,7 +225,9 @@ MODULES: Final[dict[str, str]] = {
     "contracts.documents.verifying_evidence": "contracts.proofs.evidence_verifier",
     "contracts.documents.verifying_kinds": "contracts.proofs.proof_verifiers",
     "contracts.dwell": "contracts.queries.dwell",
+    "contracts.escort._course_views": "contracts.escort._timeline_views",
     "contracts.escort.contract": "contracts.escort.v1_2.contract",
+    "contracts.escort.course": "contracts.escort.timeline",
     "contracts.escort.effects": "contracts.escort.v1_2.effects",
     "contracts.escort.effects_3": "contracts.escort.v3.effects",
     "contracts.escort.effects_3_later": "contracts.escort.v3.exception_effects",
@@ -250,6 +254,8 @@ MODULES: Final[dict[str, str]] = {
     "contracts.mentions": "contracts.queries.mentions",
     "contracts.phytosanitary_2": "contracts.phytosanitary.v2",
     "contracts.possible": "contracts.queries.allowed_actions",
+    "contracts.queries._course_dwell": "contracts.queries._timeline_dwell",
+    "contracts.queries._courses": "contracts.queries._timelines",
     "contracts.reference.diagram": "nodes.docgen.diagram",
     "contracts.reference.diagram_layout": "nodes.docgen.diagram_layout",
     "contracts.reference.pages": "nodes.docgen.pages",
@@ -595,6 +601,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "api.formats.epcis.mapping": {
         "Row": "EventMapping",
     },
+    "api.formats.interface": {
+        "Draft": "DeclarationDraft",
+    },
     "api.gateway._access.access": {
         "Access": "AccessControl",
         "OPEN_KINDS": "PUBLIC_KINDS",
@@ -931,8 +940,20 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "MAX_LISTED_DANGERS": "contracts.declaration.content_schemas:MAX_LISTED_DANGERS",
         "MAX_LISTED_ITEMS": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS",
     },
+    "contracts.escort.changeover": {
+        "course_of": "timeline_of",
+    },
+    "contracts.escort.timeline": {
+        "Course": "Timeline",
+        "decode_course": "decode_timeline",
+    },
     "contracts.proofs.certificate": {
+        "COURSE_START": "TIMELINE_START",
+        "COURSE_TAG": "TIMELINE_TAG",
         "belongs": "belongs_in_certificate",
+    },
+    "contracts.proofs.certificate_selection": {
+        "CourseSelector": "TimelineSelector",
     },
     "contracts.proofs.crossing_history": {
         "BESIDE": "REPORT_EVENTS",
@@ -1683,6 +1704,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Applying": "ApplyLoop",
     },
     "nodes.execution.dwell_index": {
+        "course_dwell_writes": "timeline_dwell_writes",
         "Span": "DwellRange",
         "TooMany": "TooManyIntervals",
         "ended_in": "completed_intervals",
@@ -2000,6 +2022,11 @@ NAMES: Final[dict[str, dict[str, str]]] = {
 
 # Current module -> current class -> released name of a method or attribute -> its current name.
 MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
+    "api.formats.epcis.crossing": {
+        "MovementTracker": {
+            "course": "timeline",
+        },
+    },
     "api.gateway._access.access": {
         "AccessControl": {
             "still": "refresh_principal",
@@ -2038,6 +2065,11 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
             "were_before": "ended_before_key_of",
         },
     },
+    "api.history": {
+        "History": {
+            "course": "timeline",
+        },
+    },
     "consensus.log": {
         "Log": {
             "unvouched": "uncommitted_since_start",
@@ -2046,6 +2078,12 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
     "consensus.rawnode": {
         "RawNode": {
             "goes_on_from": "can_append_after",
+        },
+    },
+    "contracts.escort.record": {
+        "Movement": {
+            "course": "timeline",
+            "more": "extension",
         },
     },
     "ledger.audit.replay": {
@@ -2097,5 +2135,23 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
         "PeerDirectory": {
             "believe": "set_trusted_cas",
         },
+    },
+}
+
+# Current module -> function or method -> released name of an argument -> current name.
+KEYWORDS: Final[dict[str, dict[str, dict[str, str]]]] = {
+    "api.history": {
+        "History.__init__": {"course": "timeline"},
+        "ruling_statements": {"course": "timeline"},
+    },
+    "contracts.escort.record": {
+        "Movement.__init__": {"course": "timeline"},
+        "Movement.amended": {"course": "timeline"},
+    },
+    "contracts.escort.v3.effects": {
+        "new_record": {"course": "timeline"},
+    },
+    "contracts.queries.dwell": {
+        "advance_state": {"course": "state"},
     },
 }

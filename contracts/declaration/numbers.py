@@ -35,7 +35,7 @@ _NUMBER_REFUSALS = (
 )
 
 
-def _by_home(ctx: Context) -> bool:
+def _is_signed_by_home(ctx: Context) -> bool:
     return bool(ctx.issuer.authority == ctx.record.home)
 
 
@@ -53,7 +53,7 @@ def _number_refusal(ctx: Context) -> Outcome | None:
         if number.year > int(today[:4]):
             return Outcome.DECLARATION_NUMBER_DATE_AHEAD
         # Goods leave the side that received the declaration, and come in on the other.
-        if number.is_import == _by_home(ctx):
+        if number.is_import == _is_signed_by_home(ctx):
             return Outcome.DECLARATION_NUMBER_DIRECTION_DIFFERS
     holder = ctx.working.row(number_key(country, text))
     return Outcome.DECLARATION_NUMBER_TAKEN if holder is not None and holder[0] != ctx.record.ucr else None
@@ -88,7 +88,7 @@ def wrong_number_belongs_to_declaration(ctx: Context) -> Outcome | None:
 def replacement_number_is_valid(ctx: Context) -> Outcome | None:
     """The replacement number is valid. It is left out if the declaration has another number or needs none."""
     record: Declaration = ctx.record
-    if _by_home(ctx):
+    if _is_signed_by_home(ctx):
         in_use, needed = record.number == ctx.payload["wrong"], record.status in NUMBERED
     else:
         in_use = ctx.payload["wrong"] in (record.recognition.number, _number_before(record))
@@ -109,7 +109,7 @@ def correct_number(ctx: Context) -> Declaration:
     ctx.working.put(number_key(country, wrong), None)
     if right:
         ctx.working.put(number_key(country, right), (record.ucr,))
-    if _by_home(ctx):
+    if _is_signed_by_home(ctx):
         return record.amended(number=right) if record.number == wrong else record
     changes: dict[str, Any] = {}
     for name in ("recognition", "recognition_before"):

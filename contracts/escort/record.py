@@ -6,7 +6,7 @@ encodes only a few numbers, not the route and the seals.
 
 The encoding is canonical. The fields of contract version 2 are appended to the tracking part. Those of version 3 are in
 one extra part, `[particulars, before]`. Both are omitted when empty, so a record that does not use them is byte for
-byte the same as under version 1. Version 4 appends one more part, the course (`contracts.escort.course`).
+byte the same as under version 1. Version 4 appends one more part, the timeline (`contracts.escort.timeline`).
 """
 
 from __future__ import annotations
@@ -17,8 +17,8 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import Any, cast
 
-from comity.contracts.escort.course import Course, decode_course
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION, REPORT_FIELDS, MovementExtension, decode_extension
+from comity.contracts.escort.timeline import Timeline, decode_timeline
 from comity.contracts.kernel.fast_replace import make_replacer
 from comity.contracts.kernel.working_set import WorkingSet, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
@@ -28,7 +28,7 @@ ENCODING_CACHE_SIZE = 4096
 _PART_COUNT = 8
 _START = head(4, _PART_COUNT + 1) + encode(TAG)
 _START_WITH_EXTENSION = head(4, _PART_COUNT + 2) + encode(TAG)
-_START_WITH_COURSE = head(4, _PART_COUNT + 3) + encode(TAG)
+_START_WITH_TIMELINE = head(4, _PART_COUNT + 3) + encode(TAG)
 _EXTENSION_START = head(4, 2)
 _NULL = encode(None)
 
@@ -230,14 +230,14 @@ class Movement:
     particulars: MovementExtension | None = None
     before: bytes | None = None  # undo data of the last decision, while it can be undone
     # Since version 4, which derives `state`, `came_from`, `custody`, `differences` and `findings` from it.
-    course: Course | None = None
+    timeline: Timeline | None = None
 
     def seals_in_force(self) -> tuple[str, ...]:
         return tuple(seal.id for seal in self.seals if seal.state == INTACT)
 
     def came_with(self) -> tuple[str, ...]:
         """Return the UCRs of all current declarations, and of those whose goods were unloaded or taken off."""
-        return (*(ucr for ucr, _ in self.plan.declarations), *(each[0] for each in self.more.parted))
+        return (*(ucr for ucr, _ in self.plan.declarations), *(each[0] for each in self.extension.parted))
 
     def found_open(self) -> tuple[str, ...]:
         """Return the seals in force that the receiving terminal did not find intact."""
@@ -245,7 +245,7 @@ class Movement:
         return tuple(seal for seal in self.seals_in_force() if any(i == seal and s != INTACT for i, s in read))
 
     @property
-    def more(self) -> MovementExtension:
+    def extension(self) -> MovementExtension:
         """The fields added by version 3, with default values if the record has none."""
         return EMPTY_EXTENSION if self.particulars is None else self.particulars
 
@@ -254,10 +254,10 @@ class Movement:
 
         Custody passes at the handover, and passes again if the goods are sent back.
         """
-        if self.course is not None:
-            periods = self.course.custody
+        if self.timeline is not None:
+            periods = self.timeline.custody
             return tuple(Custody(each.authority, each.liable, each.happened_ms, each.statement) for each in periods)
-        plan, over = self.plan, self.more.handed_over
+        plan, over = self.plan, self.extension.handed_over
         first = Custody(plan.departure, plan.carrier, plan.planned_ms, plan.planned_statement)
         if over is not None:
             return (first, Custody(*over), self.custody)
@@ -267,22 +267,22 @@ class Movement:
         return _amend(self, changes)
 
     def encode(self) -> bytes:
-        course = self.course
+        timeline = self.timeline
         v2_fields = _v2_fields(self)
         tracking = encode(_tracking(self) if v2_fields == _V2_DEFAULTS else _tracking(self) + v2_fields)
-        if course is None:
+        if timeline is None:
             return tracking.join(self._encode_frame())
         framed = _framed(self)
-        if course.frame is None or course.frame[0] != framed:
-            course.frame = (framed, *self._encode_frame())
-        return tracking.join(course.frame[1:])
+        if timeline.frame is None or timeline.frame[0] != framed:
+            timeline.frame = (framed, *self._encode_frame())
+        return tracking.join(timeline.frame[1:])
 
     def _encode_frame(self) -> tuple[bytes, bytes]:
         """Return the encoding before and after the tracking part."""
-        course = self.course
-        has_extension = course is not None or self.particulars is not None or self.before is not None
+        timeline = self.timeline
+        has_extension = timeline is not None or self.particulars is not None or self.before is not None
         parts = [
-            _START if not has_extension else _START_WITH_EXTENSION if course is None else _START_WITH_COURSE,
+            _START if not has_extension else _START_WITH_EXTENSION if timeline is None else _START_WITH_TIMELINE,
             self.plan.encoded,
             self.custody.encoded,
             head(4, len(self.seals)),
@@ -299,7 +299,7 @@ class Movement:
             return b"".join(parts), b""
         after = [_EXTENSION_START, _NULL if self.particulars is None else self.particulars.encoded]
         after += [_NULL] if self.before is None else [head(2, len(self.before)), self.before]
-        return b"".join(parts), b"".join(after if course is None else (*after, course.encoded))
+        return b"".join(parts), b"".join(after if timeline is None else (*after, timeline.encoded))
 
 
 _PARTS = ("plan", "custody", "seals", "offer", "acceptance", "incidents")
@@ -307,7 +307,7 @@ _NAMES = tuple(each.name for each in fields(Movement))
 _TRACKING_NAMES = ("position", "position_count", "batch_count", "flagged")
 _V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
 _V2_DEFAULTS = (0, None, None, ())
-_LATER_NAMES = ("particulars", "before", "course")
+_LATER_NAMES = ("particulars", "before", "timeline")
 _PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _LATER_NAMES)
 _amend = make_replacer(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
@@ -347,9 +347,9 @@ def _plan(raw_fields: Any) -> Plan:
 
 
 def decode_movement(raw: bytes) -> Movement:
-    has_course = raw.startswith(_START_WITH_COURSE)
-    has_extension = has_course or raw.startswith(_START_WITH_EXTENSION)
-    found = cast(Any, record_fields(TAG, raw, _PART_COUNT + has_extension + has_course))
+    has_timeline = raw.startswith(_START_WITH_TIMELINE)
+    has_extension = has_timeline or raw.startswith(_START_WITH_EXTENSION)
+    found = cast(Any, record_fields(TAG, raw, _PART_COUNT + has_extension + has_timeline))
     plan, custody, seals, offer, acceptance, incidents, progress, tracking = found[:_PART_COUNT]
     particulars, before = found[_PART_COUNT] if has_extension else (None, None)
     v2_fields = tracking[len(_TRACKING_NAMES) :] or list(_V2_DEFAULTS)
@@ -373,7 +373,7 @@ def decode_movement(raw: bytes) -> Movement:
         incidents=tuple(IncidentReport(*incident) for incident in incidents),
         particulars=None if particulars is None else decode_extension(particulars),
         before=before,
-        course=decode_course(found[-1]) if has_course else None,
+        timeline=decode_timeline(found[-1]) if has_timeline else None,
         **values,
     )
 
@@ -431,8 +431,8 @@ def restore_previous(record: Movement) -> Movement:
         changes["acceptance"] = _reading(acceptance)
     if particulars is not False:
         known = EMPTY_EXTENSION if particulars is None else decode_extension(particulars)
-        reported = dict(zip(REPORT_FIELDS, _REPORTED(record.more), strict=True))
-        known = known.amended(**reported, stood_in=record.more.stood_in or known.stood_in)
+        reported = dict(zip(REPORT_FIELDS, _REPORTED(record.extension), strict=True))
+        known = known.amended(**reported, stood_in=record.extension.stood_in or known.stood_in)
         changes["particulars"] = None if known == EMPTY_EXTENSION else known
     return record.amended(before=None, **changes)
 
@@ -489,12 +489,12 @@ def movement_authors(movement: Movement) -> frozenset[str]:
     readings = [reading.by for reading in (movement.offer, movement.acceptance) if reading is not None]
     seals = [seal.by for seal in movement.seals]
     incidents = [incident.by for incident in movement.incidents]
-    controls = [by for _, _, by, _, _ in movement.more.controls]
-    sightings = [by for by, _, _ in movement.more.sightings]
-    if (course := movement.course) is not None:
-        readings += [each.by for entries in (course.readings, course.notes) for each in entries]
+    controls = [by for _, _, by, _, _ in movement.extension.controls]
+    sightings = [by for by, _, _ in movement.extension.sightings]
+    if (timeline := movement.timeline) is not None:
+        readings += [each.by for entries in (timeline.readings, timeline.notes) for each in entries]
     return frozenset(
-        filter(None, (*readings, *seals, *incidents, *controls, *sightings, *movement.more.gates, movement.by))
+        filter(None, (*readings, *seals, *incidents, *controls, *sightings, *movement.extension.gates, movement.by))
     )
 
 
@@ -503,8 +503,8 @@ def movement_members(movement: Movement) -> frozenset[str]:
     devices = [seal.device for seal in movement.seals]
     trucks = [movement.truck, *(truck for truck, _ in movement.former_trucks)]
     liable = [movement.plan.carrier, movement.plan.receiver]
-    if (course := movement.course) is not None:
-        liable += [each.liable for each in course.custody] + [party for _, party in course.nominees]
+    if (timeline := movement.timeline) is not None:
+        liable += [each.liable for each in timeline.custody] + [party for _, party in timeline.nominees]
     return frozenset(name for name in (*liable, *trucks, *devices) if name)
 
 

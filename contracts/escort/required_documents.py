@@ -10,10 +10,10 @@ from dataclasses import replace
 
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.declaration.required_documents import declared_goods
-from comity.contracts.escort.course import ABOARD
-from comity.contracts.escort.course import FREE as NOT_BOOKED
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.reservations import FREE, UNDER_WAY, reservation_status, shares_of
+from comity.contracts.escort.timeline import ABOARD
+from comity.contracts.escort.timeline import FREE as NOT_BOOKED
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import Parameters
@@ -36,15 +36,15 @@ _REFUSALS = (
 
 def _load_of(record: Movement) -> dict[str, int | None]:
     """Return the mass of each declaration that is aboard or has left with this movement; None if it is unknown."""
-    if record.course is None:
+    if record.timeline is None:
         shares_g = dict(shares_of(record))
         return {ucr: shares_g.get(ucr) for ucr, _ in record.plan.declarations}
-    return {lot.ucr: lot.mass_g for lot in record.course.lots if lot.place == ABOARD or lot.booked != NOT_BOOKED}
+    return {lot.ucr: lot.mass_g for lot in record.timeline.lots if lot.place == ABOARD or lot.booked != NOT_BOOKED}
 
 
 def _load_changed_ms(record: Movement) -> int:
     """Return when an amendment last changed what an inspection has seen, or 0."""
-    amendments = () if record.course is None else record.course.amendments
+    amendments = () if record.timeline is None else record.timeline.amendments
     changed = (each for each in amendments if any(change[0] in _INSPECTED for change in each.changes))
     return max((each.happened_ms for each in changed), default=0)
 
@@ -112,7 +112,7 @@ def documents_allow_handover(ctx: Context) -> Outcome | None:
 
 
 def _has_crossed(record: Movement) -> bool:
-    return record.custody.authority == record.plan.destination or record.more.handed_over is not None
+    return record.custody.authority == record.plan.destination or record.extension.handed_over is not None
 
 
 def _write_off(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[DocumentUse]:

@@ -18,8 +18,6 @@ from operator import attrgetter
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import Declaration, declaration_key, load_declaration
-from comity.contracts.escort.course import ABOARD, BREACHED, EXPORTED
-from comity.contracts.escort.course import UNDER_WAY as BOOKED_UNDER_WAY
 from comity.contracts.escort.record import (
     ARRIVED,
     AT_BORDER,
@@ -41,6 +39,8 @@ from comity.contracts.escort.record import (
     Movement,
     container_key,
 )
+from comity.contracts.escort.timeline import ABOARD, BREACHED, EXPORTED
+from comity.contracts.escort.timeline import UNDER_WAY as BOOKED_UNDER_WAY
 from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.parameters import Parameters
 from comity.contracts.kernel.working_set import WorkingSet
@@ -59,36 +59,36 @@ _reservation_fields = attrgetter("shares", "tare_g", "containers_left", "found",
 def reservation_status(record: Movement) -> int:
     """Return the reservation status of a movement's goods: `FREE`, `UNDER_WAY` or `GONE`."""
     state = record.state
-    if record.course is not None and state not in _JOURNEY:
-        booked = {lot.booked for lot in record.course.lots}
+    if record.timeline is not None and state not in _JOURNEY:
+        booked = {lot.booked for lot in record.timeline.lots}
         crossed = record.custody.authority == record.plan.destination or not booked.isdisjoint((EXPORTED, BREACHED))
         return UNDER_WAY if BOOKED_UNDER_WAY in booked else GONE if crossed else FREE
     if state in _JOURNEY:
         return UNDER_WAY
     if state in _RESERVES_NO_GOODS:
-        return GONE if state == RETURNED and record.more.not_back else FREE
+        return GONE if state == RETURNED and record.extension.not_back else FREE
     # Version 2 counts a movement as ended when it is discharged, version 3 when its goods are unloaded.
-    if record.more.counted_ms is None and (
+    if record.extension.counted_ms is None and (
         state in (UNLOADED, DISCREPANCY) or (state == RECOVERY and record.came_from == DISCREPANCY)
     ):
         return UNDER_WAY
-    return GONE if record.custody.authority == record.plan.destination or record.more.not_back else FREE
+    return GONE if record.custody.authority == record.plan.destination or record.extension.not_back else FREE
 
 
 def reserved_containers(record: Movement) -> tuple[str, ...]:
     if record.state not in _HOLDS_CONTAINERS:
         return ()
-    left = record.more.containers_left
+    left = record.extension.containers_left
     return tuple(each for each in record.plan.containers if each not in left) if left else record.plan.containers
 
 
 def shares_of(record: Movement) -> tuple[tuple[str, int], ...]:
     """Return the mass allocated to each declaration: the recorded shares, or else the loaded mass less the tare."""
-    if record.course is not None:
-        return tuple((lot.ucr, lot.mass_g) for lot in record.course.lots if lot.place == ABOARD)
-    if record.more.shares or record.loaded_mass_g is None:
-        return record.more.shares
-    goods_g = record.loaded_mass_g - (record.more.tare_g or 0)
+    if record.timeline is not None:
+        return tuple((lot.ucr, lot.mass_g) for lot in record.timeline.lots if lot.place == ABOARD)
+    if record.extension.shares or record.loaded_mass_g is None:
+        return record.extension.shares
+    goods_g = record.loaded_mass_g - (record.extension.tare_g or 0)
     return tuple((ucr, goods_g) for ucr, _ in record.plan.declarations[:1])
 
 
@@ -142,7 +142,8 @@ def update_reservations(working: WorkingSet, before: Movement, after: Movement) 
         return  # no goods are reserved before the start
     same_load = same_load and before.loaded_mass_g == after.loaded_mass_g
     same_load = same_load and (
-        before.particulars is after.particulars or _reservation_fields(before.more) == _reservation_fields(after.more)
+        before.particulars is after.particulars
+        or _reservation_fields(before.extension) == _reservation_fields(after.extension)
     )
     if same_load and before.state in _JOURNEY and after.state in _JOURNEY:
         return  # the common case
@@ -158,7 +159,11 @@ def update_reservations(working: WorkingSet, before: Movement, after: Movement) 
         for container in new_containers:
             if container not in old_containers:
                 working.put(container_key(container), (mrn,))
-    if len(after.plan.declarations) == 1 and before.plan is after.plan and not (before.more.found or after.more.found):
+    if (
+        len(after.plan.declarations) == 1
+        and before.plan is after.plan
+        and not (before.extension.found or after.extension.found)
+    ):
         mass_g = _mass_of(after)
         before_g = mass_g if same_load else _mass_of(before)
         if was != now or (mass_g != before_g and now == UNDER_WAY):
@@ -191,29 +196,29 @@ def counted_goods(record: Movement) -> Iterator[tuple[str, int, int]]:
 
 def _masses(record: Movement) -> dict[str, int]:
     """Return the mass allocated to each declaration, including those no longer on the movement."""
-    return {**{ucr: mass_g for ucr, _, _, _, mass_g in record.more.parted}, **dict(shares_of(record))}
+    return {**{ucr: mass_g for ucr, _, _, _, mass_g in record.extension.parted}, **dict(shares_of(record))}
 
 
 def _mass_of(record: Movement) -> int:
     """Return the mass allocated to the only declaration of a movement."""
-    more = record.more
-    if more.shares or record.loaded_mass_g is None:
-        return sum(mass_g for _, mass_g in more.shares)
-    return record.loaded_mass_g - (more.tare_g or 0)
+    extension = record.extension
+    if extension.shares or record.loaded_mass_g is None:
+        return sum(mass_g for _, mass_g in extension.shares)
+    return record.loaded_mass_g - (extension.tare_g or 0)
 
 
 def _status_for(record: Movement, ucr: str, movement: int) -> int:
     """Return the reservation status for one declaration, given the status of the whole `movement`."""
-    if any(ucr == missing and not_there for missing, _, _, not_there in record.more.found):
+    if any(ucr == missing and not_there for missing, _, _, not_there in record.extension.found):
         return FREE
     if any(ucr == on for on, _ in record.plan.declarations):
-        all_back = record.more.not_back and all(ucr != missing for missing, _ in record.more.shares)
+        all_back = record.extension.not_back and all(ucr != missing for missing, _ in record.extension.shares)
         return FREE if all_back else movement
     # Taken off or unloaded on the way: the goods stayed on the side that had custody.
     handover_ms = record.custody.since_ms if record.custody.authority == record.plan.destination else None
-    if record.more.handed_over is not None:  # the remaining goods were sent back
-        handover_ms = record.more.handed_over[2]
-    for parted, _, how, since_ms, _ in record.more.parted:
+    if record.extension.handed_over is not None:  # the remaining goods were sent back
+        handover_ms = record.extension.handed_over[2]
+    for parted, _, how, since_ms, _ in record.extension.parted:
         if ucr == parted and handover_ms is not None and (how == UNLOADED or since_ms > handover_ms):
             return GONE
     return FREE

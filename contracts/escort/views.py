@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from comity.contracts.escort import course as c
-from comity.contracts.escort import record as e
-from comity.contracts.escort._course_views import course_view
-from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort import record as states
+from comity.contracts.escort._timeline_views import timeline_view
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Reading
+from comity.contracts.escort.timeline import CLOSED, HELD
 from comity.contracts.kernel.plain_view import View, hex_view, pending_view
 
 
@@ -24,59 +24,59 @@ def _reading_view(reading: Reading | None) -> View | None:
 
 # The next expected step in each state: event, side (an attribute of the plan, or custody), role.
 _NEXT: dict[str, tuple[str, str, str]] = {
-    e.PLANNED: ("load", "departure", "terminal"),
-    e.LOADED: ("seal", "departure", "customs or terminal"),
-    e.SEALED: ("start or refuse_start", "departure", "customs"),
-    e.AT_BORDER: ("offer or turn_back", "departure", "terminal or officer"),
-    e.OFFERED: ("accept, accept_with_differences or refuse_handover", "destination", "terminal"),
-    e.HANDED_OVER: ("arrive", "destination", "terminal"),
-    e.ARRIVED: ("unload", "destination", "customs"),
-    e.UNLOADED: ("discrepancy", "destination", "customs"),
-    e.DISCREPANCY: ("recover or discharge", "custody", "customs"),
-    e.RECOVERY: ("discharge", "custody", "customs"),
-    e.RETURNED: ("discharge", "custody", "customs"),
-    e.ABORTED: ("recover or discharge", "custody", "customs"),
-    e.HELD: ("resume or abort", "custody", "officer"),
-    e.OVERDUE: ("resolve_overdue", "custody", "officer"),
-    e.SENT_BACK: ("take_back", "departure", "customs or terminal"),
+    states.PLANNED: ("load", "departure", "terminal"),
+    states.LOADED: ("seal", "departure", "customs or terminal"),
+    states.SEALED: ("start or refuse_start", "departure", "customs"),
+    states.AT_BORDER: ("offer or turn_back", "departure", "terminal or officer"),
+    states.OFFERED: ("accept, accept_with_differences or refuse_handover", "destination", "terminal"),
+    states.HANDED_OVER: ("arrive", "destination", "terminal"),
+    states.ARRIVED: ("unload", "destination", "customs"),
+    states.UNLOADED: ("discrepancy", "destination", "customs"),
+    states.DISCREPANCY: ("recover or discharge", "custody", "customs"),
+    states.RECOVERY: ("discharge", "custody", "customs"),
+    states.RETURNED: ("discharge", "custody", "customs"),
+    states.ABORTED: ("recover or discharge", "custody", "customs"),
+    states.HELD: ("resume or abort", "custody", "officer"),
+    states.OVERDUE: ("resolve_overdue", "custody", "officer"),
+    states.SENT_BACK: ("take_back", "departure", "customs or terminal"),
 }
 
 
 def movement_pending(record: Movement) -> list[View]:
     """Return the events that the movement waits for: answers, signatures and consents, then its next step."""
-    course = record.course
-    if course is None or not (course.flags or course.proposals or course.nominees):
+    timeline = record.timeline
+    if timeline is None or not (timeline.flags or timeline.proposals or timeline.nominees):
         return _next_steps(record)
-    plan, found = record.plan, course.open_findings()
+    plan, found = record.plan, timeline.open_findings()
     sides = dict.fromkeys(each.authority for each in found if each.kind != "out_of_place")
-    pending = [pending_view("answer", side, "officer") for side in sides] if course.phase != c.CLOSED else []
-    proposed = [each.authority for each in course.proposals if each.event == "rule"]
+    pending = [pending_view("answer", side, "officer") for side in sides] if timeline.phase != CLOSED else []
+    proposed = [each.authority for each in timeline.proposals if each.event == "rule"]
     if proposed or any(each.kind == "out_of_place" for each in found):
         unsigned = [side for side in (plan.departure, plan.destination) if side not in proposed]
         pending += [pending_view("rule", side, "officer") for side in unsigned or proposed]
-    pending += [pending_view("consent", party, "carrier") for _, party in course.nominees if course.phase != c.CLOSED]
-    only_findings = record.state == e.HELD and c.HELD not in course.flags
+    pending += [pending_view("consent", party, "carrier") for _, party in timeline.nominees if timeline.phase != CLOSED]
+    only_findings = record.state == states.HELD and HELD not in timeline.flags
     return pending if only_findings else pending + _next_steps(record)
 
 
 def _next_steps(record: Movement) -> list[View]:
     plan = record.plan
     sides = {"departure": plan.departure, "destination": plan.destination, "custody": record.custody.authority}
-    if record.state == e.STARTED:
+    if record.state == states.STARTED:
         pending = []
         if record.truck_at_border_ms is None and record.truck:
             pending.append(pending_view("reach_border", record.truck, "truck"))
         if record.gate_at_border_ms is None:
             pending.append(pending_view("reach_border", plan.departure, "terminal"))
         return pending
-    if record.state == e.DISPUTED:
+    if record.state == states.DISPUTED:
         decisions = ((plan.departure, record.departure_decision), (plan.destination, record.destination_decision))
         undecided = [pending_view("resolve", side, "officer") for side, made in decisions if not made]
         return undecided or [pending_view("resolve (the decisions differ)", side, "officer") for side, _ in decisions]
     if record.state not in _NEXT:
         return []
     event, side, role = _NEXT[record.state]
-    if record.state == e.PLANNED and record.more.empty:
+    if record.state == states.PLANNED and record.extension.empty:
         event, role = "start or refuse_start", "customs"
     return [pending_view(event, sides[side], role)]
 
@@ -179,48 +179,49 @@ def movement_view(record: Movement) -> View:
         "flagged": record.flagged,
         "pending": movement_pending(record),
         **_particulars_view(record),
-        **course_view(course_of(record)),
+        **timeline_view(timeline_of(record)),
     }
 
 
 def _particulars_view(record: Movement) -> View:
     """Return the fields added by version 3, which are empty, zero or null for most movements."""
-    more = record.more
-    guarantee, onward = more.guarantee, more.onward
+    extension = record.extension
+    guarantee, onward = extension.guarantee, extension.onward
     return {
-        "empty": more.empty,
-        "manned": more.manned,
-        "priority": more.priority or None,
+        "empty": extension.empty,
+        "manned": extension.manned,
+        "priority": extension.priority or None,
         "guarantee": None
         if guarantee is None
         else {"reference": guarantee[0], "amount": guarantee[1], "currency": guarantee[2]},
-        "unsealed": more.unsealed or None,
-        "not_weighed": more.not_weighed,
-        "tare_g": more.tare_g,
-        "mass_reason": more.mass_reason or None,
-        "late_s": more.late_s,
-        "stood_in": [{"for": party, "by": by, "reason": reason} for party, by, reason in more.stood_in],
+        "unsealed": extension.unsealed or None,
+        "not_weighed": extension.not_weighed,
+        "tare_g": extension.tare_g,
+        "mass_reason": extension.mass_reason or None,
+        "late_s": extension.late_s,
+        "stood_in": [{"for": party, "by": by, "reason": reason} for party, by, reason in extension.stood_in],
         "controls": [
             {"control": control, "result": result, "by": by, "time_ms": time_ms, "statement": statement.hex()}
-            for control, result, by, time_ms, statement in more.controls
+            for control, result, by, time_ms, statement in extension.controls
         ],
-        "control_count": more.control_count,
+        "control_count": extension.control_count,
         "sightings": [
-            {"by": by, "time_ms": time_ms, "statement": statement.hex()} for by, time_ms, statement in more.sightings
+            {"by": by, "time_ms": time_ms, "statement": statement.hex()}
+            for by, time_ms, statement in extension.sightings
         ],
-        "gates": list(more.gates),
-        "taken_back": None if more.taken_back is None else _reading_view(Reading(*more.taken_back)),
-        "containers_left": list(more.containers_left),
+        "gates": list(extension.gates),
+        "taken_back": None if extension.taken_back is None else _reading_view(Reading(*extension.taken_back)),
+        "containers_left": list(extension.containers_left),
         "onward": None if onward is None else {"country": onward[0], "number": onward[1]},
-        "former_posts": [{"exit_post": out, "entry_post": into} for out, into in more.former_posts],
-        "parted": [{"ucr": ucr, "version": v, "how": how, "time_ms": ms} for ucr, v, how, ms, _ in more.parted],
+        "former_posts": [{"exit_post": out, "entry_post": into} for out, into in extension.former_posts],
+        "parted": [{"ucr": ucr, "version": v, "how": how, "time_ms": ms} for ucr, v, how, ms, _ in extension.parted],
         "findings_by_declaration": [
             {"ucr": ucr, "hs": hs or None, "mass_g": mass_g or None, "missing": missing}
-            for ucr, hs, mass_g, missing in more.found
+            for ucr, hs, mass_g, missing in extension.found
         ],
         "corrections": [
             {"statement": statement.hex(), "by": by, "reason": reason, "time_ms": time_ms}
-            for statement, by, reason, time_ms in more.corrections
+            for statement, by, reason, time_ms in extension.corrections
         ],
         # The decision that an officer of the deciding side can still undo.
         "can_be_undone": hex_view(_undoable(record)),
@@ -228,6 +229,6 @@ def _particulars_view(record: Movement) -> View:
 
 
 def _undoable(record: Movement) -> bytes | None:
-    if record.course is not None:
-        return None if record.course.undo is None else record.course.undo.statement
+    if record.timeline is not None:
+        return None if record.timeline.undo is None else record.timeline.undo.statement
     return None if record.before is None else record.since_statement

@@ -53,8 +53,8 @@ TAG = "comity.crossing.v1"
 START = b"\x86" + encode(TAG)
 ABRIDGED_TAG = "comity.crossing.v2"
 ABRIDGED_START = b"\x87" + encode(ABRIDGED_TAG)
-COURSE_TAG = "comity.crossing.v3"
-COURSE_START = b"\x88" + encode(COURSE_TAG)
+TIMELINE_TAG = "comity.crossing.v3"
+TIMELINE_START = b"\x88" + encode(TIMELINE_TAG)
 MEDIA_TYPE = "application/vnd.comity.crossing+cbor"
 SUFFIX = ".crossing"
 MAX_CERTIFICATE_BYTES = 4 * 1024 * 1024
@@ -123,7 +123,7 @@ class Certificate:
         abridged = self.abridgement
         omissions = None if abridged is None else (abridged.omitted, abridged.listed, abridged.is_partial)
         if self.states is not None:
-            return encode((COURSE_TAG, *fields, omissions, self.states))
+            return encode((TIMELINE_TAG, *fields, omissions, self.states))
         return encode((TAG, *fields) if omissions is None else (ABRIDGED_TAG, *fields, omissions))
 
 
@@ -160,7 +160,7 @@ def make_certificate(
 def parse_certificate(raw: bytes) -> Certificate:
     """Parse a crossing certificate, without verifying it. Raises Malformed unless it is canonical."""
     value = decode(raw, max_bytes=MAX_CERTIFICATE_BYTES)
-    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, COURSE_START)):
+    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, TIMELINE_START)):
         raise Malformed(_CODE, f"expected [{TAG}, mrn, checkpoint, hashes, entries, record]")
     _, mrn, note, hashes, entries, record, *abridgement = value
     if not isinstance(mrn, str):
@@ -175,10 +175,10 @@ def parse_certificate(raw: bytes) -> Certificate:
         raise Malformed(_CODE, f"expected the hashes as bytes, {HASH_BYTES} each")
     raw_entries = _raw_entries(entries)
     parsed = _parsed(raw_entries)
-    if raw.startswith(COURSE_START):
+    if raw.startswith(TIMELINE_START):
         omissions = None if abridgement[0] is None else _abridgement(abridgement[0], parsed)
         if record is None or (omissions is not None and (omissions.listed or omissions.is_partial)):
-            raise Malformed(_CODE, f"{COURSE_TAG} must have the movement's record, and no replay")
+            raise Malformed(_CODE, f"{TIMELINE_TAG} must have the movement's record, and no replay")
         proven, states = _record(record, MAX_STATE_VALUE_BYTES), _states(abridgement[1])
     else:
         omissions = _abridgement(abridgement[0], parsed) if abridgement else None

@@ -27,7 +27,7 @@ from dataclasses import dataclass, field
 
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.kernel.working_set import UnreadableRecord
-from comity.contracts.proofs._course_history import CourseHistory
+from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Abridgement, Certificate, belongs_in_certificate, parse_certificate
 from comity.contracts.proofs.crossing_history import (
     LAST_REPLAYED_VERSION,
@@ -125,7 +125,7 @@ class CertificateReport:
             if without
             else ()
         )
-        if isinstance(self.story, CourseHistory):
+        if isinstance(self.story, RecordedHistory):
             unlisted = (_DOCUMENTS_NOT_CHECKED,) if self.story.documents is None else ()
             return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *undeclared)
         unproven = (_NOT_CHECKED_WITHOUT_RECORD, _VERSION_NOT_CHECKED) if self.record is None else ()
@@ -149,10 +149,10 @@ class CertificateReport:
             said = f"as of entry {until}, not of the checkpoint: {said}"
         elif record is None:
             said += "; that nothing came after it is not proven"
-        if isinstance(story, CourseHistory):
-            if story.course.open_findings():
-                said += f"; open findings: {len(story.course.open_findings())}"
-            if story.course.breaches:
+        if isinstance(story, RecordedHistory):
+            if story.timeline.open_findings():
+                said += f"; open findings: {len(story.timeline.open_findings())}"
+            if story.timeline.breaches:
                 said = f"BREACH recorded: {said}"
         if self.abridgement is not None:
             said = f"ABRIDGED, {self.abridgement.count()} statements omitted: {said}"
@@ -379,7 +379,7 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
         last = certificate.block_records[-1][1]
         for key, value, proof in certificate.states or ():
             verify_state_proof(last.state_root, key, value, proof)
-        if record.course is None:
+        if record.timeline is None:
             raise Untrue("record_differs", "the record has no history")
     except LedgerError as error:
         report.add(8, "story", Verdict.NOT_REACHED, "needs the movement's record")
@@ -390,7 +390,9 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
         for index, statement in certificate.statements
     )
     try:
-        story = CourseHistory(record, {key: value for key, value, _ in certificate.states or ()}, events, last.time_ms)
+        story = RecordedHistory(
+            record, {key: value for key, value, _ in certificate.states or ()}, events, last.time_ms
+        )
         if certificate.abridgement is None and (missing := story.missing_statements()):
             raise Untrue(
                 "story_breaks", f"statement {missing[0].hex()}, which the record names, is not in the certificate"

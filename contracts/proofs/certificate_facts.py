@@ -9,7 +9,7 @@ from typing import Any
 
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.views import movement_view
-from comity.contracts.proofs._course_history import CourseHistory, SupportingDocument
+from comity.contracts.proofs._recorded_history import RecordedHistory, SupportingDocument
 from comity.contracts.proofs.certificate_check import CertificateReport
 from comity.contracts.proofs.crossing_history import (
     CrossingHistory,
@@ -21,7 +21,7 @@ from comity.contracts.proofs.crossing_history import (
 
 Facts = dict[str, Any]
 # The keys of a movement's view that a certificate repeats, by their name in the certificate.
-_OF_THE_COURSE = {
+_OF_THE_TIMELINE = {
     "findings": "finding_details",
     **{
         name: name
@@ -55,8 +55,8 @@ def certificate_facts(report: CertificateReport) -> Facts:
         }
     if report.story is not None:
         facts |= _story(report.story) | {"state": report.state}
-    if isinstance(report.story, CourseHistory):
-        facts |= _course(report.story)
+    if isinstance(report.story, RecordedHistory):
+        facts |= _timeline(report.story)
     if report.abridgement is not None:
         facts["abridged"] = {
             "omitted": [
@@ -70,10 +70,10 @@ def certificate_facts(report: CertificateReport) -> Facts:
     return facts
 
 
-def _course(story: CourseHistory) -> Facts:
+def _timeline(story: RecordedHistory) -> Facts:
     view = movement_view(story.record)
     documents = None if story.documents is None else [_document(each, story.time_ms) for each in story.documents]
-    return {**{name: view[key] for name, key in _OF_THE_COURSE.items()}, "documents": documents}
+    return {**{name: view[key] for name, key in _OF_THE_TIMELINE.items()}, "documents": documents}
 
 
 def _document(document: SupportingDocument, time_ms: int) -> Facts:

@@ -21,7 +21,7 @@ from dataclasses import dataclass, field, replace
 
 from comity.contracts.declaration.record import decode_declaration
 from comity.contracts.escort.record import Movement
-from comity.contracts.proofs._course_history import named_statements
+from comity.contracts.proofs._recorded_history import named_statements
 from comity.contracts.proofs.certificate import (
     MAX_CERTIFICATE_BYTES,
     MAX_CERTIFICATE_ENTRIES,
@@ -258,7 +258,7 @@ class StatementSelector:
         return 100 * count <= percent * MAX_CERTIFICATE_STATEMENTS and 100 * size_bytes <= percent * room_bytes
 
 
-class CourseSelector(StatementSelector):
+class TimelineSelector(StatementSelector):
     """Selects the statements for a movement whose record has its history. Those that the records name come first."""
 
     def __init__(self, record: Movement, states: Sequence[ProvenState], genesis: Genesis, log_size: int) -> None:

@@ -1,6 +1,6 @@
 """Reconstructs the history of a crossing by replaying its statements on the contracts' state machines.
 
-Movements are replayed only for `escort` 1 to 3. From version 4 the record has the history (`_course_history`).
+Movements are replayed only for `escort` 1 to 3. From version 4 the record has the history (`_recorded_history`).
 
 The history gives the movement's state after each statement, who had custody when, which seals were attached and what
 happened to them, which incidents occurred, and what the declarations said and how they were decided.
@@ -23,7 +23,7 @@ from typing import Any
 from comity.contracts.catalogue import CONTRACTS, kind_parts
 from comity.contracts.declaration import record as d
 from comity.contracts.declaration._newest import IMPORT_SCHEMAS
-from comity.contracts.escort import record as m
+from comity.contracts.escort import record as escort
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.incidents import SAME as CONSEQUENCE_SAME
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
@@ -108,7 +108,7 @@ class SealHistory:
     container: str | None
     device: str | None
     put_on: HistoryEvent
-    state: str = m.INTACT
+    state: str = escort.INTACT
     ended: HistoryEvent | None = None
     readings: list[tuple[HistoryEvent, str]] = field(default_factory=list)
 
@@ -297,15 +297,17 @@ class CrossingHistory:
             self._record_seal(seal, told)
         if "mass_g" in told.payload:
             self.masses_g.append((told, told.payload["mass_g"]))
-        passes = event == "take_back" or (event in ("accept", "resolve") and to in (m.HANDED_OVER, m.DISCHARGED))
+        passes = event == "take_back" or (
+            event in ("accept", "resolve") and to in (escort.HANDED_OVER, escort.DISCHARGED)
+        )
         if passes:
             to_whom = (self.departure, "carrier") if event == "take_back" else (self.destination, "receiver")
             self.custody.append(CustodyPeriod(to_whom[0], self.plan[to_whom[1]], told))
-        if to == m.DISCHARGED != self.state:
+        if to == escort.DISCHARGED != self.state:
             self.discharged = told
         if to != self.state or event not in REPORT_EVENTS:
             self._before = None if passes or event in IRREVERSIBLE_EVENTS else (told.statement.id, found)
-        elif event == "resolve" or (event == "incident" and INCIDENTS[told.payload["code"]].consequence == m.HELD):
+        elif event == "resolve" or (event == "incident" and INCIDENTS[told.payload["code"]].consequence == escort.HELD):
             # The last decision has had consequences, so it can no longer be undone.
             self._before = None
         self.state = to
@@ -333,9 +335,9 @@ class CrossingHistory:
         for name, (state, ended) in seals.items():
             self.seals[name].state, self.seals[name].ended = state, ended
         self._before = None
-        on_the_road = m.STARTED in (self.state, self.came_from if self.state == m.OVERDUE else "")
+        on_the_road = escort.STARTED in (self.state, self.came_from if self.state == escort.OVERDUE else "")
         if on_the_road and self._is_at_border():
-            self.state, self.came_from = m.AT_BORDER, ""
+            self.state, self.came_from = escort.AT_BORDER, ""
         return _with(told, state=self.state)
 
     def _next_state(self, told: HistoryEvent, event: str) -> str:
@@ -343,31 +345,33 @@ class CrossingHistory:
         payload = told.payload
         if event == "reach_border":
             self._at_border.add(payload.get("in_place_of") == "truck" or told.statement.iss == self.truck)
-            return self._state_by_position() if self.state in (m.STARTED, m.OVERDUE) else self.state
+            return self._state_by_position() if self.state in (escort.STARTED, escort.OVERDUE) else self.state
         if event == "resolve":
             self._decisions[told.authority] = payload["decision"]
             others = {made for name, made in self._decisions.items() if name != told.authority}
             return self._handed_over(str(payload["decision"])) if payload["decision"] in others else self.state
         if event == "accept":
-            return self._handed_over(m.HANDED_OVER)
+            return self._handed_over(escort.HANDED_OVER)
         if event == "arrive":
-            return m.DISCHARGED if self.plan.get("empty") else m.ARRIVED
+            return escort.DISCHARGED if self.plan.get("empty") else escort.ARRIVED
         if event == "unload":
             rest = self._not_unloaded(payload)
             if rest:
                 self._record_removed_goods(payload["declarations"], told)
                 self._on_board = rest
-                return m.HANDED_OVER
-            return m.DISCHARGED if payload["as_declared"] else m.UNLOADED
+                return escort.HANDED_OVER
+            return escort.DISCHARGED if payload["as_declared"] else escort.UNLOADED
         if event == "incident":
             return self._after_incident(INCIDENTS[payload["code"]].consequence)
         if event == "resume":
-            return self._state_by_position() if self.came_from == m.STARTED else self.came_from
+            return self._state_by_position() if self.came_from == escort.STARTED else self.came_from
         if event == "resolve_overdue":
-            return {"continue": self.came_from, "abort": m.ABORTED, "recover": m.RECOVERY}[payload["decision"]]
-        if event == "start" and self.state != m.SEALED and not self.plan.get("empty"):
+            return {"continue": self.came_from, "abort": escort.ABORTED, "recover": escort.RECOVERY}[
+                payload["decision"]
+            ]
+        if event == "start" and self.state != escort.SEALED and not self.plan.get("empty"):
             raise _does_not_follow(told, f"movement {self.mrn} has goods and is {_format_state(self.state)}")
-        if event == "reroute" and self.state not in (m.PLANNED, m.LOADED, m.SEALED):
+        if event == "reroute" and self.state not in (escort.PLANNED, escort.LOADED, escort.SEALED):
             self._at_border.clear()
         to = _MOVEMENT[self.state, event]
         return self.state if self.state in to else to[0]
@@ -380,17 +384,17 @@ class CrossingHistory:
 
     def _state_by_position(self) -> str:
         if self._is_at_border():
-            return m.AT_BORDER
-        return self.came_from or self.state if self.state == m.HELD else self.state
+            return escort.AT_BORDER
+        return self.came_from or self.state if self.state == escort.HELD else self.state
 
     def _handed_over(self, decision: str) -> str:
-        over = decision == m.HANDED_OVER and not self.plan.get("limit_to_destination_s")
-        return m.DISCHARGED if over else decision
+        over = decision == escort.HANDED_OVER and not self.plan.get("limit_to_destination_s")
+        return escort.DISCHARGED if over else decision
 
     def _after_incident(self, consequence: str) -> str:
         if consequence == CONSEQUENCE_SAME:
             return self.state
-        if consequence == m.HELD and self.state not in (m.HELD, m.OVERDUE):
+        if consequence == escort.HELD and self.state not in (escort.HELD, escort.OVERDUE):
             self.came_from = self.state
         return consequence
 
@@ -403,7 +407,7 @@ class CrossingHistory:
             self.seals[seal["id"]].readings.append((told, seal["state"]))
 
     def _in_force(self) -> list[SealHistory]:
-        return [seal for seal in self.seals.values() if seal.state == m.INTACT]
+        return [seal for seal in self.seals.values() if seal.state == escort.INTACT]
 
     def _planned(self, told: HistoryEvent) -> None:
         payload = {"truck": "", "receiver": told.payload["carrier"], **told.payload}
@@ -429,13 +433,13 @@ class CrossingHistory:
 
     def _on_differences(self, told: HistoryEvent) -> None:
         self.destination = told.authority
-        self._opened = frozenset(seal["id"] for seal in told.payload["seals"] if seal["state"] != m.INTACT)
+        self._opened = frozenset(seal["id"] for seal in told.payload["seals"] if seal["state"] != escort.INTACT)
 
     def _resolved(self, told: HistoryEvent) -> None:
         if "seals" in told.payload or "unsealed" in told.payload:
             for seal in self._in_force():
                 if seal.id in self._opened:
-                    seal.end(m.REPLACED if "seals" in told.payload else m.REMOVED, told)
+                    seal.end(escort.REPLACED if "seals" in told.payload else escort.REMOVED, told)
 
     def _on_incident(self, told: HistoryEvent) -> None:
         self.incidents.append(told)
@@ -443,9 +447,9 @@ class CrossingHistory:
         if rule.breaks_seal or rule.opens_seal:
             if payload.get("seal") not in self.seals:
                 raise _does_not_follow(told, f"seal {payload.get('seal')} was not put on")
-            self.seals[payload["seal"]].end(m.BROKEN if rule.breaks_seal else m.OPENED, told)
+            self.seals[payload["seal"]].end(escort.BROKEN if rule.breaks_seal else escort.OPENED, told)
         self._vehicle_changed |= rule.changes_vehicle
-        if self.state != m.HELD or "vehicle" in payload:
+        if self.state != escort.HELD or "vehicle" in payload:
             self._incident_vehicle = payload.get("vehicle")
 
     def _resumed(self, told: HistoryEvent) -> None:
@@ -455,14 +459,16 @@ class CrossingHistory:
         changed = self._vehicle_changed or vehicle != self.vehicle
         if changed and ("seals" in payload or "unsealed" in payload):  # the old vehicle's seals no longer apply
             for seal in self._in_force():
-                seal.end(m.REMOVED, told)
+                seal.end(escort.REMOVED, told)
         if "containers" in payload:
             for seal in self._in_force():
                 if seal.container not in (None, *payload["containers"]):  # its container stayed behind
-                    seal.end(m.REMOVED, told)
+                    seal.end(escort.REMOVED, told)
         other_load = "mass_g" in payload or "taken_off" in payload
-        if (self.came_from == m.OFFERED and (changed or other_load)) or (self.came_from == m.DISPUTED and other_load):
-            self.came_from = m.AT_BORDER
+        if (self.came_from == escort.OFFERED and (changed or other_load)) or (
+            self.came_from == escort.DISPUTED and other_load
+        ):
+            self.came_from = escort.AT_BORDER
             self._decisions.clear()
         self._record_removed_goods(payload.get("taken_off", ()), told)
         self._on_board = tuple(ucr for ucr in self._on_board if ucr not in payload.get("taken_off", ()))
@@ -478,7 +484,7 @@ class CrossingHistory:
 
     def _sealed(self, told: HistoryEvent) -> None:
         for seal in self._in_force():  # a repeated `seal` event replaces the earlier seals
-            seal.end(m.REPLACED, told)
+            seal.end(escort.REPLACED, told)
 
     def _sent_back(self, told: HistoryEvent) -> None:
         self.vehicle = told.payload.get("vehicle", self.vehicle)
@@ -490,7 +496,7 @@ class CrossingHistory:
         for seal in self._in_force():
             if seal.id not in found:
                 raise _does_not_follow(told, f"seal {seal.id} is in force and was not read")
-            if found[seal.id] != m.INTACT:
+            if found[seal.id] != escort.INTACT:
                 seal.end(found[seal.id], told)
         for declaration in map(self.declarations.get, self._on_board):
             if declaration is not None and declaration.status == d.CLEARED:
@@ -499,8 +505,8 @@ class CrossingHistory:
     def _replace_open_seals(self, told: HistoryEvent) -> None:
         """Mark broken and opened seals as replaced when the movement resumes, with new seals or a reason for none."""
         for seal in self.seals.values():
-            if seal.state in (m.BROKEN, m.OPENED):
-                seal.end(m.REPLACED, told)
+            if seal.state in (escort.BROKEN, escort.OPENED):
+                seal.end(escort.REPLACED, told)
 
     def _not_unloaded(self, payload: Mapping[str, Any]) -> tuple[str, ...]:
         """Return the declarations that stay on board after an unloading."""
@@ -508,7 +514,7 @@ class CrossingHistory:
         return tuple(ucr for ucr in self._on_board if ucr not in unloaded)
 
     def _unloaded(self, told: HistoryEvent) -> None:
-        becomes = {m.INTACT: m.REMOVED, m.BROKEN: m.BROKEN, m.MISSING: m.MISSING}
+        becomes = {escort.INTACT: escort.REMOVED, escort.BROKEN: escort.BROKEN, escort.MISSING: escort.MISSING}
         found = {seal["id"]: seal["state"] for seal in told.payload.get("seals", ())}
         for seal in self._in_force():
             if seal.id not in found:

@@ -243,7 +243,7 @@ def parse_pass(data: bytes) -> CrossingPass:
         raise Malformed("wrong_tag", f"pass must start with tag 98 (cose_sign): got {data[:2].hex() or 'nothing'}")
     items = cbor.decode(data[2:], max_bytes=MAX_PASS_BYTES)
     if type(items) is not list or len(items) != 4:
-        raise _bad("pass must be an array of four")
+        raise _bad("pass: expected a COSE_Sign array of 4 items")
     body, unprotected, payload, signers = items
     if body != _BODY_HEADER or unprotected != {}:
         raise _bad(f"pass must have the content type {PASS_TYPE}, and nothing else, in its header")

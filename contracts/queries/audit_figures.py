@@ -13,7 +13,7 @@ from collections import OrderedDict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from comity.contracts.queries._courses import introduces_courses
+from comity.contracts.queries._timelines import introduces_timelines
 from comity.contracts.queries.dwell import (
     BORDER_NOT_WAIVED,
     BORDER_WAIVED,
@@ -95,7 +95,7 @@ class AuditStatistics:
     def observe(self, chunk: CheckedBundle, skip: int) -> None:
         """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""
         for parsed in chunk.entries[skip:]:
-            self.needs_execution |= introduces_courses(parsed[0] if isinstance(parsed, tuple) else parsed)
+            self.needs_execution |= introduces_timelines(parsed[0] if isinstance(parsed, tuple) else parsed)
             if isinstance(parsed, tuple):
                 if len(self._pending) < MAX_BLOCK_STATEMENTS:
                     self._pending.append(parsed[0])

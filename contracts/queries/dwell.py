@@ -3,7 +3,7 @@
 The functions are pure and use only integers, so both authorities and any auditor get byte-identical figures.
 `INTERVALS` defines the start and end of each interval; `docs/dwell-times.md` explains them.
 
-From `escort` 4 the intervals are derived from the steps in a movement's record (`_course_dwell`). Earlier versions
+From `escort` 4 the intervals are derived from the steps in a movement's record (`_timeline_dwell`). Earlier versions
 record no steps, so their statements are followed here.
 
 A `Passage` is the tracking state of a movement in progress. `advance_passage` takes its next accepted statement, and
@@ -28,7 +28,7 @@ from typing import Any, NamedTuple
 
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS
 from comity.contracts.kernel.identifiers import IdentifierError, parse_place
-from comity.contracts.queries._courses import may_introduce_courses
+from comity.contracts.queries._timelines import may_introduce_timelines
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
@@ -328,20 +328,20 @@ class PassageState(NamedTuple):
 
 
 def advance_state(
-    course: PassageState | None, statement: Statement, time_ms: int, entry: int = 0
+    state: PassageState | None, statement: Statement, time_ms: int, entry: int = 0
 ) -> tuple[PassageState | None, list[Measurement], ReversibleDecision | None]:
     """Apply an accepted statement. Return the new state, the intervals that ended, and the reverted decision if any."""
     kind, payload = statement.kind, statement.payload
     if kind == "escort.undo":
-        decision = ReversibleDecision.decode(course.decision) if course is not None and course.decision else None
+        decision = ReversibleDecision.decode(state.decision) if state is not None and state.decision else None
         if decision is None or decision.statement != payload.get("statement"):
-            return course, [], None  # the reverted statement had no effect on dwell times
+            return state, [], None  # the reverted statement had no effect on dwell times
         return PassageState(decision.before), [], decision
-    before = None if course is None else course.passage
+    before = None if state is None else state.passage
     passage, measured = advance_passage(before, kind, statement.iss, payload, time_ms)
-    if course is not None and not measured and (passage == before or kind == "escort.reach_border"):
+    if state is not None and not measured and (passage == before or kind == "escort.reach_border"):
         # This statement is not a relevant decision, so the previous one can still be reverted.
-        return course._replace(passage=passage), measured, None
+        return state._replace(passage=passage), measured, None
     if before is None or kind in _IRREVERSIBLE:
         return (None if passage is None else PassageState(passage)), measured, None
     decision = ReversibleDecision(before, statement.id, entry, tuple(measured))
@@ -385,7 +385,7 @@ class DwellLogReader:
     measured: list[Measurement]
     last_time_ms: int = 0  # of the last block, or of the genesis
     size: int = 0  # number of entries in the blocks that were read
-    # If true after `read`, the result is not valid: use `_course_dwell.read_executing` with a new reader.
+    # If true after `read`, the result is not valid: use `_timeline_dwell.read_executing` with a new reader.
     needs_execution: bool = False
 
     def read(self, entries: Iterable[bytes], size: int) -> None:
@@ -393,13 +393,13 @@ class DwellLogReader:
 
         Later entries are consumed but ignored, so that a hashing iterator runs to its end.
         """
-        courses: dict[str, PassageState] = {}
+        states: dict[str, PassageState] = {}
         wrong: Counter[Measurement] = Counter()
         block: list[Statement] = []
         for index, raw in enumerate(entries):
             if index >= size:
                 continue
-            self.needs_execution = self.needs_execution or may_introduce_courses(index, raw)
+            self.needs_execution = self.needs_execution or may_introduce_timelines(index, raw)
             if raw[:1] == _STATEMENT_TAG:
                 if _ESCORT in raw:
                     block.append(parse_statement(raw))
@@ -409,7 +409,7 @@ class DwellLogReader:
                 self.last_time_ms = record.time_ms
             self.size = index + 1
             for statement in block:
-                wrong.update(self._apply(courses, statement))
+                wrong.update(self._apply(states, statement))
             block.clear()
         self.remove(wrong.elements())
 
@@ -418,13 +418,13 @@ class DwellLogReader:
         if wrong := Counter(reverted):
             self.measured[:] = _without(self.measured, wrong)
 
-    def _apply(self, courses: dict[str, PassageState], statement: Statement) -> tuple[Measurement, ...]:
+    def _apply(self, states: dict[str, PassageState], statement: Statement) -> tuple[Measurement, ...]:
         """Apply one statement, and return the measurements that it reverts."""
         if statement.kind not in TRACKED_KINDS:
             return ()
-        after, measured, undone = advance_state(courses.pop(statement.sub, None), statement, self.last_time_ms)
+        after, measured, undone = advance_state(states.pop(statement.sub, None), statement, self.last_time_ms)
         if after is not None:
-            courses[statement.sub] = after
+            states[statement.sub] = after
         self.measured += measured
         return () if undone is None else undone.measured
 

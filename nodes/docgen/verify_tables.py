@@ -8,10 +8,10 @@ from typing import Any
 
 from comity.api.certificates.translations import EVENTS
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.escort.course import Amendment, Breach, Course, CustodyPeriod, Finding, Reading, Ruling, Step
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.record_extension import MovementExtension
+from comity.contracts.escort.timeline import Amendment, Breach, CustodyPeriod, Finding, Reading, Ruling, Step, Timeline
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity.contracts.kernel.notes import Note
 from comity.contracts.official_documents.record import OfficialDocument
@@ -52,8 +52,8 @@ def tables_js() -> str:
         "BESIDE": list(REPORT_EVENTS),
         "FOR_GOOD": list(IRREVERSIBLE_EVENTS),
         "MOVEMENT_PROGRESS": list(progress_names()),
-        "COURSE": [each.name for each in fields(Course)],
-        "COURSE_ENTRIES": {
+        "TIMELINE": [each.name for each in fields(Timeline)],
+        "TIMELINE_ENTRIES": {
             name: list(kind._fields)
             for name, kind in (
                 ("custody", CustodyPeriod),

@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from comity.contracts.queries._course_dwell import IntervalTally, recount
+from comity.contracts.queries._timeline_dwell import IntervalTally, recount
 from comity.contracts.queries.dwell import (
     INTERVALS,
     TRACKED_KINDS,
@@ -77,7 +77,7 @@ def dwell_writes(
     return writes
 
 
-def course_dwell_writes(
+def timeline_dwell_writes(
     get: Callable[[bytes], bytes | None],
     state: Callable[[str], bytes | None],
     first: int,

@@ -27,7 +27,7 @@ import structlog
 
 from comity.api.proto.validator_pb2 import RecordState
 from comity.contracts.queries import search
-from comity.contracts.queries._courses import keeps_courses
+from comity.contracts.queries._timelines import keeps_timelines
 from comity.contracts.queries.dwell import Measurement
 from comity.contracts.queries.mentions import BATCH, Mention, search_terms
 from comity.ledger import cbor
@@ -37,7 +37,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.entry import parse_entry
 from comity.nodes.execution._statement_results import read_results
-from comity.nodes.execution.dwell_index import DwellRange, course_dwell_writes, dwell_writes, passages_in
+from comity.nodes.execution.dwell_index import DwellRange, dwell_writes, passages_in, timeline_dwell_writes
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
 VERSION = 6
@@ -305,8 +305,8 @@ def _dwell_writes(
     statements: Sequence[Statement],
     time_ms: int,
 ) -> dict[bytes, bytes | None]:
-    if statements and keeps_courses(state, height):
-        return course_dwell_writes(get, state, first, statements, time_ms)
+    if statements and keeps_timelines(state, height):
+        return timeline_dwell_writes(get, state, first, statements, time_ms)
     return dwell_writes(get, first, statements, time_ms)
 
 

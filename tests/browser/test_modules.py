@@ -15,8 +15,8 @@ from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import Case, good, on_the_way, tampered
 from tests.contracts import corridor as c
 from tests.contracts import floods
-from tests.contracts.courses_support import eventful_day, forged_certificates
 from tests.contracts.crossings import DECLARED, POLICY, RealLedger
+from tests.contracts.timelines_support import eventful_day, forged_certificates
 
 HERE = Path(__file__).parent
 

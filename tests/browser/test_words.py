@@ -14,8 +14,8 @@ from comity.api.gateway._models.network import StateCode
 from comity.api.gateway.routes._pages.static import pages_of
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort import record as movement
-from comity.contracts.escort.course import FINDING_KINDS
 from comity.contracts.escort.incidents import INCIDENTS
+from comity.contracts.escort.timeline import FINDING_KINDS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS
 from comity.contracts.reference.json_schema import payload_schema

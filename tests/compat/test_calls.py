@@ -129,3 +129,12 @@ def test_stores_and_the_service_make_their_own_lists():
     stores = released("nodes.opening:Stores")(store, None, None, chain, None, None)
     assert stores.state_lists is not None
     assert released("nodes.service:ValidatorService")(chain, *[None] * 10)._chain is chain
+
+
+def test_a_movement_accepts_and_shows_its_timeline_under_the_released_name():
+    timeline = released("comity.contracts.escort.course:Course")("planned", "planned", 1).freeze()
+    plain = people.movement(people.MRNS[0])
+    for record in (plain.amended(course=timeline), dataclasses.replace(plain, course=timeline)):
+        assert record.course is record.timeline is timeline
+        assert record.more is record.extension
+        assert dataclasses.replace(record, course=None) == dataclasses.replace(plain, timeline=None)

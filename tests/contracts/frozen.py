@@ -19,7 +19,7 @@ from typing import Any
 from comity import contracts
 from comity.contracts.catalogue import CONTRACTS, MANDATORY_CONTRACTS
 from comity.contracts.declaration import field_forms, quantities
-from comity.contracts.escort.course import FINDING_KINDS
+from comity.contracts.escort.timeline import FINDING_KINDS
 from comity.contracts.escort.v4 import _quantities
 from comity.contracts.kernel import _released_tables, canonical, container_types, identifiers
 from comity.contracts.kernel.machine import Contract, Machine, refusals

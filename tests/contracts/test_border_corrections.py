@@ -63,7 +63,7 @@ def test_the_deciding_side_can_undo_and_restore_the_previous_record(
         name for name in after.__slots__ if getattr(before, name) != getattr(after, name) and name not in told
     ] == []
     assert (b.goods(ledger), b.holds(ledger)) == (goods, kept)
-    (corrected,) = after.more.corrections
+    (corrected,) = after.extension.corrections
     assert corrected[:3] == (wrong, officer, "wrong line of the list")
     # Whoever decided before has the last word again, and it is not this one.
     again = ledger.send("escort.undo", officer, c.MRN, back)
@@ -132,8 +132,8 @@ def test_later_reports_are_kept_when_a_decision_is_undone() -> None:
     )
     b.play(ledger, lines)
     after = b.play(ledger, (("undo", KZ, {"statement": b.last(ledger), **BECAUSE}, "at_border"),))
-    assert [each[:3] for each in after.more.controls] == [("scan", "findings", CN)]
-    assert (after.more.control_count, after.more.sighting_count, after.more.mass_reason) == (1, 1, "")
+    assert [each[:3] for each in after.extension.controls] == [("scan", "findings", CN)]
+    assert (after.extension.control_count, after.extension.sighting_count, after.extension.mass_reason) == (1, 1, "")
 
 
 def test_a_truck_that_reached_the_border_during_an_undone_stop_is_at_the_border() -> None:
@@ -304,7 +304,7 @@ def test_bulk_goods_left_without_seals_need_new_seals_or_a_reason() -> None:
         ("resume", KZ, stays, "new_seals_required"),
         ("resume", KZ, {**stays, "unsealed": "bulk"}, "started"),
     )
-    assert b.play(ledger, lines).more.unsealed == "bulk"
+    assert b.play(ledger, lines).extension.unsealed == "bulk"
 
 
 def test_an_overloaded_truck_resumes_once_the_excess_is_taken_off() -> None:

@@ -64,7 +64,7 @@ def test_an_unweighed_empty_truck_crosses_only_with_a_reason() -> None:
         ("accept", FAR_GATE, NO_SEALS, "weighing_missing"),
         ("accept", FAR_GATE, {**NO_SEALS, **SEEN_EMPTY}, "discharged"),
     )
-    assert b.play(b.at("-"), lines).more.not_weighed == 2
+    assert b.play(b.at("-"), lines).extension.not_weighed == 2
 
 
 def test_weighing_an_empty_truck_requires_its_tare() -> None:
@@ -91,7 +91,7 @@ def test_an_empty_truck_is_compared_with_the_tare_in_the_plan() -> None:
         ("accept", FAR_GATE, weighed(45_000_000), "mass_out_of_tolerance"),
         ("accept", FAR_GATE, weighed(OWN_MASS_G), "discharged"),
     )
-    assert b.play(b.at("-"), lines).more.tare_g == OWN_MASS_G
+    assert b.play(b.at("-"), lines).extension.tare_g == OWN_MASS_G
 
 
 def test_customs_can_give_the_tare_of_an_empty_truck_at_the_border() -> None:
@@ -118,7 +118,7 @@ def test_a_replacement_empty_truck_needs_its_own_tare() -> None:
         ("resume", KZ, {"mass_g": 9_000_000, "tare_g": 9_000_000}, "at_border"),
         ("offer", GATE, {**weighed(9_000_000), **PHOTO}, "offered"),
     )
-    assert b.play(b.at("-"), lines).more.tare_g == 9_000_000
+    assert b.play(b.at("-"), lines).extension.tare_g == 9_000_000
 
 
 @pytest.mark.parametrize(
@@ -157,7 +157,7 @@ def test_coal_under_a_tarpaulin_crosses_without_a_seal_and_says_why() -> None:
             ("unload", CN, {"as_declared": True, **WEIGHED}, "discharged"),
         ),
     )
-    assert movement.more.unsealed == "bulk under tarpaulin"
+    assert movement.extension.unsealed == "bulk under tarpaulin"
 
 
 def test_a_broken_weighbridge_blocks_no_lane_and_records_no_mass() -> None:
@@ -178,7 +178,7 @@ def test_a_broken_weighbridge_blocks_no_lane_and_records_no_mass() -> None:
     )
     assert movement.loaded_mass_g is None
     assert [each.mass_g for each in (movement.offer, movement.acceptance) if each is not None] == [None, None]
-    assert movement.more.not_weighed == 3
+    assert movement.extension.not_weighed == 3
     # Nobody knows how much is on it, so all that was declared counts as taken: no second truck goes on the same goods.
     assert b.goods(ledger) == (1, 0, 33_500_000)
 
@@ -210,7 +210,7 @@ def test_more_than_was_declared_is_not_loaded() -> None:
             ("load", GATE, {**box, "mass_g": 48_400_000, "tare_g": 15_000_000}, "loaded"),
         ),
     )
-    assert movement.more.tare_g == 15_000_000
+    assert movement.extension.tare_g == 15_000_000
 
 
 @pytest.mark.parametrize(
@@ -237,7 +237,7 @@ def test_container_tare_follows_from_the_container_type(told: dict[str, Any], mo
         ),
     )
     # What was loaded counts as far as the declaration has it: the rest is the box.
-    assert movement.more.shares == ((c.UCR, declared_g + tolerance_g),)
+    assert movement.extension.shares == ((c.UCR, declared_g + tolerance_g),)
 
 
 def test_a_version_2_gross_weighing_is_reported_again_before_the_start() -> None:
@@ -266,7 +266,7 @@ def test_rain_on_coal_is_explained_at_the_border_and_both_scales_there_agree() -
             ("accept", FAR_GATE, {**READ, **wet}, "handed_over"),
         ),
     )
-    assert movement.more.mass_reason == "rain"
+    assert movement.extension.mass_reason == "rain"
 
 
 # --- seals that customs opens, tractors that are exchanged ---
@@ -336,7 +336,10 @@ def test_a_control_is_recorded_without_changing_the_state(where: str) -> None:
     scan = {"control": "scan", "result": "findings", "sha256": c.PHOTO, "note": "a dense area behind the axle"}
     not_done = {"control": "scan", "not_done": "scanner in repair"}
     told = b.play(ledger, (("control", officer, scan, where), ("control", officer, not_done, where)))
-    assert [each[:3] for each in told.more.controls] == [("scan", "findings", officer), ("scan", "not done", officer)]
+    assert [each[:3] for each in told.extension.controls] == [
+        ("scan", "findings", officer),
+        ("scan", "not done", officer),
+    ]
     assert (told.since_ms, told.deadline_s) == (before.since_ms, before.deadline_s)
 
 
@@ -352,7 +355,7 @@ def test_a_truck_that_is_late_is_at_the_border_as_soon_as_truck_and_gate_say_so(
     ledger = b.at("started")
     ledger.pass_time(2 * b.DAY_S)
     movement = b.play(ledger, (("reach_border", TRUCK, PLAIN, "overdue"), ("reach_border", GATE, PLAIN, "at_border")))
-    assert movement.more.late_s > 0
+    assert movement.extension.late_s > 0
     assert movement.came_from == ""
 
 
@@ -363,7 +366,7 @@ def test_a_truck_that_is_late_at_its_destination_has_arrived() -> None:
         ledger,
         (("reach_border", TRUCK, PLAIN, "movement_transition_not_allowed"), ("arrive", FAR_GATE, PLAIN, "arrived")),
     )
-    assert movement.more.late_s > 0
+    assert movement.extension.late_s > 0
 
 
 def test_an_overdue_truck_can_report_an_accident_and_is_overdue_again_after_resuming() -> None:
@@ -414,7 +417,7 @@ def test_a_truck_is_rerouted_when_a_post_is_closed() -> None:
         ),
     )
     assert (movement.plan.exit_post, movement.plan.entry_post) == (over["exit_post"], "CNKHG")
-    assert len(movement.more.former_posts) == 1
+    assert len(movement.extension.former_posts) == 1
 
 
 # --- manned vehicles, and an officer in the place of a machine ---
@@ -430,7 +433,7 @@ def test_a_manned_truck_without_a_computer_is_at_the_border_when_the_gate_says_s
         ("reach_border", GATE, PLAIN, "at_border"),
     )
     movement = b.play(b.at("-"), lines)
-    assert (movement.more.manned, movement.more.priority, movement.truck) == (True, "perishable", "")
+    assert (movement.extension.manned, movement.extension.priority, movement.truck) == (True, "perishable", "")
 
 
 def test_an_officer_stands_in_for_a_truck_which_may_still_report_later() -> None:
@@ -442,7 +445,7 @@ def test_an_officer_stands_in_for_a_truck_which_may_still_report_later() -> None
         ("reach_border", TRUCK, PLAIN, "at_border"),
         ("reach_border", TRUCK, PLAIN, "border_already_reported"),
     )
-    assert b.play(b.at("started"), lines).more.stood_in == ()
+    assert b.play(b.at("started"), lines).extension.stood_in == ()
 
 
 def test_zero_and_distant_fixes_are_counted_and_change_nothing() -> None:
@@ -450,7 +453,7 @@ def test_zero_and_distant_fixes_are_counted_and_change_nothing() -> None:
     almaty = {"fix": {**c.FIX, "latitude_udeg": 43_250_000, "longitude_udeg": 76_950_000}}
     lines = (("position", TRUCK, atlantic, "started"), ("reach_border", TRUCK, almaty, "started"))
     movement = b.play(b.at("started"), lines)
-    assert movement.more.odd_fixes == 2
+    assert movement.extension.odd_fixes == 2
     assert movement.position is not None
     assert movement.position[1] != 0
 
@@ -464,7 +467,7 @@ def test_a_container_forwarded_to_a_third_country_keeps_its_seals() -> None:
     broken = {**onward, "seals": [{"id": c.SEAL, "state": "broken"}, *c.readings(c.ESEAL_ID)]}
     movement = b.play(ledger, (("forward", CN, broken, "seal_not_intact"), ("forward", CN, onward, "discharged")))
     assert {seal.state for seal in movement.seals} == {"intact"}
-    assert movement.more.onward == ("UZ", "26UZ0017")
+    assert movement.extension.onward == ("UZ", "26UZ0017")
     assert b.goods(ledger) == (0, 1, c.MASS)
     assert b.holds(ledger) == []
 
@@ -527,7 +530,7 @@ def test_a_guarantee_is_recorded_and_released_when_the_plan_is_cancelled() -> No
     bound = {"reference": "GRN-26-0815", "amount": 4_500_000, "currency": "KZT"}
     lines = (("plan", KZ, b.plan(guarantee=bound), "planned"), ("refuse_start", KZ, BECAUSE, "refused"))
     movement = b.play(b.at("-"), lines)
-    assert movement.more.guarantee == ("GRN-26-0815", 4_500_000, "KZT")
+    assert movement.extension.guarantee == ("GRN-26-0815", 4_500_000, "KZT")
     assert movement.guarantee_free_ms == movement.since_ms
 
 

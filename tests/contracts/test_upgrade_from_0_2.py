@@ -3,7 +3,7 @@
 from comity.contracts.catalogue import default_versions
 from comity.contracts.execute import contract_key
 from comity.ledger.cbor import decode
-from tests.contracts import courses_support
+from tests.contracts import timelines_support
 from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, KZ_REGISTRAR
 
 RELEASED = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
@@ -11,8 +11,8 @@ PROPOSALS = (("declaration", "governance"), ("registry", "escort", "document", "
 
 
 def test_a_truck_under_way_finishes_and_documents_work_afterwards(monkeypatch):
-    monkeypatch.setattr(courses_support, "default_versions", lambda: RELEASED)
-    post, newest = courses_support.ChainedPost(escort=3), default_versions()
+    monkeypatch.setattr(timelines_support, "default_versions", lambda: RELEASED)
+    post, newest = timelines_support.ChainedPost(escort=3), default_versions()
     mrn = post.trip(post.declare(), "at_border")
     for number, names in enumerate(PROPOSALS):
         changes = [

@@ -232,8 +232,8 @@ def test_mass_missing_on_return_counts_as_exited_and_differences_are_findings() 
     some = {**NO_SEALS, "mass_g": 3 * T}
     movement = b.play(ledger, (("send_back", CN, BECAUSE, "sent_back"), ("take_back", GATE, some, "returned")))
     assert movement.findings == ("mass differs by -30000000 g",)
-    assert movement.more.taken_back is not None
-    assert movement.more.taken_back[:3] == ((), 3 * T, GATE)
+    assert movement.extension.taken_back is not None
+    assert movement.extension.taken_back[:3] == ((), 3 * T, GATE)
     assert b.goods(ledger) == (0, 1, 30 * T)
     b.play(ledger, (("discharge", KZ, BECAUSE, "discharged"),))
     assert b.goods(ledger) == (0, 1, 30 * T)
@@ -284,7 +284,7 @@ def test_the_tare_is_kept_until_a_statement_changes_it() -> None:
         ("start", KZ, PLAIN, "started"),
     )
     ledger = b.at("planned")
-    assert b.play(ledger, lines).more.tare_g == 15 * T
+    assert b.play(ledger, lines).extension.tare_g == 15 * T
     assert b.goods(ledger) == (1, 0, c.MASS)
 
 

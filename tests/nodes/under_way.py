@@ -37,7 +37,7 @@ class Story:
 
 
 def declared(number: int, last: str = "recognise", begin: str = "lodge") -> Iterator[Line]:
-    """The usual course of a declaration with a container and numbers of its own, from one event to another."""
+    """The usual sequence of a declaration with a container and numbers of its own, from one event to another."""
     numbers = {"accept": c.make_kz_number(number), "recognise": c.make_cn_number(number)}
     names = [event for event, _, _ in c.DECLARATION_STEPS]
     for event, who, payload in c.DECLARATION_STEPS[names.index(begin) : names.index(last) + 1]:
@@ -71,7 +71,7 @@ def crossing(number: int, stands: str, *, more: tuple[Line, ...] = (), after: tu
 
 
 def movements() -> Iterator[Story]:
-    """One in each state of the usual course, and some in those beside it."""
+    """One in each state of the usual sequence, and some in those beside it."""
     for number, stands in enumerate(("planned", "loaded", "sealed", "started", "at_border", "offered"), 1):
         yield crossing(number, stands)
     yield crossing(7, "handed_over")
@@ -115,7 +115,7 @@ def movements() -> Iterator[Story]:
 
 
 def declarations() -> Iterator[Story]:
-    """One after each step of its usual course, and one whose correction waits."""
+    """One after each step of its usual sequence, and one whose correction waits."""
     following = {"lodge": "register", "register": "accept", "accept": "release", "release": "recognise"}
     for number, (last, following_one) in enumerate(following.items(), 21):
         lines = tuple(declared(number, begin=following_one))

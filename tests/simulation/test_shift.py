@@ -7,7 +7,7 @@ import pytest
 from tests.simulation import shift
 from tests.simulation.simulation import Simulation, simulate
 
-# What the newest versions of the contracts have beside the usual course of a crossing.
+# What the newest versions of the contracts have beside the usual sequence of a crossing.
 NEW = """
 escort.control escort.forward escort.reroute escort.seen escort.send_back escort.take_back escort.undo
 escort.amend escort.answer escort.read escort.note escort.rule

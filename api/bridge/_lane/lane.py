@@ -49,7 +49,7 @@ from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, Lan
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import Refusal, SendResult
-from comity.contracts.escort import record as e
+from comity.contracts.escort import record as escort
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.proofs.file_verifier import Context
 from comity.contracts.proofs.proof_verifiers import check_pass, check_status_proof
@@ -430,14 +430,14 @@ class Lane:
 
     async def _movement_of(self, vehicle: str) -> str:
         """Return the MRN of the vehicle's newest movement that waits for this lane, else a held one, or ""."""
-        states = {state for event in self._rules.signs for state in EXPECTING_STATES[event]} | {e.DISPUTED}
+        states = {state for event in self._rules.signs for state in EXPECTING_STATES[event]} | {escort.DISPUTED}
         held = ""
         async for found in self._link.find(vehicle, kind="vehicle"):
-            if found["contract"] == "escort" and found["state"] in (*states, e.HELD):
+            if found["contract"] == "escort" and found["state"] in (*states, escort.HELD):
                 record = (await self._link.movement(found["subject"]))["record"]
                 if record["vehicle"] != vehicle:  # the search also finds movements that have changed vehicle
                     continue
-                if found["state"] != e.HELD:
+                if found["state"] != escort.HELD:
                     return str(record["mrn"])
                 held = held or str(record["mrn"])
         return held

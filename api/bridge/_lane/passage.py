@@ -9,30 +9,30 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from comity.contracts.escort import record as e
-from comity.contracts.escort.course import MISREAD
+from comity.contracts.escort import record as escort
+from comity.contracts.escort.timeline import MISREAD
 from comity.contracts.escort.v3.payloads import MAX_TARE_G
 
 INTACT: Final = "intact"
 # The events that a gate may sign, each with the states in which the movement expects it.
 EXPECTING_STATES: Final[Mapping[str, tuple[str, ...]]] = {
-    "load": (e.PLANNED,),
-    "seal": (e.LOADED,),
-    "reach_border": (e.STARTED, e.OVERDUE),
-    "offer": (e.AT_BORDER,),
-    "accept": (e.OFFERED,),
-    "arrive": (e.HANDED_OVER, e.OVERDUE),
+    "load": (escort.PLANNED,),
+    "seal": (escort.LOADED,),
+    "reach_border": (escort.STARTED, escort.OVERDUE),
+    "offer": (escort.AT_BORDER,),
+    "accept": (escort.OFFERED,),
+    "arrive": (escort.HANDED_OVER, escort.OVERDUE),
 }
 DIFFERS: Final = "accept_with_differences"
 # If `accept` is rejected with one of these outcomes, the gate reports a difference, and two officers decide.
 DIFFERENCES: Final = ("seal_readings_differ", "seal_not_intact", "mass_out_of_tolerance")
-_ON_THE_WAY: Final = (e.SEALED, e.STARTED, e.AT_BORDER, e.OFFERED, e.HANDED_OVER)
+_ON_THE_WAY: Final = (escort.SEALED, escort.STARTED, escort.AT_BORDER, escort.OFFERED, escort.HANDED_OVER)
 _STATES_AFTER: Final[Mapping[str, tuple[str, ...]]] = {
-    "load": (e.LOADED, *_ON_THE_WAY),
+    "load": (escort.LOADED, *_ON_THE_WAY),
     "seal": _ON_THE_WAY,
-    "offer": (e.OFFERED, e.HANDED_OVER, e.DISCHARGED),
-    "accept": (e.HANDED_OVER, e.DISCHARGED),
-    "arrive": (e.ARRIVED, e.UNLOADED, e.DISCHARGED),
+    "offer": (escort.OFFERED, escort.HANDED_OVER, escort.DISCHARGED),
+    "accept": (escort.HANDED_OVER, escort.DISCHARGED),
+    "arrive": (escort.ARRIVED, escort.UNLOADED, escort.DISCHARGED),
 }
 _NEEDS: Final[Mapping[str, tuple[str, ...]]] = {
     "load": ("containers", "mass"),
@@ -96,8 +96,8 @@ class MovementStatus:
         came_from = view["came_from"] or ""
         # A gateway of an earlier release has no findings, trailers or list of readings.
         findings = tuple(dict.fromkeys(each["kind"] for each in view.get("finding_details", ()) if each["open"]))
-        course = (findings, view.get("trailer") or "", _misread(view))
-        return cls(view["mrn"], view["state"], seals, tuple(view["containers"]), at_border, came_from, *course)
+        since_v4 = (findings, view.get("trailer") or "", _misread(view))
+        return cls(view["mrn"], view["state"], seals, tuple(view["containers"]), at_border, came_from, *since_v4)
 
 
 def _misread(view: Mapping[str, Any]) -> LaneReadings | None:
@@ -120,7 +120,9 @@ def repeats_misreading(seen: LaneReadings, standing: MovementStatus) -> bool:
 
 def _waits_for(event: str, standing: MovementStatus) -> bool:
     """Return whether the movement expects this event. For an overdue movement, that depends on which leg is late."""
-    on_other_leg = standing.state == e.OVERDUE and (standing.came_from == e.HANDED_OVER) != (event == "arrive")
+    on_other_leg = standing.state == escort.OVERDUE and (standing.came_from == escort.HANDED_OVER) != (
+        event == "arrive"
+    )
     return standing.state in EXPECTING_STATES[event] and not on_other_leg
 
 
@@ -139,7 +141,7 @@ def waits_for_truck(signs: tuple[str, ...], standing: MovementStatus) -> bool:
 
 def has_passed_lane(signs: tuple[str, ...], standing: MovementStatus) -> bool:
     """Return whether the movement has completed the last event of this lane, and nothing blocks it."""
-    if standing.findings or standing.state in (e.HELD, e.DISPUTED):
+    if standing.findings or standing.state in (escort.HELD, escort.DISPUTED):
         return False
     if signs[-1] == "reach_border":
         return standing.gate_at_border

@@ -1,7 +1,7 @@
 """Writes a `DecMessage` draft: China's import from another country's export, or a Chinese declaration again.
 
 An element stays empty unless the declaration has its value. In particular, another country's tariff code, procedure,
-offices and tariff units are never written as China's. `Draft.missing` lists the required elements that are empty.
+offices and tariff units are never written as China's. The draft's `missing` lists the empty required elements.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 from comity.api.formats import model
 from comity.api.formats.decmessage import _form as form
 from comity.api.formats.decmessage._form import CHINA, national_name
-from comity.api.formats.interface import Draft, MissingField, WriteOptions, short_reference
+from comity.api.formats.interface import DeclarationDraft, MissingField, WriteOptions, short_reference
 from comity.api.formats.model import plain
 
 _Fields = dict[str, str]
@@ -86,7 +86,7 @@ _CREDIT_CODE = re.compile("[0-9A-Z]{18}")
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 
 
-def write(declaration: model.Declaration, options: WriteOptions) -> Draft:
+def write(declaration: model.Declaration, options: WriteOptions) -> DeclarationDraft:
     """Return the draft, with the fields that the declarant in China must still supply."""
     return _Writer(declaration, options).write()
 
@@ -124,7 +124,7 @@ class _Writer:
         self._limits: dict[int, list[_Fields]] = {}
         self._origin_links: list[_Fields] = []
 
-    def write(self) -> Draft:
+    def write(self) -> DeclarationDraft:
         declaration = self._declaration
         national = declaration.national_fields
         if CHINA not in (declaration.dispatch_country, declaration.destination_country):
@@ -153,7 +153,7 @@ class _Writer:
             self._add(root, "EcoRelation", form.ORIGIN_LINK, link)
         ElementTree.indent(root)
         content = ElementTree.tostring(root, encoding="UTF-8", xml_declaration=True) + b"\n"
-        return Draft(content, tuple(self._missing), tuple(self._notes))
+        return DeclarationDraft(content, tuple(self._missing), tuple(self._notes))
 
     def _note(self, message: str) -> None:
         self._notes[message] = None

@@ -1,7 +1,7 @@
 """Replays the entries of a movement to track its plan, vehicle, containers, seals in force, custody and liability.
 
 Nothing is validated again, since the contracts have accepted these statements. Only what the EPCIS events need is
-tracked. From `escort` 4, custody and amendments come from the course in the movement's record.
+tracked. From `escort` 4, custody and amendments come from the timeline in the movement's record.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ class MovementTracker:
 
     def __init__(self, history: History) -> None:
         self._history = history
-        self.course = history.course
+        self.timeline = history.timeline
         self._decisions: dict[str, str] = {}
         self._vehicle_changed = False
         self._reported = ""  # the vehicle that the last incident names
@@ -46,14 +46,14 @@ class MovementTracker:
 
     def take(self, event: str, recorded: RecordedStatement, payload: dict[str, Any]) -> None:
         """Apply one entry to the state."""
-        course = self.course
+        timeline = self.timeline
         custody = self.custody, self.liable
         self._follow(event, recorded, payload)
-        if course is None:
+        if timeline is None:
             return
-        periods = (each for each in course.custody if each.statement == recorded.statement.id)
+        periods = (each for each in timeline.custody if each.statement == recorded.statement.id)
         self.custody, self.liable = next(((each.authority, each.liable) for each in periods), custody)
-        for amendment in course.amendments:
+        for amendment in timeline.amendments:
             if amendment.statement == recorded.statement.id:
                 self._amend({name: new for name, _, new in amendment.changes})
 

@@ -102,10 +102,10 @@ class _EventBuilder:
         self._crossing = crossing
         self._recorded = recorded
         self._payload = payload
-        course, own = crossing.course, recorded.statement.id
-        self._steps = [each for each in (course.steps if course else ()) if each.statement == own]
-        self._findings = [each for each in (course.findings if course else ()) if each.statement == own]
-        self._breaches = [each for each in (course.breaches if course else ()) if each.statement == own]
+        timeline, own = crossing.timeline, recorded.statement.id
+        self._steps = [each for each in (timeline.steps if timeline else ()) if each.statement == own]
+        self._findings = [each for each in (timeline.findings if timeline else ()) if each.statement == own]
+        self._breaches = [each for each in (timeline.breaches if timeline else ()) if each.statement == own]
 
     def events(
         self, name: str, before: tuple[str, str, str, tuple[str, ...]], seals: Mapping[str, str]

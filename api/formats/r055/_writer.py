@@ -12,7 +12,7 @@ import uuid
 from collections import defaultdict
 from decimal import Decimal
 
-from comity.api.formats.interface import Draft, WriteOptions
+from comity.api.formats.interface import DeclarationDraft, WriteOptions
 from comity.api.formats.model import Declaration, Document, Item, Money, Party, Quantity, plain
 from comity.api.formats.r055 import _schema as schema
 from comity.api.formats.r055._tree import Node, Tree, fits
@@ -24,7 +24,7 @@ _NUMBER = re.compile(r"(\d{5}|\d{8})/(\d\d)(\d\d)(\d\d)/(\w{5,7})", re.ASCII)
 _KIND_CODES = {direction: code for code, direction in schema.DIRECTIONS.items()}
 
 
-def write(declaration: Declaration, options: WriteOptions) -> Draft:
+def write(declaration: Declaration, options: WriteOptions) -> DeclarationDraft:
     return _Writer(declaration, options).write()
 
 
@@ -41,7 +41,7 @@ class _Writer:
         self._item_containers = {number for item in declaration.items for number in item.containers}
         self._documents = self._documents_by_item()
 
-    def write(self) -> Draft:
+    def write(self) -> DeclarationDraft:
         declaration, root = self._declaration, self._tree.root
         root.add("csdo:EDocCode", "R.055")
         derived_id = uuid.uuid5(uuid.NAMESPACE_OID, f"R.055 {declaration.ucr} {self._created}")
@@ -62,7 +62,7 @@ class _Writer:
         self._shipment(root.child("cacdo:GDGoodsShipmentDetails"))
         root.missing("SignatoryPersonV2Details", "the person who signs the declaration")
         self._note_omissions()
-        return Draft(self._tree.to_bytes(), tuple(self._tree.missing), tuple(self._notes))
+        return DeclarationDraft(self._tree.to_bytes(), tuple(self._tree.missing), tuple(self._notes))
 
     def _documents_by_item(self) -> dict[int, list[Document]]:
         """R.055 repeats a document under each item that it covers, which could make a draft of gigabytes."""

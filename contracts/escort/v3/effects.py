@@ -12,7 +12,6 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.record import load_declaration
-from comity.contracts.escort.course import Course
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -43,6 +42,7 @@ from comity.contracts.escort.record import (
 )
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION, MovementExtension, append_bounded
 from comity.contracts.escort.reservations import NOT_STARTED, allocate_mass, remaining_mass_g, update_reservations
+from comity.contracts.escort.timeline import Timeline
 from comity.contracts.escort.v1_2 import late_reports as reports
 from comity.contracts.escort.v3.guards import (
     declarations_of,
@@ -91,14 +91,14 @@ def apply_decision(ctx: Context, state: str, limit_s: int | None = None, **chang
 
 def amend_extension(record: Movement, **changes: Any) -> MovementExtension | None:
     """Return the record extension with these changes, or None if all its fields then have default values."""
-    known = record.more.amended(**changes)
+    known = record.extension.amended(**changes)
     # All defaults are falsy, so one truthy change makes the comparison unnecessary.
     return known if any(changes.values()) or known != EMPTY_EXTENSION else None
 
 
 def gate_change(ctx: Context) -> dict[str, Any]:
     """Return the change that records the signing terminal as a gate. It keeps read access even after an undo."""
-    gates = ctx.record.more.gates
+    gates = ctx.record.extension.gates
     if TERMINAL not in ctx.issuer.roles or ctx.issuer.id in gates:
         return {}
     return {"gates": append_bounded(gates, ctx.issuer.id)}
@@ -170,7 +170,7 @@ def plan(ctx: Context) -> Movement:
     return record
 
 
-def new_record(ctx: Context, course: Course | None = None) -> Movement:
+def new_record(ctx: Context, timeline: Timeline | None = None) -> Movement:
     """Return the record of a planned movement, without writing anything."""
     payload, mrn = ctx.payload, ctx.statement.sub
     declarations = [cast(Any, load_declaration(ctx.working, ucr)) for ucr in payload["declarations"]]
@@ -202,7 +202,7 @@ def new_record(ctx: Context, course: Course | None = None) -> Movement:
         truck=payload.get("truck", ""),
         vehicle=payload["vehicle"],
         particulars=known,
-        course=course,
+        timeline=timeline,
     )
 
 
@@ -231,11 +231,11 @@ def _shares_of_load(ctx: Context) -> tuple[tuple[str, int], ...]:
         return allocate_mass(
             declarations, None if estimate_g is None else (estimate_g, estimate_g), ctx.parameters, mrn
         )
-    no_tare = "tare_g" not in payload and ctx.record.more.tare_g is None
+    no_tare = "tare_g" not in payload and ctx.record.extension.tare_g is None
     if no_tare and len(declarations) == 1 and mass_g <= remaining_mass_g(declarations[0], mrn):
         return ()  # the common case
     shares = allocate_mass(declarations, goods_g(ctx, mass_g), ctx.parameters, mrn)
-    tare_g = payload.get("tare_g", ctx.record.more.tare_g) or 0
+    tare_g = payload.get("tare_g", ctx.record.extension.tare_g) or 0
     return () if len(shares) == 1 and shares[0][1] == mass_g - tare_g else shares
 
 
@@ -250,10 +250,10 @@ def load(ctx: Context) -> Movement:
     if shares or record.particulars is not None or not _LOAD_EXTENSION_FIELDS.isdisjoint(payload):
         changes["particulars"] = amend_extension(
             record,
-            tare_g=payload.get("tare_g", record.more.tare_g),
-            containers_g=sum(map(typical_tare_g, payload.get("container_types", ()))) or record.more.containers_g,
+            tare_g=payload.get("tare_g", record.extension.tare_g),
+            containers_g=sum(map(typical_tare_g, payload.get("container_types", ()))) or record.extension.containers_g,
             shares=shares,
-            not_weighed=record.more.not_weighed + ("not_weighed" in payload),
+            not_weighed=record.extension.not_weighed + ("not_weighed" in payload),
             mass_reason=payload.get("mass_reason", ""),
         )
     state = LOADED if record.state == PLANNED else record.state
@@ -265,7 +265,7 @@ def seal(ctx: Context) -> Movement:
     before = tuple(each.now(REPLACED) if each.state == INTACT else each for each in record.seals)
     changes: dict[str, Any] = {"seals": (*before, *apply_seals(ctx))}
     unsealed = ctx.payload.get("unsealed", "")
-    if unsealed != record.more.unsealed:
+    if unsealed != record.extension.unsealed:
         changes["particulars"] = amend_extension(record, unsealed=unsealed)
     return apply_decision(ctx, SEALED, **changes)
 
@@ -279,7 +279,7 @@ def start(ctx: Context) -> Movement:
 
 
 def refuse_start(ctx: Context) -> Movement:
-    guarantee = ctx.record.more.guarantee is not None
+    guarantee = ctx.record.extension.guarantee is not None
     changes = {"guarantee_free_ms": ctx.time_ms} if guarantee else {}
     return apply_decision(ctx, REFUSED, reason=ctx.payload["reason"], **changes)
 
@@ -299,7 +299,7 @@ def reroute(ctx: Context) -> Movement:
         "plan": route_plan,
         "reason": payload["reason"],
         "particulars": amend_extension(
-            record, former_posts=append_bounded(record.more.former_posts, posts), stood_in=()
+            record, former_posts=append_bounded(record.extension.former_posts, posts), stood_in=()
         ),
     }
     if record.state in NOT_STARTED:
@@ -316,7 +316,7 @@ def position(ctx: Context) -> Movement:
     fix = ctx.payload.get("fix")
     if fix is not None and fix["latitude_udeg"] == 0 == fix["longitude_udeg"]:
         record: Movement = ctx.record
-        known = amend_extension(record, odd_fixes=record.more.odd_fixes + 1)
+        known = amend_extension(record, odd_fixes=record.extension.odd_fixes + 1)
         return record.amended(position_count=record.position_count + 1, particulars=known)
     return reports.position(ctx)
 
@@ -331,17 +331,17 @@ def reach_border(ctx: Context) -> Movement:
     name = f"{party}_at_border_ms"
     changes: dict[str, Any] = {name: getattr(record, name) or ctx.time_ms, "position": newest_position(ctx)}
     known = gate_change(ctx)
-    if record.more.stood_in or "in_place_of" in ctx.payload:
-        others = tuple(each for each in record.more.stood_in if each[0] != party)
+    if record.extension.stood_in or "in_place_of" in ctx.payload:
+        others = tuple(each for each in record.extension.stood_in if each[0] != party)
         stand_in = ((party, ctx.issuer.id, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
         known["stood_in"] = (*others, *stand_in)
     if is_implausible_fix(ctx, at_post=True):
-        known["odd_fixes"] = record.more.odd_fixes + 1
+        known["odd_fixes"] = record.extension.odd_fixes + 1
     truck_is_there = party == "truck" or record.truck_at_border_ms is not None or not record.truck
     gate_is_there = party == "gate" or record.gate_at_border_ms is not None
     reached = truck_is_there and gate_is_there and record.state in (STARTED, OVERDUE)
     if reached and record.state == OVERDUE:
-        known["late_s"] = record.more.late_s + (ctx.time_ms - record.since_ms) // 1000
+        known["late_s"] = record.extension.late_s + (ctx.time_ms - record.since_ms) // 1000
     if known:
         changes["particulars"] = amend_extension(record, **known)
     return apply_decision(ctx, AT_BORDER, came_from="", **changes) if reached else record.amended(**changes)
@@ -352,8 +352,8 @@ def _weighing_changes(ctx: Context) -> dict[str, Any]:
     record, mass_g = cast(Movement, ctx.record), ctx.payload.get("mass_g")
     known: dict[str, Any] = {}
     if "not_weighed" in ctx.payload:
-        known["not_weighed"] = record.more.not_weighed + 1
-    elif mass_g is not None and record.more.shares and record.loaded_mass_g is None:
+        known["not_weighed"] = record.extension.not_weighed + 1
+    elif mass_g is not None and record.extension.shares and record.loaded_mass_g is None:
         known["shares"] = allocate_mass(declarations_of(ctx), goods_g(ctx, mass_g), ctx.parameters, record.plan.mrn)
     if "mass_reason" in ctx.payload:
         known["mass_reason"] = ctx.payload["mass_reason"]

@@ -76,7 +76,7 @@ def _unsealed_change(ctx: Context) -> dict[str, Any]:
     """Return the change to `unsealed`: the stated reason for having no seals, or cleared if seals are applied."""
     if "unsealed" in ctx.payload:
         return {"unsealed": ctx.payload["unsealed"]}
-    return {"unsealed": ""} if ctx.record.more.unsealed and applies_seals(ctx) else {}
+    return {"unsealed": ""} if ctx.record.extension.unsealed and applies_seals(ctx) else {}
 
 
 def applies_seals(ctx: Context) -> bool:
@@ -139,7 +139,7 @@ def resume(ctx: Context) -> Movement:
     if vehicle_changes(ctx):
         changes.update(vehicle_since_ms=ctx.time_ms, loaded_mass_g=payload.get("mass_g"))
         known["shares"] = shares_of(record)  # keep the allocation until the new vehicle is weighed
-        if record.more.empty:
+        if record.extension.empty:
             known["tare_g"] = None  # it was the old vehicle's tare; this statement may give a new one
         if state == OFFERED:
             state, limit_s = AT_BORDER, None
@@ -206,7 +206,7 @@ def _without_declarations(record: Movement, ucrs: list[str], how: str, time_ms: 
     gone = tuple(each for each in record.plan.declarations if each[0] in ucrs)
     masses = dict(shares_of(record))
     parted = ((ucr, version, how, time_ms, masses.get(ucr, 0)) for ucr, version in gone)
-    known["parted"] = (*record.more.parted, *parted)
+    known["parted"] = (*record.extension.parted, *parted)
     known["shares"] = tuple(each for each in masses.items() if each[0] not in ucrs)
     return replace(record.plan, declarations=tuple(each for each in record.plan.declarations if each not in gone))
 
@@ -258,9 +258,9 @@ def arrive(ctx: Context) -> Movement:
     changes: dict[str, Any] = {"position": newest_position(ctx), "came_from": ""}
     known = gate_change(ctx)
     if record.state == OVERDUE:
-        known["late_s"] = record.more.late_s + (ctx.time_ms - record.since_ms) // 1000
+        known["late_s"] = record.extension.late_s + (ctx.time_ms - record.since_ms) // 1000
     changes.update(_with_particulars(record, known))
-    if record.more.empty:
+    if record.extension.empty:
         return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
     return apply_decision(ctx, ARRIVED, **changes)
 
@@ -282,7 +282,7 @@ def unload(ctx: Context) -> Movement:
         changes["findings"] = (*record.findings, *payload["findings"])
     known: dict[str, Any] = {}
     if "not_weighed" in payload:
-        known["not_weighed"] = record.more.not_weighed + 1
+        known["not_weighed"] = record.extension.not_weighed + 1
     elif is_first_weighing(ctx):
         known["shares"] = allocate_mass(
             declarations_of(ctx), goods_g(ctx, payload["mass_g"]), ctx.parameters, record.plan.mrn
@@ -317,7 +317,7 @@ def discrepancy(ctx: Context) -> Movement:
     )
     changes: dict[str, Any] = {"findings": (*record.findings, *payload["findings"])}
     if found:
-        changes["particulars"] = amend_extension(record, found=(*record.more.found, *found))
+        changes["particulars"] = amend_extension(record, found=(*record.extension.found, *found))
     return apply_decision(ctx, DISCREPANCY, **changes)
 
 
@@ -414,7 +414,7 @@ def control(ctx: Context) -> Movement:
     record, payload = cast(Movement, ctx.record), ctx.payload
     result = payload.get("result", "not done")
     entry = (payload["control"], result, ctx.issuer.id, ctx.time_ms, ctx.statement.id)
-    controls, count = append_bounded(record.more.controls, entry), record.more.control_count + 1
+    controls, count = append_bounded(record.extension.controls, entry), record.extension.control_count + 1
     return record.amended(particulars=amend_extension(record, controls=controls, control_count=count))
 
 
@@ -426,11 +426,11 @@ def seen(ctx: Context) -> Movement:
     record: Movement = ctx.record
     entry = (ctx.issuer.id, ctx.time_ms, ctx.statement.id)
     known: dict[str, Any] = {
-        "sightings": append_bounded(record.more.sightings, entry),
-        "sighting_count": record.more.sighting_count + 1,
+        "sightings": append_bounded(record.extension.sightings, entry),
+        "sighting_count": record.extension.sighting_count + 1,
     }
     if record.custody.authority == record.plan.destination and record.state != SENT_BACK:
-        left = tuple(each for each in record.more.containers_left if each in record.plan.containers)
+        left = tuple(each for each in record.extension.containers_left if each in record.plan.containers)
         seen_now = tuple(each for each in ctx.payload.get("containers", ()) if each in record.plan.containers)
         known["containers_left"] = tuple(dict.fromkeys((*left, *seen_now)))
     after = record.amended(position=newest_position(ctx), particulars=amend_extension(record, **known))
@@ -456,8 +456,8 @@ def undo(ctx: Context) -> Movement:
         "journey_ended_ms": None if record.journey_ended_ms == record.since_ms else record.journey_ended_ms,
         "particulars": amend_extension(
             before,
-            corrections=append_bounded(record.more.corrections, entry),
-            correction_count=record.more.correction_count + 1,
+            corrections=append_bounded(record.extension.corrections, entry),
+            correction_count=record.extension.correction_count + 1,
         ),
     }
     on_the_road = before.state == STARTED or (before.state == OVERDUE and before.came_from == STARTED)

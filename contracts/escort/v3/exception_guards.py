@@ -126,7 +126,9 @@ def new_truck_is_known(ctx: Context) -> Outcome | None:
 @refuses(Outcome.TARE_MISSING)
 def tare_is_of_current_vehicle(ctx: Context) -> Outcome | None:
     """If an empty vehicle was weighed, its tare is known. After a change of vehicle, the new tare is given."""
-    other = ctx.record.more.empty and "mass_g" in ctx.payload and "tare_g" not in ctx.payload and vehicle_changes(ctx)
+    other = (
+        ctx.record.extension.empty and "mass_g" in ctx.payload and "tare_g" not in ctx.payload and vehicle_changes(ctx)
+    )
     return Outcome.TARE_MISSING if other else tare_is_known(ctx)
 
 
@@ -211,7 +213,9 @@ def is_first_weighing(ctx: Context) -> bool:
     record: Movement = ctx.record
     readings = (record.offer, record.acceptance)
     weighed = record.loaded_mass_g is not None or any(each is not None and each.mass_g is not None for each in readings)
-    return "mass_g" in ctx.payload and bool(record.more.not_weighed) and not weighed and not record.more.parted
+    return (
+        "mass_g" in ctx.payload and bool(record.extension.not_weighed) and not weighed and not record.extension.parted
+    )
 
 
 @refuses(Outcome.MASS_OUT_OF_TOLERANCE, Outcome.DECLARED_MASS_EXCEEDED)
@@ -250,7 +254,7 @@ def as_declared_has_no_findings(ctx: Context) -> Outcome | None:
 @refuses(Outcome.DECLARATION_NOT_ON_MOVEMENT)
 def findings_are_about_its_declarations(ctx: Context) -> Outcome | None:
     """A finding about a declaration names one that came with the movement."""
-    came = {each[0] for each in (*ctx.record.plan.declarations, *ctx.record.more.parted)}
+    came = {each[0] for each in (*ctx.record.plan.declarations, *ctx.record.extension.parted)}
     named = {each["ucr"] for each in ctx.payload.get("by_declaration", ())}
     return None if named <= came else Outcome.DECLARATION_NOT_ON_MOVEMENT
 
@@ -260,14 +264,14 @@ def findings_are_few_enough(ctx: Context) -> Outcome | None:
     """The movement stays within the maximum number of findings, both as text and by declaration."""
     record, payload = cast(Movement, ctx.record), ctx.payload
     in_words = len(record.findings) + len(payload.get("findings", ()))
-    by_declaration = len(record.more.found) + len(payload.get("by_declaration", ()))
+    by_declaration = len(record.extension.found) + len(payload.get("by_declaration", ()))
     return Outcome.FINDING_LIMIT_REACHED if max(in_words, by_declaration) > MAX_FINDINGS_IN_ALL else None
 
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
 def returned_goods_are_sealed(ctx: Context) -> Outcome | None:
     """Goods that go back are sealed, with the old seals or new ones, or a reason is given why not."""
-    closed = ctx.record.seals_in_force() or ctx.record.more.unsealed or has_seals_or_reason(ctx)
+    closed = ctx.record.seals_in_force() or ctx.record.extension.unsealed or has_seals_or_reason(ctx)
     return None if closed else Outcome.NEW_SEALS_REQUIRED
 
 

@@ -163,7 +163,7 @@ def goods_g(ctx: Context, mass_g: int) -> tuple[int, int]:
 
     A tare that is not below the weighed mass is ignored, because the goods would otherwise count as nothing.
     """
-    tare_g = ctx.payload.get("tare_g", ctx.record.more.tare_g)
+    tare_g = ctx.payload.get("tare_g", ctx.record.extension.tare_g)
     if tare_g is not None and tare_g < mass_g:
         return mass_g - tare_g, mass_g - tare_g
     return max(0, mass_g - containers_g(ctx)), mass_g
@@ -175,8 +175,8 @@ def containers_g(ctx: Context) -> int:
     if "container_types" in payload:
         return sum(map(typical_tare_g, payload["container_types"]))
     same = sorted(payload.get("containers", record.plan.containers)) == sorted(record.plan.containers)
-    if same and record.more.containers_g:
-        return int(record.more.containers_g)
+    if same and record.extension.containers_g:
+        return int(record.extension.containers_g)
     return len(payload.get("containers", record.plan.containers)) * int(ctx.parameters.container_tare_g)
 
 
@@ -194,8 +194,8 @@ def exceeds_declared_mass(ctx: Context, mass_g: int, explained_permille: int = 0
 
     For an empty vehicle, return whether it carries goods. That requires its tare (`tare_is_known`).
     """
-    if ctx.record.more.empty:
-        tare_g = ctx.payload.get("tare_g", ctx.record.more.tare_g)
+    if ctx.record.extension.empty:
+        tare_g = ctx.payload.get("tare_g", ctx.record.extension.tare_g)
         own_g = mass_g if tare_g is None else tare_g + containers_g(ctx)
         return mass_g > own_g and not ctx.parameters.mass_within_tolerance(mass_g, own_g)
     declarations, mrn = declarations_of(ctx), ctx.record.plan.mrn
@@ -218,22 +218,22 @@ def mass_or_reason_is_given(ctx: Context) -> Outcome | None:
 def goods_have_mass_or_reason(ctx: Context) -> Outcome | None:
     """There is either a mass or a reason why there is none. For an empty vehicle, both may be omitted."""
     both_omitted = "mass_g" not in ctx.payload and "not_weighed" not in ctx.payload
-    return None if both_omitted and ctx.record.more.empty else mass_or_reason_is_given(ctx)
+    return None if both_omitted and ctx.record.extension.empty else mass_or_reason_is_given(ctx)
 
 
 @refuses(Outcome.TARE_EXCEEDS_MASS)
 def mass_exceeds_tare(ctx: Context) -> Outcome | None:
     """The mass of the loaded vehicle is greater than its tare."""
-    mass_g, tare_g = ctx.payload.get("mass_g"), ctx.payload.get("tare_g", ctx.record.more.tare_g)
-    if ctx.record.more.empty or mass_g is None or tare_g is None or mass_g > tare_g:
+    mass_g, tare_g = ctx.payload.get("mass_g"), ctx.payload.get("tare_g", ctx.record.extension.tare_g)
+    if ctx.record.extension.empty or mass_g is None or tare_g is None or mass_g > tare_g:
         return None
     return Outcome.TARE_EXCEEDS_MASS
 
 
 def is_tare_missing(ctx: Context) -> bool:
     """Return whether an empty vehicle was weighed without a known tare, so that hidden goods cannot be detected."""
-    more = ctx.record.more
-    return more.empty and "mass_g" in ctx.payload and ctx.payload.get("tare_g", more.tare_g) is None
+    extension = ctx.record.extension
+    return extension.empty and "mass_g" in ctx.payload and ctx.payload.get("tare_g", extension.tare_g) is None
 
 
 @refuses(Outcome.TARE_MISSING)
@@ -249,7 +249,7 @@ def declarations_are_exhausted(ctx: Context) -> bool:
         left_g = consignment.remaining_g(declaration, ctx.record.plan.mrn)
         if left_g is None or left_g == declared_g or left_g > consignment.tolerance_g(declared_g, ctx.parameters):
             return False
-    return not ctx.record.more.empty
+    return not ctx.record.extension.empty
 
 
 def unweighed_exceeds(ctx: Context, estimate_g: int) -> bool:
@@ -281,7 +281,7 @@ def load_is_within_declared_mass(ctx: Context) -> Outcome | None:
 def loaded_goods_are_still_available(ctx: Context) -> Outcome | None:
     """No other movement has taken the goods since they were loaded."""
     mass_g = ctx.record.loaded_mass_g
-    counted_g = sum(share_g for _, share_g in ctx.record.more.shares)
+    counted_g = sum(share_g for _, share_g in ctx.record.extension.shares)
     over = unweighed_exceeds(ctx, counted_g) if mass_g is None else exceeds_declared_mass(ctx, mass_g)
     return Outcome.DECLARED_MASS_EXCEEDED if over else None
 
@@ -368,7 +368,7 @@ def seal_devices_are_known(ctx: Context) -> Outcome | None:
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def vehicle_is_empty(ctx: Context) -> Outcome | None:
     """The vehicle is empty. Goods must be loaded and sealed before the start."""
-    return None if ctx.record.more.empty else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+    return None if ctx.record.extension.empty else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
 @refuses(Outcome.CONTAINER_IN_OTHER_MOVEMENT)
@@ -404,7 +404,7 @@ def border_is_not_yet_reported(ctx: Context) -> Outcome | None:
     if reported_ms is None:
         return None
     itself = "in_place_of" not in ctx.payload
-    replaced = itself and any(party == each for each, _, _ in record.more.stood_in)
+    replaced = itself and any(party == each for each, _, _ in record.extension.stood_in)
     return None if replaced else Outcome.BORDER_ALREADY_REPORTED
 
 

@@ -74,7 +74,7 @@ def terminal_is_on_route(ctx: Context) -> Outcome | None:
     plan, own = ctx.record.plan, place_of(post).code
     if own in (place_of(plan.exit_post).code, place_of(plan.entry_post).code):
         return None
-    left = {place_of(each).code for posts in ctx.record.more.former_posts for each in posts}
+    left = {place_of(each).code for posts in ctx.record.extension.former_posts for each in posts}
     on_route = own not in left and any(place_of(each).code == own for each in plan.route)
     return None if on_route else Outcome.TERMINAL_OF_OTHER_POST
 

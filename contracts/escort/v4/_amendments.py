@@ -9,12 +9,27 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from comity.contracts.escort import course as c
-from comity.contracts.escort import record as m
+from comity.contracts.escort import record as states
 from comity.contracts.escort.record import Seal
 from comity.contracts.escort.record_extension import append_bounded
+from comity.contracts.escort.timeline import (
+    ABOARD,
+    CONFIRMED,
+    DELIVERED,
+    DEPARTING,
+    GRAMS,
+    MAX_DECISIONS_KEPT,
+    OFFERED,
+    TAKEN_OFF,
+    VEHICLE_CHANGED,
+    Amendment,
+    Lot,
+    Measure,
+    appended,
+    shortened,
+)
 from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
-from comity.contracts.escort.v4._draft import Draft
+from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.escort.v4._quantities import divide, tare_of
 from comity.contracts.escort.v4._readings import answer, read, take_tare
 
@@ -30,42 +45,44 @@ def manifest_of(payload: Mapping[str, Any]) -> tuple[bytes, int, int] | None:
     return None if manifest is None else (manifest["sha256"], manifest["lines"], manifest["mass_g"])
 
 
-def _particulars(draft: Draft) -> dict[str, Any]:
-    mass = draft.course.measure(c.GRAMS)
+def _particulars(draft: MovementDraft) -> dict[str, Any]:
+    mass = draft.timeline.measure(GRAMS)
     return {
         "goods_g": None if mass is None else mass.reference,
         "vehicle": draft.vehicle,
         "truck": draft.truck,
-        "trailer": draft.course.trailer,
-        "seals": tuple(seal.id for seal in draft.seals if seal.state == m.INTACT),
-        "unsealed": c.shortened(draft.more.unsealed),
+        "trailer": draft.timeline.trailer,
+        "seals": tuple(seal.id for seal in draft.seals if seal.state == states.INTACT),
+        "unsealed": shortened(draft.extension.unsealed),
         "declarations": tuple(ucr for ucr, _ in draft.plan.declarations),
-        "manifest": draft.course.manifest,
-        "tare_g": draft.more.tare_g,
+        "manifest": draft.timeline.manifest,
+        "tare_g": draft.extension.tare_g,
         "limit_s": draft.limit_s,
         "shares": tuple(lot[:2] for lot in draft.aboard()),
         **{name: getattr(draft.plan, name) for name in (*_OF_THE_PLAN, "carrier", "receiver")},
-        **dict(draft.course.nominees),
+        **dict(draft.timeline.nominees),
     }
 
 
-def restate(draft: Draft, terms: Mapping[str, Any]) -> None:
+def restate(draft: MovementDraft, terms: Mapping[str, Any]) -> None:
     """Apply the terms, and record what they changed. A weighing among them is a reading that the sender confirms."""
-    course, before = draft.course, _particulars(draft)
+    timeline, before = draft.timeline, _particulars(draft)
     _restate_vehicle(draft, terms)
     draft.plan = replace(draft.plan, **{name: _frozen(terms[name]) for name in _OF_THE_PLAN if name in terms})
     if draft.plan.containers != before["containers"]:
-        draft.set_more(containers_g=0)
+        draft.amend_extension(containers_g=0)
         end_seals(
-            draft, m.REMOVED, [seal for seal in draft.seals if seal.container not in (None, *draft.plan.containers)]
+            draft,
+            states.REMOVED,
+            [seal for seal in draft.seals if seal.container not in (None, *draft.plan.containers)],
         )
     if "seals" in terms or "unsealed" in terms:
         restate_seals(draft, terms.get("seals", ()), terms.get("kept_seals", ()))
     if "declarations" in terms or "shares" in terms:
         restate_declarations(draft, terms.get("declarations", before["declarations"]))
-    course.manifest = manifest_of(terms) or course.manifest
-    nominees = {**dict(course.nominees), **{role: terms[role] for role in ("carrier", "receiver") if role in terms}}
-    course.nominees = tuple(sorted(each for each in nominees.items() if each[1] != getattr(draft.plan, each[0])))
+    timeline.manifest = manifest_of(terms) or timeline.manifest
+    nominees = {**dict(timeline.nominees), **{role: terms[role] for role in ("carrier", "receiver") if role in terms}}
+    timeline.nominees = tuple(sorted(each for each in nominees.items() if each[1] != getattr(draft.plan, each[0])))
     if "limit_s" in terms:
         draft.limit_s = terms["limit_s"]
         draft.end_delay(draft.happened_ms)
@@ -81,80 +98,82 @@ def restate(draft: Draft, terms: Mapping[str, Any]) -> None:
         _record(draft, changes)
 
 
-def _confirm_own_findings(draft: Draft) -> None:
-    answer(draft, [each for each in draft.course.open_findings() if each.statement == draft.statement], c.CONFIRMED)
+def _confirm_own_findings(draft: MovementDraft) -> None:
+    answer(draft, [each for each in draft.timeline.open_findings() if each.statement == draft.statement], CONFIRMED)
 
 
 def _frozen(value: Any) -> Any:
     return tuple(value) if isinstance(value, list) else value
 
 
-def _record(draft: Draft, changes: tuple[tuple[str, Any, Any], ...]) -> None:
-    course, names = draft.course, {name for name, _, _ in changes}
-    amendment = c.Amendment._make((changes, *draft.reason, *draft.stamp))
-    course.amendments = c.appended(course.amendments, amendment, c.MAX_DECISIONS_KEPT)
+def _record(draft: MovementDraft, changes: tuple[tuple[str, Any, Any], ...]) -> None:
+    timeline, names = draft.timeline, {name for name, _, _ in changes}
+    amendment = Amendment._make((changes, *draft.reason, *draft.stamp))
+    timeline.amendments = appended(timeline.amendments, amendment, MAX_DECISIONS_KEPT)
     draft.undoable = False
     draft.step("amended")
     if not names.isdisjoint(("exit_post", "entry_post")):
         posts = (draft.record.plan.exit_post, draft.record.plan.entry_post)
-        draft.set_more(former_posts=append_bounded(draft.more.former_posts, posts), stood_in=())
-        if course.phase in (c.DEPARTING, c.OFFERED):
+        draft.amend_extension(former_posts=append_bounded(draft.extension.former_posts, posts), stood_in=())
+        if timeline.phase in (DEPARTING, OFFERED):
             draft.changes.update(truck_at_border_ms=None, gate_at_border_ms=None)
-            draft.move(m.STARTED, "rerouted")
-    elif course.phase == c.OFFERED and not names.isdisjoint(_OFFERED):
-        draft.move(m.AT_BORDER, "offer_withdrawn")
+            draft.move(states.STARTED, "rerouted")
+    elif timeline.phase == OFFERED and not names.isdisjoint(_OFFERED):
+        draft.move(states.AT_BORDER, "offer_withdrawn")
 
 
-def _restate_vehicle(draft: Draft, terms: Mapping[str, Any]) -> None:
-    record, course = draft.record, draft.course
+def _restate_vehicle(draft: MovementDraft, terms: Mapping[str, Any]) -> None:
+    record, timeline = draft.record, draft.timeline
     draft.vehicle, draft.truck = terms.get("vehicle", draft.vehicle), terms.get("truck", draft.truck)
-    course.trailer = terms.get("trailer", course.trailer)
+    timeline.trailer = terms.get("trailer", timeline.trailer)
     if "vehicle" in terms or "truck" in terms:
-        course.vehicle_left = 0
-        draft.set_flag(c.VEHICLE_CHANGED, False)
+        timeline.vehicle_left = 0
+        draft.set_flag(VEHICLE_CHANGED, False)
     if draft.vehicle != record.vehicle:
         draft.changes["vehicle_since_ms"] = draft.time_ms
     if record.truck and draft.truck != record.truck:
         # The old truck's part ended when the movement stopped: its later reports are not about this journey.
-        until_ms = record.journey_ended_ms or (record.since_ms if record.state == m.HELD else draft.time_ms)
+        until_ms = record.journey_ended_ms or (record.since_ms if record.state == states.HELD else draft.time_ms)
         others = tuple(each for each in record.former_trucks if each[0] != record.truck)
         draft.changes["former_trucks"] = (*others, (record.truck, until_ms))[-MAX_FORMER_TRUCKS:]
 
 
-def end_seals(draft: Draft, state: str, seals: Sequence[Seal]) -> None:
-    draft.seals = tuple(seal.now(state) if seal.state == m.INTACT and seal in seals else seal for seal in draft.seals)
+def end_seals(draft: MovementDraft, state: str, seals: Sequence[Seal]) -> None:
+    draft.seals = tuple(
+        seal.now(state) if seal.state == states.INTACT and seal in seals else seal for seal in draft.seals
+    )
 
 
-def restate_seals(draft: Draft, entries: Sequence[Mapping[str, Any]], keep: Sequence[Seal] = ()) -> None:
+def restate_seals(draft: MovementDraft, entries: Sequence[Mapping[str, Any]], keep: Sequence[Seal] = ()) -> None:
     """Make these seals, and those in `keep`, the ones in force. An electronic seal may be locked again."""
     new = {
-        each["id"]: Seal(each["id"], each["class"], each.get("container"), each.get("device"), m.INTACT, draft.by)
+        each["id"]: Seal(each["id"], each["class"], each.get("container"), each.get("device"), states.INTACT, draft.by)
         for each in entries
     }
-    ended = (m.INTACT, m.OPENED, m.BROKEN)
+    ended = (states.INTACT, states.OPENED, states.BROKEN)
     old = (seal for seal in draft.seals if seal.id not in new)
-    stays = [seal.now(m.REPLACED) if seal.state in ended and seal not in keep else seal for seal in old]
-    draft.seals, draft.course.undo, draft.undoable = (*stays, *new.values()), None, False
+    stays = [seal.now(states.REPLACED) if seal.state in ended and seal not in keep else seal for seal in old]
+    draft.seals, draft.timeline.undo, draft.undoable = (*stays, *new.values()), None, False
     unsealed = draft.payload.get("unsealed", "")
-    if unsealed != draft.more.unsealed:
-        draft.set_more(unsealed=unsealed)
+    if unsealed != draft.extension.unsealed:
+        draft.amend_extension(unsealed=unsealed)
 
 
-def restate_declarations(draft: Draft, ucrs: Sequence[str], how: str = "taken off") -> None:
+def restate_declarations(draft: MovementDraft, ucrs: Sequence[str], how: str = "taken off") -> None:
     """Make these the declarations aboard. The goods of the others stay on the side that has custody."""
-    course, versions = draft.course, dict(draft.plan.declarations)
+    timeline, versions = draft.timeline, dict(draft.plan.declarations)
     leaving = [lot for lot in draft.aboard() if lot.ucr not in ucrs]
     coming = [ucr for ucr in ucrs if ucr not in versions]
-    place = c.DELIVERED if draft.has_crossed else c.TAKEN_OFF
-    lots = {lot.ucr: lot._replace(place=place) if lot in leaving else lot for lot in course.lots}
-    lots.update({ucr: lots.get(ucr, c.Lot(ucr))._replace(place=c.ABOARD) for ucr in coming})
-    course.lots = tuple(lots.values())
-    parted = [each for each in draft.more.parted if each[0] not in coming]
+    place = DELIVERED if draft.has_crossed else TAKEN_OFF
+    lots = {lot.ucr: lot._replace(place=place) if lot in leaving else lot for lot in timeline.lots}
+    lots.update({ucr: lots.get(ucr, Lot(ucr))._replace(place=ABOARD) for ucr in coming})
+    timeline.lots = tuple(lots.values())
+    parted = [each for each in draft.extension.parted if each[0] not in coming]
     parted += [(lot.ucr, versions[lot.ucr], how, draft.time_ms, lot.mass_g) for lot in leaving]
-    draft.set_more(parted=tuple(parted), empty=not ucrs)
+    draft.amend_extension(parted=tuple(parted), empty=not ucrs)
     now = tuple((ucr, versions.get(ucr) or draft.declaration(ucr).version) for ucr in ucrs)
     draft.plan = replace(draft.plan, declarations=now)
-    measure = course.measure(c.GRAMS)
+    measure = timeline.measure(GRAMS)
     if coming or "shares" in draft.payload:
         mass_g, goods_g = draft.payload.get("mass_g"), None if measure is None else measure.latest
         if mass_g is not None:
@@ -164,15 +183,15 @@ def restate_declarations(draft: Draft, ucrs: Sequence[str], how: str = "taken of
         # Counts in other units are not known by declaration, so they begin again.
         off_g = sum(lot.mass_g for lot in leaving)
         lighter = () if measure is None else (measure.reference - off_g, measure.latest - off_g)
-        course.measures = (c.Measure(c.GRAMS, *lighter, course.finding_count),) if lighter else ()
+        timeline.measures = (Measure(GRAMS, *lighter, timeline.finding_count),) if lighter else ()
 
 
-def consent(draft: Draft) -> None:
+def consent(draft: MovementDraft) -> None:
     """Make the sender liable in the roles for which an amendment named it."""
-    course = draft.course
-    roles = {role: party for role, party in course.nominees if party == draft.by}
-    course.nominees = tuple(each for each in course.nominees if each[0] not in roles)
+    timeline = draft.timeline
+    roles = {role: party for role, party in timeline.nominees if party == draft.by}
+    timeline.nominees = tuple(each for each in timeline.nominees if each[0] not in roles)
     draft.plan = replace(draft.plan, **roles)
     if ("receiver" if draft.has_crossed else "carrier") in roles:
-        draft.pass_custody(course.custody[-1].authority, draft.by)
+        draft.pass_custody(timeline.custody[-1].authority, draft.by)
     draft.step("consented")

@@ -9,9 +9,22 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple, cast
 
 from comity.contracts.declaration.record import Declaration, load_declaration
-from comity.contracts.escort import course as c
-from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import (
+    ABOARD,
+    BREACH,
+    FINDING,
+    HELD,
+    JOURNEY,
+    LATE,
+    PHASE_OF,
+    VEHICLE_CHANGED,
+    CustodyPeriod,
+    Lot,
+    appended,
+    shortened,
+)
 from comity.contracts.kernel.machine import DEADLINE, Context, DeadlineContext
 from comity.contracts.kernel.outcome import Outcome
 
@@ -25,15 +38,15 @@ class Violation(NamedTuple):
     detail: str = ""
 
 
-class Draft:
+class MovementDraft:
     """A movement while it is being changed. `record` stays as it was; `changes` has its new fields."""
 
     def __init__(self, ctx: Context | DeadlineContext, record: Movement | None = None) -> None:
         self.working, self.parameters, self.time_ms = ctx.working, ctx.parameters, ctx.time_ms
         self.record: Movement = record or ctx.record
-        self.before = course_of(self.record)
-        self.course = self.before.copy()
-        self.plan, self.seals, self.more = self.record.plan, self.record.seals, self.record.more
+        self.before = timeline_of(self.record)
+        self.timeline = self.before.copy()
+        self.plan, self.seals, self.extension = self.record.plan, self.record.seals, self.record.extension
         self.truck, self.vehicle = self.record.truck, self.record.vehicle
         self.changes: dict[str, Any] = {}
         self.limit_s: int | None = None  # a new time limit from now
@@ -48,7 +61,7 @@ class Draft:
             self.event, self.by, self.authority = ctx.statement.kind[7:], ctx.issuer.id, ctx.issuer.authority
             # A statement that was signed offline happened when it was signed, but not before what it follows.
             if ctx.time_ms > (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000:
-                self.happened_ms = max(ctx.statement.iat_s * 1000, self.course.moved_ms)
+                self.happened_ms = max(ctx.statement.iat_s * 1000, self.timeline.moved_ms)
 
     @property
     def stamp(self) -> tuple[str, bytes, int, int]:
@@ -58,55 +71,55 @@ class Draft:
     def reason(self) -> tuple[str, str]:
         """The statement's reason code and its words."""
         payload = self.payload
-        return payload.get("reason_code", ""), c.shortened(payload.get("reason", payload.get("note", "")))
+        return payload.get("reason_code", ""), shortened(payload.get("reason", payload.get("note", "")))
 
     @property
     def has_crossed(self) -> bool:
         """Whether the destination side has custody."""
-        return self.course.custody[-1].authority == self.plan.destination
+        return self.timeline.custody[-1].authority == self.plan.destination
 
     def declaration(self, ucr: str) -> Declaration:
         return cast(Declaration, load_declaration(self.working, ucr))
 
-    def aboard(self) -> list[c.Lot]:
-        return [lot for lot in self.course.lots if lot.place == c.ABOARD]
+    def aboard(self) -> list[Lot]:
+        return [lot for lot in self.timeline.lots if lot.place == ABOARD]
 
-    def set_more(self, **changes: Any) -> None:
-        self.more = self.more.amended(**changes)
+    def amend_extension(self, **changes: Any) -> None:
+        self.extension = self.extension.amended(**changes)
 
     def set_flag(self, flag: str, is_set: bool = True) -> None:
-        flags = self.course.flags
+        flags = self.timeline.flags
         if is_set != (flag in flags):
-            self.course.flags = tuple(sorted({*flags} ^ {flag}))
+            self.timeline.flags = tuple(sorted({*flags} ^ {flag}))
 
     def step(self, what: str, happened_ms: int | None = None) -> None:
         self.new_steps.append((what, self.happened_ms if happened_ms is None else happened_ms))
 
     def move(self, milestone: str, what: str = "") -> None:
         """Reach a milestone. This ends a dispute and a delay; the end of the journey also ends a hold."""
-        course = self.course
-        course.milestone, course.phase, course.moved_ms = milestone, c.PHASE_OF[milestone], self.happened_ms
-        if course.flags:
+        timeline = self.timeline
+        timeline.milestone, timeline.phase, timeline.moved_ms = milestone, PHASE_OF[milestone], self.happened_ms
+        if timeline.flags:
             self.end_delay(self.happened_ms)
-            stay = (
-                (c.FINDING, c.BREACH, c.HELD, c.VEHICLE_CHANGED) if course.phase in c.JOURNEY else (c.FINDING, c.BREACH)
-            )
-            course.flags = tuple(each for each in course.flags if each in stay)
+            stay = (FINDING, BREACH, HELD, VEHICLE_CHANGED) if timeline.phase in JOURNEY else (FINDING, BREACH)
+            timeline.flags = tuple(each for each in timeline.flags if each in stay)
         if what:
             self.step(what)
 
     def end_delay(self, time_ms: int) -> None:
-        if c.LATE in self.course.flags:
-            self.set_flag(c.LATE, False)
-            self.set_more(late_s=self.more.late_s + max(0, time_ms - (self.course.late_since_ms or time_ms)) // 1000)
+        if LATE in self.timeline.flags:
+            self.set_flag(LATE, False)
+            self.amend_extension(
+                late_s=self.extension.late_s + max(0, time_ms - (self.timeline.late_since_ms or time_ms)) // 1000
+            )
 
     def pass_custody(self, authority: str, liable: str) -> None:
-        periods = self.course.custody
+        periods = self.timeline.custody
         happened_ms = max(self.happened_ms, periods[-1].happened_ms)
-        period = c.CustodyPeriod(authority, liable, self.statement, happened_ms, self.time_ms)
-        self.course.custody, self.undoable = c.appended(periods, period), False
+        period = CustodyPeriod(authority, liable, self.statement, happened_ms, self.time_ms)
+        self.timeline.custody, self.undoable = appended(periods, period), False
 
     def preview(self) -> Movement:
         """Return the record with the load and the vehicle of this draft, for checks that take a record."""
         parts = {"plan": self.plan, "seals": self.seals, "truck": self.truck, "vehicle": self.vehicle}
-        return self.record.amended(course=self.course, particulars=self.more, **parts)
+        return self.record.amended(timeline=self.timeline, particulars=self.extension, **parts)

@@ -8,16 +8,26 @@ from __future__ import annotations
 from typing import Any
 
 from comity.contracts.declaration.record import load_declaration
-from comity.contracts.escort import course as c
-from comity.contracts.escort import record as m
-from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort import record as states
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS_3
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import (
+    BREACH,
+    DEPARTING,
+    DISPUTED,
+    FINDING,
+    HELD,
+    LATE,
+    OFFERED,
+    PLANNED,
+    RECOVERY,
+)
 from comity.contracts.escort.v1_2 import late_reports
 from comity.contracts.escort.v1_2 import sides as by
 from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.escort.v3.guards import new_seals, place_of
-from comity.contracts.escort.v4._draft import Draft
+from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.escort.v4._readings import answerable
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, OFFICER, TERMINAL, TRUCK, Context, refuses
 from comity.contracts.kernel.notes import note_fault
@@ -32,9 +42,11 @@ _NAME_DECLARATIONS = frozenset(("declarations", "taken_off", "shares", "by_decla
 
 def near(ctx: Context) -> bool:
     """The side that has custody; both sides at the border, on the way back, and if it is found out of place."""
-    course = course_of(ctx.record)
-    both = course.milestone in (m.AT_BORDER, m.OFFERED, m.SENT_BACK)
-    return by.either(ctx) if both or any(f.kind == "out_of_place" for f in course.open_findings()) else by.custody(ctx)
+    timeline = timeline_of(ctx.record)
+    both = timeline.milestone in (states.AT_BORDER, states.OFFERED, states.SENT_BACK)
+    return (
+        by.either(ctx) if both or any(f.kind == "out_of_place" for f in timeline.open_findings()) else by.custody(ctx)
+    )
 
 
 def custody_or_stopped_it(ctx: Context) -> bool:
@@ -47,13 +59,13 @@ def custody_or_stopped_it(ctx: Context) -> bool:
 
 def decided_last(ctx: Context) -> bool:
     """The side that decided last; if a device stopped the movement, the side that has custody."""
-    undo = course_of(ctx.record).undo
+    undo = timeline_of(ctx.record).undo
     return by.either(ctx) if undo is None else undo.authority == ctx.issuer.authority
 
 
 def nominee(ctx: Context) -> bool:
     """The party that an amendment names as carrier or receiver."""
-    return any(party == ctx.issuer.id for _, party in course_of(ctx.record).nominees)
+    return any(party == ctx.issuer.id for _, party in timeline_of(ctx.record).nominees)
 
 
 # What a plan or an amendment names.
@@ -89,12 +101,12 @@ def declarations_fit(ctx: Context) -> Outcome | None:
     if record is None or _NAME_DECLARATIONS.isdisjoint(payload):
         return None
     aboard, named = {ucr for ucr, _ in record.plan.declarations}, {*payload.get("declarations", ())}
-    may_add = course_of(record).phase in (c.PLANNED, c.DEPARTING, c.OFFERED)
+    may_add = timeline_of(record).phase in (PLANNED, DEPARTING, OFFERED)
     fits = (may_add or named <= aboard) and aboard.issuperset(payload.get("taken_off", ()))
     fits = fits and all(each["ucr"] in (named or aboard) for each in payload.get("shares", ()))
     if not fits or any(each["ucr"] not in record.came_with() for each in payload.get("by_declaration", ())):
         return Outcome.DECLARATION_NOT_ON_MOVEMENT
-    return Outcome.MOVEMENT_LIMIT_REACHED if named - aboard and len(record.more.parted) > MAX_PARTED else None
+    return Outcome.MOVEMENT_LIMIT_REACHED if named - aboard and len(record.extension.parted) > MAX_PARTED else None
 
 
 _PARTIES = (
@@ -168,7 +180,7 @@ def lines_exist(ctx: Context) -> Outcome | None:
     """A finding by line names a line of the manifest."""
     if "by_line" not in ctx.payload:
         return None
-    manifest = course_of(ctx.record).manifest
+    manifest = timeline_of(ctx.record).manifest
     lines = 0 if manifest is None else manifest[1]
     return Outcome.MANIFEST_LINE_UNKNOWN if any(each["line"] > lines for each in ctx.payload["by_line"]) else None
 
@@ -183,22 +195,22 @@ def reason_is_given(ctx: Context) -> Outcome | None:
 @refuses(Outcome.MOVEMENT_NOTE_REFERENCE_UNKNOWN)
 def note_refers_to_what_exists(ctx: Context) -> Outcome | None:
     """A record of this ledger that the note refers to exists, and so does the pending note that it settles."""
-    ctx.detail = note_fault(ctx, course_of(ctx.record).notes)
+    ctx.detail = note_fault(ctx, timeline_of(ctx.record).notes)
     return None if ctx.detail is None else Outcome.MOVEMENT_NOTE_REFERENCE_UNKNOWN
 
 
 # When a decision is due.
 
 _IS_DUE: dict[str, Any] = {
-    "start": lambda record, course: course.milestone == m.SEALED or record.more.empty,
-    "arrive": lambda record, course: course.milestone != m.ARRIVED,
-    "resolve": lambda record, course: c.DISPUTED in course.flags,
-    "resume": lambda record, course: c.HELD in course.flags or c.FINDING in course.flags,
-    "abort": lambda record, course: bool(course.flags),
-    "resolve_overdue": lambda record, course: c.LATE in course.flags,
-    "recover": lambda record, course: c.RECOVERY not in course.flags,
-    "discrepancy": lambda record, course: record.custody.authority == record.plan.destination,
-    "send_back": lambda record, course: record.custody.authority == record.plan.destination,
+    "start": lambda record, timeline: timeline.milestone == states.SEALED or record.extension.empty,
+    "arrive": lambda record, timeline: timeline.milestone != states.ARRIVED,
+    "resolve": lambda record, timeline: DISPUTED in timeline.flags,
+    "resume": lambda record, timeline: HELD in timeline.flags or FINDING in timeline.flags,
+    "abort": lambda record, timeline: bool(timeline.flags),
+    "resolve_overdue": lambda record, timeline: LATE in timeline.flags,
+    "recover": lambda record, timeline: RECOVERY not in timeline.flags,
+    "discrepancy": lambda record, timeline: record.custody.authority == record.plan.destination,
+    "send_back": lambda record, timeline: record.custody.authority == record.plan.destination,
 }
 EVENTS_WITH_OCCASION = tuple(_IS_DUE)
 
@@ -207,7 +219,7 @@ def has_occasion(event: str) -> Any:
     @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
     def has_occasion(ctx: Context) -> Outcome | None:
         """The milestone and the flags call for it: goods start once sealed, only what is stopped resumes, and so on."""
-        return None if _IS_DUE[event](ctx.record, course_of(ctx.record)) else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+        return None if _IS_DUE[event](ctx.record, timeline_of(ctx.record)) else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
     return has_occasion
 
@@ -223,7 +235,7 @@ def gate_was_offline(ctx: Context) -> Outcome | None:
 @refuses(Outcome.DECISION_BEFORE_STOP)
 def decision_follows_the_stop(ctx: Context) -> Outcome | None:
     """The decision was signed after the last stop or finding happened, with a tolerance of `iat_skew_soft_s`."""
-    steps = course_of(ctx.record).steps
+    steps = timeline_of(ctx.record).steps
     stops = [step.happened_ms for step in steps if step.what in ("held", "found", "late") and not step.void]
     signed_ms = (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000
     return Outcome.DECISION_BEFORE_STOP if signed_ms < max(stops, default=ctx.record.since_ms) else None
@@ -234,13 +246,13 @@ def findings_can_be_answered(ctx: Context) -> Outcome | None:
     """The findings that it closes are open, and an officer of this side may answer them. A discharge closes all,
     and needs an officer after a breach too.
     """
-    found = {each.number for each in course_of(ctx.record).open_findings()}
-    if (found or c.BREACH in course_of(ctx.record).flags) and OFFICER not in ctx.issuer.roles:
+    found = {each.number for each in timeline_of(ctx.record).open_findings()}
+    if (found or BREACH in timeline_of(ctx.record).flags) and OFFICER not in ctx.issuer.roles:
         return Outcome.OFFICER_NEEDED
     named = {*ctx.payload.get("findings", found)}
     if not named <= found:
         return Outcome.FINDING_NOT_OPEN
-    return None if named <= {each.number for each in answerable(Draft(ctx))} else Outcome.FINDING_OF_OTHER_SIDE
+    return None if named <= {each.number for each in answerable(MovementDraft(ctx))} else Outcome.FINDING_OF_OTHER_SIDE
 
 
 @refuses(Outcome.INCIDENT_REPORTER_NOT_ALLOWED, Outcome.SEAL_OF_OTHER_DEVICE)
@@ -258,7 +270,7 @@ def reporter_may_know(ctx: Context) -> Outcome | None:
 @refuses(Outcome.DECISION_STANDS)
 def decision_can_be_undone(ctx: Context) -> Outcome | None:
     """It names the last decision, and that one passed no custody, restated nothing and answered no finding."""
-    undo = course_of(ctx.record).undo
+    undo = timeline_of(ctx.record).undo
     return None if undo is not None and undo.statement == ctx.payload["statement"] else Outcome.DECISION_STANDS
 
 
@@ -266,9 +278,11 @@ def decision_can_be_undone(ctx: Context) -> Outcome | None:
 def movement_is_abandoned(ctx: Context) -> Outcome | None:
     """Nothing was decided, read, inspected or noted about the movement for longer than `silence_s`."""
     record: Movement = ctx.record
-    course = course_of(record)
-    times = [each.recorded_ms for entries in (course.steps, course.readings, course.notes) for each in entries[-1:]]
-    times += [record.since_ms, *(each[3] for each in record.more.controls)]
+    timeline = timeline_of(record)
+    times = [
+        each.recorded_ms for entries in (timeline.steps, timeline.readings, timeline.notes) for each in entries[-1:]
+    ]
+    times += [record.since_ms, *(each[3] for each in record.extension.controls)]
     return None if ctx.time_ms - max(times) > ctx.parameters.silence_s * 1000 else Outcome.DECISION_STILL_AWAITED
 
 

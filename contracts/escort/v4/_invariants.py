@@ -10,10 +10,10 @@ from collections.abc import Iterator
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration
-from comity.contracts.escort import course as c
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import document_shortfall
-from comity.contracts.escort.v4._draft import Draft, Violation
+from comity.contracts.escort.timeline import DEPARTING, FREE, GRAMS, JOURNEY, OFFERED, PLANNED, Lot
+from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._reservations import available_g, other_holder, unsecured_claims
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.official_documents.requirements import requirements
@@ -22,7 +22,7 @@ from comity.contracts.registry.struck_bases import is_struck
 
 # An unweighed load counts as all that is left of its declarations. That is not credible above this mass.
 MAX_UNWEIGHED_G = 60_000_000
-_BEFORE_CROSSING = (c.PLANNED, c.DEPARTING, c.OFFERED)
+_BEFORE_CROSSING = (PLANNED, DEPARTING, OFFERED)
 _IN_USE = {"container": Outcome.CONTAINER_IN_OTHER_MOVEMENT, "seal": Outcome.SEAL_ALREADY_USED}
 OUTCOMES = (
     Outcome.DECLARATION_NOT_RELEASED,
@@ -35,17 +35,17 @@ OUTCOMES = (
 )
 
 
-def violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
+def violations(draft: MovementDraft, crossed_ms: int | None = None) -> Iterator[Violation]:
     """Yield every rule that the draft breaks. With `crossed_ms`, recognition is judged at that earlier time."""
-    course = draft.course
-    if crossed_ms is not None or (course.phase in _BEFORE_CROSSING and draft.event != "seal"):
+    timeline = draft.timeline
+    if crossed_ms is not None or (timeline.phase in _BEFORE_CROSSING and draft.event != "seal"):
         for lot in draft.aboard():
             yield from _declaration_violations(draft, lot, crossed_ms)
         for party in (draft.plan.carrier, draft.plan.receiver):
             participant = load_participant(draft.working, party)
             if participant is not None and {key.state for key in participant.keys} == {REVOKED}:
                 yield Violation("liable", party, Outcome.LIABLE_PARTY_REVOKED)
-    if course.phase in c.JOURNEY or draft.has_crossed:
+    if timeline.phase in JOURNEY or draft.has_crossed:
         yield from excesses(draft, draft.aboard())
     for key in unsecured_claims(draft):
         if (holder := other_holder(draft, key)) is not None:
@@ -53,17 +53,17 @@ def violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violatio
             yield Violation("in_use", key, outcome, f"on movement {holder}")
 
 
-def _declaration_violations(draft: Draft, lot: c.Lot, crossed_ms: int | None) -> Iterator[Violation]:
+def _declaration_violations(draft: MovementDraft, lot: Lot, crossed_ms: int | None) -> Iterator[Violation]:
     declaration = draft.declaration(lot.ucr)
     if declaration.status != RELEASED and (declaration.status != CLEARED or crossed_ms is None):
         yield Violation("not_released", lot.ucr, Outcome.DECLARATION_NOT_RELEASED)
     if not _is_recognised(draft, declaration, crossed_ms):
         yield Violation("unrecognised", lot.ucr, Outcome.DECLARATION_NOT_RECOGNISED)
-    if lot.booked == c.FREE and crossed_ms is None and not consignment.has_room(declaration, draft.plan.mrn):
+    if lot.booked == FREE and crossed_ms is None and not consignment.has_room(declaration, draft.plan.mrn):
         yield Violation("in_use", lot.ucr, Outcome.MOVEMENT_LIMIT_REACHED)
 
 
-def _is_recognised(draft: Draft, declaration: Declaration, crossed_ms: int | None) -> bool:
+def _is_recognised(draft: MovementDraft, declaration: Declaration, crossed_ms: int | None) -> bool:
     if crossed_ms is not None:
         return declaration.was_recognised_at(crossed_ms)
     if (
@@ -74,16 +74,16 @@ def _is_recognised(draft: Draft, declaration: Declaration, crossed_ms: int | Non
         return False  # it was signed offline, and the truck may have crossed then
     # Goods that are already planned may travel on the recognition from before a correction.
     planned = draft.event != "plan" and declaration.ucr in draft.record.came_with()
-    if draft.before.phase == c.PLANNED or not planned:
+    if draft.before.phase == PLANNED or not planned:
         basis = (declaration.recognition_before or declaration.recognition).legal_basis
         if is_struck(draft.working, *basis[:2]):
             return False
     return declaration.recognised_under_way() if planned else declaration.recognised()
 
 
-def excesses(draft: Draft, lots: list[c.Lot]) -> Iterator[Violation]:
+def excesses(draft: MovementDraft, lots: list[Lot]) -> Iterator[Violation]:
     """Yield the lots that exceed what is left of their declarations, or the goods on a vehicle without any."""
-    parameters, measure = draft.parameters, draft.course.measure(c.GRAMS)
+    parameters, measure = draft.parameters, draft.timeline.measure(GRAMS)
     if not draft.plan.declarations and measure is not None and measure.latest > parameters.empty_tolerance_g:
         yield Violation("excess", "", Outcome.DECLARED_MASS_EXCEEDED, "goods on a vehicle without declarations")
     for lot in lots:
@@ -95,7 +95,7 @@ def excesses(draft: Draft, lots: list[c.Lot]) -> Iterator[Violation]:
             left_g += _still_at_home_g(draft, declaration)
         # The scale errs by a share of the whole vehicle, and each lot bears its part of that.
         total_g = sum(each.mass_g for each in lots)
-        gross_g = total_g + (draft.more.tare_g or draft.course.assumed_tare_g or 0)
+        gross_g = total_g + (draft.extension.tare_g or draft.timeline.assumed_tare_g or 0)
         scale_g = consignment.tolerance_g(gross_g, parameters) * lot.mass_g // max(1, total_g)
         allowed_g = max(scale_g, consignment.goods_tolerance_g(declaration, declaration.may_carry_g(), parameters))
         if lot.mass_g > left_g + allowed_g or (measure is None and left_g <= 0):
@@ -103,7 +103,7 @@ def excesses(draft: Draft, lots: list[c.Lot]) -> Iterator[Violation]:
             yield Violation("excess", lot.ucr, Outcome.DECLARED_MASS_EXCEEDED, detail)
 
 
-def _still_at_home_g(draft: Draft, declaration: Declaration) -> int:
+def _still_at_home_g(draft: MovementDraft, declaration: Declaration) -> int:
     """Return what other trucks have loaded and not taken across. Goods that have crossed come before those."""
     count = declaration.consignment
     loads = [each for each in (count.under_way if count else ()) if each[0] != draft.plan.mrn]
@@ -111,7 +111,7 @@ def _still_at_home_g(draft: Draft, declaration: Declaration) -> int:
     return sum(mass_g for other, mass_g in others if other and other.custody.authority == other.plan.departure)
 
 
-def crossing_violations(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
+def crossing_violations(draft: MovementDraft, crossed_ms: int | None = None) -> Iterator[Violation]:
     """Yield what stands in the way of a handover: the invariants, the required documents and an unknown mass."""
     yield from violations(draft, crossed_ms)
     yield from missing_documents(draft, crossed_ms)
@@ -119,7 +119,7 @@ def crossing_violations(draft: Draft, crossed_ms: int | None = None) -> Iterator
         yield Violation("unweighed", "", Outcome.WEIGHING_MISSING, "weigh the load, or state its mass in a ruling")
 
 
-def missing_documents(draft: Draft, crossed_ms: int | None = None) -> Iterator[Violation]:
+def missing_documents(draft: MovementDraft, crossed_ms: int | None = None) -> Iterator[Violation]:
     if not requirements(draft.working, draft.plan.departure, draft.plan.destination):
         return
     found = document_shortfall(draft.working, draft.parameters, crossed_ms or draft.time_ms, draft.preview())
@@ -127,9 +127,9 @@ def missing_documents(draft: Draft, crossed_ms: int | None = None) -> Iterator[V
         yield Violation("document", "", *found)
 
 
-def is_unweighed(draft: Draft) -> bool:
+def is_unweighed(draft: MovementDraft) -> bool:
     """Return whether the count is not credible: a whole lot that nobody weighed, or goods without any mass."""
-    measure, lots = draft.course.measure(c.GRAMS), draft.aboard()
+    measure, lots = draft.timeline.measure(GRAMS), draft.aboard()
     if measure is None:
         return sum(lot.mass_g for lot in lots) > MAX_UNWEIGHED_G
     return bool(lots) and measure.latest <= 0

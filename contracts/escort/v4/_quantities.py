@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.quantities import item_quantities, to_millionths
-from comity.contracts.escort import course as c
-from comity.contracts.escort.v4._draft import Draft
+from comity.contracts.escort.timeline import ABOARD, GRAMS, Lot
+from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.escort.v4._reservations import available_g
 
 PACKAGES = "XPK"
@@ -14,27 +14,27 @@ _MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "
 _ONE = to_millionths("1")
 
 
-def _left_g(draft: Draft, lot: c.Lot) -> int:
+def _left_g(draft: MovementDraft, lot: Lot) -> int:
     left_g = available_g(draft, lot)
     return draft.declaration(lot.ucr).may_carry_g() if left_g is None else max(0, left_g)
 
 
-def tare_of(draft: Draft, mass_g: int) -> int:
+def tare_of(draft: MovementDraft, mass_g: int) -> int:
     """Return what to subtract from a weighing. Without a stated tare, the first weighing fixes an assumed one."""
-    more, course = draft.more, draft.course
-    boxes_g = more.containers_g or len(draft.plan.containers) * draft.parameters.container_tare_g
-    if more.tare_g is not None:
-        return more.tare_g + boxes_g if more.empty else more.tare_g
-    if course.assumed_tare_g is None:
+    extension, timeline = draft.extension, draft.timeline
+    boxes_g = extension.containers_g or len(draft.plan.containers) * draft.parameters.container_tare_g
+    if extension.tare_g is not None:
+        return extension.tare_g + boxes_g if extension.empty else extension.tare_g
+    if timeline.assumed_tare_g is None:
         over_g = mass_g - sum(_left_g(draft, lot) for lot in draft.aboard())
         # The tare of a container type is an upper bound. A container of unknown type may not have been weighed at all.
-        least_g, usual_g = (boxes_g * 3 // 4, boxes_g * 15 // 16) if more.containers_g else (0, 0)
+        least_g, usual_g = (boxes_g * 3 // 4, boxes_g * 15 // 16) if extension.containers_g else (0, 0)
         guess_g = usual_g if over_g < least_g else min(over_g, boxes_g)
-        course.assumed_tare_g = mass_g if more.empty else guess_g
-    return course.assumed_tare_g
+        timeline.assumed_tare_g = mass_g if extension.empty else guess_g
+    return timeline.assumed_tare_g
 
 
-def divided(draft: Draft, goods_g: int | None, *, anew: bool = False) -> list[c.Lot]:
+def divided(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) -> list[Lot]:
     """Return the lots aboard with this mass divided between them, in their present proportions unless `anew`.
 
     A new division follows the stated shares. Without them, a load of unknown mass takes all that is left, and in a part
@@ -42,9 +42,9 @@ def divided(draft: Draft, goods_g: int | None, *, anew: bool = False) -> list[c.
     """
     lots = draft.aboard()
     if len(lots) == 1 and goods_g is not None:
-        return [c.Lot(lots[0].ucr, max(0, goods_g), *lots[0][2:])]
+        return [Lot(lots[0].ucr, max(0, goods_g), *lots[0][2:])]
     if len(lots) == 1 and anew:
-        return [c.Lot(lots[0].ucr, _left_g(draft, lots[0]), *lots[0][2:])]
+        return [Lot(lots[0].ucr, _left_g(draft, lots[0]), *lots[0][2:])]
     weights = [lot.mass_g for lot in lots]
     if "shares" in draft.payload:
         stated = {each["ucr"]: each["mass_g"] for each in draft.payload["shares"]}
@@ -72,33 +72,33 @@ def _smallest_first(left: list[int], goods_g: int) -> list[int]:
     return shares
 
 
-def divide(draft: Draft, goods_g: int | None, *, anew: bool = False) -> None:
-    others = [lot for lot in draft.course.lots if lot.place != c.ABOARD]
-    draft.course.lots = (*divided(draft, goods_g, anew=anew), *others)
+def divide(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) -> None:
+    others = [lot for lot in draft.timeline.lots if lot.place != ABOARD]
+    draft.timeline.lots = (*divided(draft, goods_g, anew=anew), *others)
 
 
-def _goods_permille(draft: Draft) -> int:
+def _goods_permille(draft: MovementDraft) -> int:
     lots = draft.aboard()
     return min((consignment.goods_permille_of(draft.declaration(lot.ucr), draft.parameters) for lot in lots), default=0)
 
 
-def agrees(draft: Draft, unit: str, seen: int, expected: int, tare_g: int = 0) -> bool:
+def agrees(draft: MovementDraft, unit: str, seen: int, expected: int, tare_g: int = 0) -> bool:
     """Return whether two amounts agree within the tolerance of the scale, or of the kind of goods if greater."""
     parameters, difference = draft.parameters, abs(seen - expected)
-    if unit != c.GRAMS:
+    if unit != GRAMS:
         permille = max(parameters.mass_tolerance_permille, _goods_permille(draft)) if unit in _MEASURED else 0
         return difference * 1000 <= expected * permille
     if parameters.mass_within_tolerance(seen + tare_g, expected + tare_g):
         return True
-    if draft.more.empty:
+    if draft.extension.empty:
         return difference <= parameters.empty_tolerance_g
     return difference * 1000 <= expected * _goods_permille(draft)
 
 
-def declared_amount(draft: Draft, unit: str) -> tuple[int, bool] | None:
+def declared_amount(draft: MovementDraft, unit: str) -> tuple[int, bool] | None:
     """Return the declared total in a unit, and whether all of it should be aboard. None if it is not declared."""
-    if unit == PACKAGES and draft.course.manifest is not None:
-        return draft.course.manifest[1] * _ONE, True
+    if unit == PACKAGES and draft.timeline.manifest is not None:
+        return draft.timeline.manifest[1] * _ONE, True
     total, whole = 0, True
     for lot in draft.aboard():
         content = draft.declaration(lot.ucr).content

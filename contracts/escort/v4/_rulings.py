@@ -11,13 +11,27 @@ from collections.abc import Mapping
 from itertools import pairwise
 from typing import Any, cast
 
-from comity.contracts.escort import course as c
-from comity.contracts.escort import record as m
-from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort import record as states
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, load_movement, movement_key
+from comity.contracts.escort.timeline import (
+    BREACH,
+    CONFIRMED,
+    DELIVERED,
+    FINDING,
+    GRAMS,
+    MAX_DECISIONS_KEPT,
+    RECEIVED,
+    TAKEN_OFF,
+    Breach,
+    CustodyPeriod,
+    Proposal,
+    Ruling,
+    appended,
+)
 from comity.contracts.escort.v4._amendments import restate_seals
 from comity.contracts.escort.v4._commit import commit
-from comity.contracts.escort.v4._draft import Draft, Violation
+from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._invariants import crossing_violations, is_unweighed, violations
 from comity.contracts.escort.v4._quantities import agrees
 from comity.contracts.escort.v4._readings import answer, find, take_amount
@@ -32,7 +46,7 @@ _NOT_TERMS = ("reason", "reason_code", "seals", "unsealed")
 _AFTER_CROSSING = ("handed_over", "arrived", "unloaded", "forwarded")
 _ENDINGS = ("cancelled", "returned", "aborted", "discharged")
 _REPORTED = ("truck_at_border", "gate_at_border", "offered", "offer_lapsed", "late", "found", "disputed", "held")
-_MILESTONES = {"delivered": m.UNLOADED, "returned": m.RETURNED, "lost": m.ABORTED}
+_MILESTONES = {"delivered": states.UNLOADED, "returned": states.RETURNED, "lost": states.ABORTED}
 
 Terms = Mapping[str, Any]
 
@@ -58,7 +72,7 @@ def ruling_is_possible(ctx: Context) -> Outcome | None:
         named.add(mrn)
         if not _are_in_order(ctx, record, entry):
             return Outcome.RULING_TIMES_IMPOSSIBLE
-        draft = Draft(ctx, record)
+        draft = MovementDraft(ctx, record)
         if "goods_g" not in entry and _crossed_ms(draft, entry) is not None and is_unweighed(draft):
             return Outcome.WEIGHING_MISSING
     return None
@@ -66,11 +80,11 @@ def ruling_is_possible(ctx: Context) -> Outcome | None:
 
 def _last_decided_ms(record: Movement) -> int:
     """Return the time from which a signature is about the movement as it is now. Reports from devices do not count."""
-    course = course_of(record)
+    timeline = timeline_of(record)
     # An amendment may follow a signature in the same block.
-    times = [step.recorded_ms + (step.what == "amended") for step in course.steps if step.what not in _REPORTED]
-    times += [each.recorded_ms for each in course.readings if each.event == "load"]
-    return max(course.custody[-1].recorded_ms, *times)
+    times = [step.recorded_ms + (step.what == "amended") for step in timeline.steps if step.what not in _REPORTED]
+    times += [each.recorded_ms for each in timeline.readings if each.event == "load"]
+    return max(timeline.custody[-1].recorded_ms, *times)
 
 
 @refuses(Outcome.DECISION_BEFORE_STOP)
@@ -93,25 +107,25 @@ def _are_in_order(ctx: Context, record: Movement, entry: Terms) -> bool:
     return not any(name in entry for name in beyond) and all(one <= other for one, other in pairwise(times))
 
 
-def _proposal(draft: Draft) -> c.Proposal:
+def _proposal(draft: MovementDraft) -> Proposal:
     payload = draft.payload
     terms = encode({name: value for name, value in payload.items() if name not in _NOT_TERMS})
-    return c.Proposal(draft.authority, draft.event, terms, *draft.reason, draft.by, draft.statement, draft.time_ms)
+    return Proposal(draft.authority, draft.event, terms, *draft.reason, draft.by, draft.statement, draft.time_ms)
 
 
-def _sign(draft: Draft, records: list[Movement]) -> tuple[c.Proposal, c.Proposal] | None:
+def _sign(draft: MovementDraft, records: list[Movement]) -> tuple[Proposal, Proposal] | None:
     """Return both signatures if the other side has signed the same, and otherwise keep this one."""
-    own, course = _proposal(draft), draft.course
-    others = tuple(each for each in course.proposals if each.authority != own.authority)
+    own, timeline = _proposal(draft), draft.timeline
+    others = tuple(each for each in timeline.proposals if each.authority != own.authority)
     changed_ms = max(map(_last_decided_ms, records))
     since_ms = max(changed_ms, draft.time_ms - draft.parameters.dispute_s * 1000)
     agreed = [each for each in others if each.terms == own.terms and each.recorded_ms >= since_ms]
-    course.proposals = () if agreed else (*others, own)
+    timeline.proposals = () if agreed else (*others, own)
     return (agreed[0], own) if agreed else None
 
 
 def rule(ctx: Context) -> Movement:
-    draft, entries = Draft(ctx), _entries(ctx)
+    draft, entries = MovementDraft(ctx), _entries(ctx)
     signatures = _sign(draft, [record for record, _ in entries])
     if signatures is None:
         return commit(draft)
@@ -119,29 +133,29 @@ def rule(ctx: Context) -> Movement:
     after = commit(draft)
     ctx.working.put(movement_key(after.plan.mrn), after)  # the next movement may need what this one has released
     for record, entry in entries[1:]:
-        listed = Draft(ctx, record)
+        listed = MovementDraft(ctx, record)
         _apply(listed, ctx.payload["result"], entry, signatures, ctx.statement.sub)
         ctx.working.put(movement_key(record.plan.mrn), commit(listed))
     return after
 
 
-def resolve(draft: Draft) -> None:
+def resolve(draft: MovementDraft) -> None:
     """The short form of a ruling for a dispute at the border. It happens now, and it cannot record a breach."""
     payload = draft.payload
     if "seals" in payload or "unsealed" in payload:
-        doubtful = {each.subject for each in draft.course.open_findings()}
-        keep = [seal for seal in draft.seals if seal.state == m.INTACT and seal.id not in doubtful]
+        doubtful = {each.subject for each in draft.timeline.open_findings()}
+        keep = [seal for seal in draft.seals if seal.state == states.INTACT and seal.id not in doubtful]
         restate_seals(draft, payload.get("seals", ()), keep)
     own, other = ("departure", "destination")[:: 1 if draft.authority == draft.plan.departure else -1]
     draft.changes[f"{own}_decision"] = payload["decision"]
-    if not any(each.authority != draft.authority for each in draft.course.proposals):
+    if not any(each.authority != draft.authority for each in draft.timeline.proposals):
         draft.changes[f"{other}_decision"] = ""  # one from before version 4 must be signed again
     signatures = _sign(draft, [draft.record])
     if signatures is not None:
         _apply(draft, payload["decision"], {"happened_ms": draft.time_ms}, signatures)
 
 
-def _crossed_ms(draft: Draft, entry: Terms) -> int | None:
+def _crossed_ms(draft: MovementDraft, entry: Terms) -> int | None:
     """Return when the ruling says that the goods crossed, or None if it leaves that as it is."""
     result = draft.payload.get("result") or draft.payload["decision"]
     implied = result == "handed_over" or (not draft.has_crossed and (result == "delivered" or "arrived_ms" in entry))
@@ -149,80 +163,82 @@ def _crossed_ms(draft: Draft, entry: Terms) -> int | None:
     return entry.get("arrived_ms", entry["happened_ms"]) if crossed_ms is None and implied else crossed_ms
 
 
-def _apply(draft: Draft, result: str, entry: Terms, signatures: tuple[c.Proposal, ...], signed_on: str = "") -> None:
-    course, payload, crossed_ms = draft.course, draft.payload, _crossed_ms(draft, entry)
+def _apply(
+    draft: MovementDraft, result: str, entry: Terms, signatures: tuple[Proposal, ...], signed_on: str = ""
+) -> None:
+    timeline, payload, crossed_ms = draft.timeline, draft.payload, _crossed_ms(draft, entry)
     draft.happened_ms, draft.undoable = entry["happened_ms"], False
-    course.proposals = ()
+    timeline.proposals = ()
     draft.end_delay(min(entry[name] for name in (*RULED_TIMES[1:], "happened_ms") if name in entry))
     # A finding that is newer than the first signature was not part of what both officers judged.
-    judged = [each for each in course.open_findings() if each.recorded_ms <= signatures[0].recorded_ms]
-    answer(draft, judged, payload.get("verdict", c.CONFIRMED))
-    course.flags = tuple(each for each in course.flags if each in (c.FINDING, c.BREACH))
+    judged = [each for each in timeline.open_findings() if each.recorded_ms <= signatures[0].recorded_ms]
+    answer(draft, judged, payload.get("verdict", CONFIRMED))
+    timeline.flags = tuple(each for each in timeline.flags if each in (FINDING, BREACH))
     _rule_custody(draft, result, crossed_ms)
     if "goods_g" in entry:
         _rule_mass(draft, entry["goods_g"])
     _rule_steps(draft, result, entry, crossed_ms)
     _record_breaches(draft, crossed_ms)
-    is_complete = result == "delivered" or (draft.more.empty and not draft.plan.limit_to_destination_s)
-    differs = any(each.verdict == c.CONFIRMED and each.kind != "out_of_place" for each in course.findings)
-    if is_complete and draft.has_crossed and not course.flags and not differs:
-        draft.move(m.DISCHARGED, "discharged")
+    is_complete = result == "delivered" or (draft.extension.empty and not draft.plan.limit_to_destination_s)
+    differs = any(each.verdict == CONFIRMED and each.kind != "out_of_place" for each in timeline.findings)
+    if is_complete and draft.has_crossed and not timeline.flags and not differs:
+        draft.move(states.DISCHARGED, "discharged")
     signed = tuple((each.authority, each.by, each.statement, each.reason_code, each.reason) for each in signatures)
     ruled = (result, entry.get("goods_g"), payload.get("paper_sha256"), signed_on or draft.plan.mrn, signed)
-    course.rulings = c.appended(
-        course.rulings, c.Ruling(*ruled, draft.happened_ms, draft.time_ms), c.MAX_DECISIONS_KEPT
-    )
+    timeline.rulings = appended(timeline.rulings, Ruling(*ruled, draft.happened_ms, draft.time_ms), MAX_DECISIONS_KEPT)
     draft.step("ruled")
 
 
-def _rule_custody(draft: Draft, result: str, crossed_ms: int | None) -> None:
+def _rule_custody(draft: MovementDraft, result: str, crossed_ms: int | None) -> None:
     """Rewrite the custody periods, so that they still follow each other without a gap."""
-    course, plan = draft.course, draft.plan
+    timeline, plan = draft.timeline, draft.plan
     if crossed_ms is not None:
-        first, *later = course.custody
+        first, *later = timeline.custody
         home = [each for each in later if each.authority == plan.departure and each.happened_ms < crossed_ms]
         abroad = [each for each in later if each.authority == plan.destination] if draft.has_crossed else []
         liable = abroad[0].liable if abroad else plan.receiver
-        course.custody = (
+        timeline.custody = (
             first._replace(happened_ms=min(first.happened_ms, crossed_ms)),
             *home,
-            c.CustodyPeriod(plan.destination, liable, draft.statement, crossed_ms, draft.time_ms),
+            CustodyPeriod(plan.destination, liable, draft.statement, crossed_ms, draft.time_ms),
             *(each for each in abroad[1:] if each.happened_ms > crossed_ms),
         )
-        course.count_is_final = course.count_is_final or int(course.weighed_by == plan.destination)
+        timeline.count_is_final = timeline.count_is_final or int(timeline.weighed_by == plan.destination)
     if result in ("departing", "returned") and draft.has_crossed:
-        first, *later = course.custody
-        course.custody = (first, *(each for each in later if each.happened_ms < draft.happened_ms))
+        first, *later = timeline.custody
+        timeline.custody = (first, *(each for each in later if each.happened_ms < draft.happened_ms))
         # Goods that came back were abroad for a time. Otherwise the handover on record never took place.
-        course.count_is_final = int(draft.has_crossed)
+        timeline.count_is_final = int(draft.has_crossed)
         if draft.has_crossed:
-            abroad_ms, statement = course.custody[-1].happened_ms, course.custody[-1].statement
-            draft.set_more(handed_over=(plan.destination, course.custody[-1].liable, abroad_ms, statement))
+            abroad_ms, statement = timeline.custody[-1].happened_ms, timeline.custody[-1].statement
+            draft.amend_extension(handed_over=(plan.destination, timeline.custody[-1].liable, abroad_ms, statement))
             draft.pass_custody(plan.departure, plan.carrier)
         else:
-            places = {c.DELIVERED: c.TAKEN_OFF}
-            course.lots = tuple(lot._replace(place=places.get(lot.place, lot.place), breached=0) for lot in course.lots)
-            draft.set_flag(c.BREACH, False)
-            if course.custody[-1].liable != plan.carrier:
+            places = {DELIVERED: TAKEN_OFF}
+            timeline.lots = tuple(
+                lot._replace(place=places.get(lot.place, lot.place), breached=0) for lot in timeline.lots
+            )
+            draft.set_flag(BREACH, False)
+            if timeline.custody[-1].liable != plan.carrier:
                 draft.pass_custody(plan.departure, plan.carrier)
     if result == "departing":  # the receiving side has yet to accept them
-        course.count_is_final = 0
+        timeline.count_is_final = 0
 
 
-def _rule_mass(draft: Draft, goods_g: int) -> None:
-    course, measure = draft.course, draft.course.measure(c.GRAMS)
-    if measure is not None and not agrees(draft, c.GRAMS, goods_g, measure.reference, draft.more.tare_g or 0):
+def _rule_mass(draft: MovementDraft, goods_g: int) -> None:
+    timeline, measure = draft.timeline, draft.timeline.measure(GRAMS)
+    if measure is not None and not agrees(draft, GRAMS, goods_g, measure.reference, draft.extension.tare_g or 0):
         find(draft, "mass", "", measure.reference, goods_g)
-        answer(draft, [each for each in course.open_findings() if each.statement == draft.statement], c.CONFIRMED)
+        answer(draft, [each for each in timeline.open_findings() if each.statement == draft.statement], CONFIRMED)
     # For goods that came back it is what came back. Otherwise it replaces the count.
-    came_back = course.count_is_final and not draft.has_crossed
-    course.count_is_final = int(came_back)
-    take_amount(draft, c.GRAMS, goods_g, draft.plan.destination, course.finding_count, confirmed=True)
+    came_back = timeline.count_is_final and not draft.has_crossed
+    timeline.count_is_final = int(came_back)
+    take_amount(draft, GRAMS, goods_g, draft.plan.destination, timeline.finding_count, confirmed=True)
 
 
-def _rule_steps(draft: Draft, result: str, entry: Terms, crossed_ms: int | None) -> None:
+def _rule_steps(draft: MovementDraft, result: str, entry: Terms, crossed_ms: int | None) -> None:
     """Move to the result, with a step for each stated time. Steps that these replace or deny become void."""
-    course = draft.course
+    timeline = draft.timeline
     times = {name.removesuffix("_ms"): entry[name] for name in RULED_TIMES if name in entry}
     if crossed_ms is not None:
         times["handed_over"] = crossed_ms
@@ -231,26 +247,26 @@ def _rule_steps(draft: Draft, result: str, entry: Terms, crossed_ms: int | None)
             draft.changes[f"{party}_ms"] = times[party]
     if result == "departing":
         gate_ms = draft.changes.get("gate_at_border_ms", draft.record.gate_at_border_ms)
-        milestone = m.STARTED if gate_ms is None else m.AT_BORDER
+        milestone = states.STARTED if gate_ms is None else states.AT_BORDER
     else:
-        milestone = _MILESTONES.get(result, course.milestone if course.phase == c.RECEIVED else m.HANDED_OVER)
+        milestone = _MILESTONES.get(result, timeline.milestone if timeline.phase == RECEIVED else states.HANDED_OVER)
     if result in _MILESTONES:
         times[milestone] = draft.happened_ms
     void = {*times, *_ENDINGS}
-    if not any(each.authority == draft.plan.destination for each in course.custody):
+    if not any(each.authority == draft.plan.destination for each in timeline.custody):
         void.update(_AFTER_CROSSING)
-    elif milestone == m.HANDED_OVER:
+    elif milestone == states.HANDED_OVER:
         void.update(_AFTER_CROSSING[1:])
-    course.steps = tuple(
-        step._replace(void=draft.time_ms) if step.what in void and not step.void else step for step in course.steps
+    timeline.steps = tuple(
+        step._replace(void=draft.time_ms) if step.what in void and not step.void else step for step in timeline.steps
     )
     for what, happened_ms in sorted(times.items(), key=lambda each: each[1]):
         draft.step(what, happened_ms)
     draft.move(milestone)
 
 
-def _record_breaches(draft: Draft, crossed_ms: int | None) -> None:
-    course = draft.course
+def _record_breaches(draft: MovementDraft, crossed_ms: int | None) -> None:
+    timeline = draft.timeline
     if crossed_ms is not None:
         found = [
             each for each in crossing_violations(draft, crossed_ms) if each.kind != "liable" or draft.event != "rule"
@@ -262,11 +278,11 @@ def _record_breaches(draft: Draft, crossed_ms: int | None) -> None:
         found.append(Violation(draft.payload["breach"], "", Outcome.ACCEPTED))
     draft.breaches = found
     for each in found:
-        if not any(known[:2] == each[:2] for known in course.breaches):
-            breach = c.Breach(each.kind, each.subject, draft.statement, draft.happened_ms, draft.time_ms)
-            course.breaches = c.appended(course.breaches, breach)
-        of_one = any(lot.ucr == each.subject for lot in course.lots)
-        course.lots = tuple(
-            lot if of_one and lot.ucr != each.subject else lot._replace(breached=1) for lot in course.lots
+        if not any(known[:2] == each[:2] for known in timeline.breaches):
+            breach = Breach(each.kind, each.subject, draft.statement, draft.happened_ms, draft.time_ms)
+            timeline.breaches = appended(timeline.breaches, breach)
+        of_one = any(lot.ucr == each.subject for lot in timeline.lots)
+        timeline.lots = tuple(
+            lot if of_one and lot.ucr != each.subject else lot._replace(breached=1) for lot in timeline.lots
         )
-        draft.set_flag(c.BREACH)
+        draft.set_flag(BREACH)

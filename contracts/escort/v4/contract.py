@@ -8,7 +8,7 @@ Four mechanisms replace the special cases of version 3:
 3. An officer of each side signs a joint ruling on what really happened, and when (`_rulings`).
 4. A note adds a result or a reference in any phase (`contracts.kernel.notes`).
 
-The states of the machine are phases. Custody and flags are stored beside them (`contracts.escort.course`). Only the
+The states of the machine are phases. Custody and flags are stored beside them (`contracts.escort.timeline`). Only the
 rules in `_invariants` are strict. All events and payloads of version 3 are still accepted.
 """
 
@@ -19,10 +19,10 @@ from dataclasses import replace
 from typing import Any
 
 from comity.contracts.escort import required_documents as documents
-from comity.contracts.escort.changeover import course_of
-from comity.contracts.escort.course import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
 from comity.contracts.escort.trip_request import mark_planned, request_is_open
 from comity.contracts.escort.v1_2 import guards as guard_2
 from comity.contracts.escort.v1_2 import sides as by
@@ -35,7 +35,7 @@ from comity.contracts.escort.v4 import _amendments, _rulings
 from comity.contracts.escort.v4 import _events as do
 from comity.contracts.escort.v4 import _guards as guard
 from comity.contracts.escort.v4._commit import commit
-from comity.contracts.escort.v4._draft import Draft
+from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.escort.v4._invariants import OUTCOMES, violations
 from comity.contracts.escort.v4.payloads import REASONED, SCHEMAS
 from comity.contracts.kernel.machine import (
@@ -61,16 +61,16 @@ from comity.contracts.kernel.machine import (
 )
 from comity.contracts.kernel.outcome import Outcome
 
-_Change = Callable[[Context, Draft], None]
+_Change = Callable[[Context, MovementDraft], None]
 
 
-def _drafted(ctx: Context, change: _Change) -> Draft:
+def _drafted(ctx: Context, change: _Change) -> MovementDraft:
     """Return the draft after the change. A guard and then the effect get the same one."""
     if ctx.looked_up is None:
-        draft = Draft(ctx, ctx.record or do.planned_record(ctx))
+        draft = MovementDraft(ctx, ctx.record or do.planned_record(ctx))
         change(ctx, draft)
         ctx.looked_up = draft
-    found: Draft = ctx.looked_up
+    found: MovementDraft = ctx.looked_up
     return found
 
 
@@ -90,12 +90,12 @@ def _invariants_after(change: _Change) -> Guard:
         the liable parties can act, and vehicle, containers and seals are on no other movement.
         """
         draft = _drafted(ctx, change)
-        if draft.event == "amend" and draft.course == draft.before:
+        if draft.event == "amend" and draft.timeline == draft.before:
             return Outcome.AMENDMENT_CHANGES_NOTHING
         found = [] if ctx.payload.get("on_paper") else list(violations(draft))
         if found and draft.event not in ("plan", "start"):
             # What is already wrong must stay possible to record and to mend. An excess is stopped at the handover.
-            known = {each[:2] for each in violations(Draft(ctx))}
+            known = {each[:2] for each in violations(MovementDraft(ctx))}
             found = [each for each in found if each[:2] not in known and (each.kind != "excess" or draft.has_crossed)]
         if found:
             ctx.detail = f"{found[0].subject} {found[0].detail}".strip()
@@ -112,11 +112,11 @@ def no_breach_follows(ctx: Context) -> Outcome | None:
     return found[0].outcome if found else None
 
 
-def _resolve(ctx: Context, draft: Draft) -> None:
+def _resolve(ctx: Context, draft: MovementDraft) -> None:
     _rulings.resolve(draft)
 
 
-def _consent(ctx: Context, draft: Draft) -> None:
+def _consent(ctx: Context, draft: MovementDraft) -> None:
     _amendments.consent(draft)
 
 
@@ -269,7 +269,7 @@ PHASES = {
 
 
 def _phase(record: Movement, payload: Mapping[str, Any]) -> str | Outcome:
-    return (record.course or course_of(record)).phase
+    return (record.timeline or timeline_of(record)).phase
 
 
 _NOT_ALLOWED = Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED

@@ -10,7 +10,7 @@ from comity.contracts.declaration.content_schemas import CONTAINER, MASS
 from comity.contracts.declaration.quantities import parse_decimal
 from comity.contracts.declaration.v1.payloads import PARTICIPANT
 from comity.contracts.declaration.v3.payloads import MAX_QUANTITIES, QUANTITY
-from comity.contracts.escort.course import CONFIRMED, MISREAD
+from comity.contracts.escort.timeline import CONFIRMED, MISREAD
 from comity.contracts.escort.v1_2 import payloads as v2
 from comity.contracts.escort.v3 import payloads as v3
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_ucr

@@ -375,8 +375,8 @@ def _print(directory: Path, report: Any) -> None:
 
 def _measure_again(figures: AuditStatistics, directory: Path, policy: bytes, is_valid: bool) -> None:
     """Replace the durations by those of the executed archive, if it has movements under `escort` 4."""
-    from comity.contracts.queries._course_dwell import read_executing
-    from comity.contracts.queries._courses import may_introduce_courses
+    from comity.contracts.queries._timeline_dwell import read_executing
+    from comity.contracts.queries._timelines import may_introduce_timelines
     from comity.contracts.queries.dwell import DwellLogReader
     from comity.ledger.archive.entries import read_checkpoint, read_entries
     from comity.ledger.errors import LedgerError
@@ -388,7 +388,7 @@ def _measure_again(figures: AuditStatistics, directory: Path, policy: bytes, is_
             checkpoint = read_checkpoint(directory, parse_policy(policy))
             # A continued audit has not seen how the ledger began.
             entries = enumerate(read_entries(directory, checkpoint))
-            figures.needs_execution = figures.needs_execution or any(may_introduce_courses(*each) for each in entries)
+            figures.needs_execution = figures.needs_execution or any(may_introduce_timelines(*each) for each in entries)
             if figures.needs_execution:
                 read_executing(reader, read_entries(directory, checkpoint), checkpoint.size)
     except LedgerError as error:  # the archive has changed since it was audited

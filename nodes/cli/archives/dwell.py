@@ -49,7 +49,7 @@ def dwell_command(
     """
     from comity.contracts.kernel.identifiers import IdentifierError
     from comity.contracts.queries import dwell
-    from comity.contracts.queries._course_dwell import read_executing
+    from comity.contracts.queries._timeline_dwell import read_executing
 
     try:
         code = dwell.parse_post(post) if post else ""

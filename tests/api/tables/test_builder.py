@@ -16,8 +16,8 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry
 from tests.api.tables.log_support import QUERIES, archive, built, entries_of, everything, lodged, played
-from tests.contracts.courses_support import ChainedPost, eventful_day
 from tests.contracts.escort.v4.post_support import CN, FAR, WHY
+from tests.contracts.timelines_support import ChainedPost, eventful_day
 from tests.ledger.archives import edit, flip
 
 
@@ -109,7 +109,7 @@ def test_a_finding_is_listed_once_under_either_contract(tmp_path, escort):
     mrn = post.trip(post.declare(), "offered")
     post.do("accept_with_differences", FAR, mrn, {**post.weighed(mrn, 35), "note": "ten tonnes less"})
     if escort == 4:
-        numbers = [each.number for each in post.movement(mrn).course.open_findings()]
+        numbers = [each.number for each in post.movement(mrn).timeline.open_findings()]
         post.do("answer", CN, mrn, {"findings": numbers, "verdict": "misread", **WHY})
     tables = tables_of(post, tmp_path)
     assert [row["event"] for row in tables["readings"]] == ["load", "offer", "accept_with_differences"]

@@ -54,8 +54,8 @@ def _place(record: m.Movement) -> Place:
     return Place(
         record.state,
         record.came_from,
-        record.more.empty,
-        record.more.manned,
+        record.extension.empty,
+        record.extension.manned,
         record.custody.authority == record.plan.destination,
         bool(record.seals_in_force()),
         any(seal.state in (m.BROKEN, m.OPENED) for seal in record.seals) or bool(record.found_open()),
@@ -63,7 +63,7 @@ def _place(record: m.Movement) -> Place:
         (record.departure_decision, record.destination_decision),
         (record.truck_at_border_ms is not None, record.gate_at_border_ms is not None),
         record.deadline_s is not None,
-        record.more.counted_ms is not None,
+        record.extension.counted_ms is not None,
     )
 
 

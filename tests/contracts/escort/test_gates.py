@@ -38,7 +38,7 @@ def test_gates_that_reported_the_border_and_the_arrival_may_read_the_movement_to
     assert FAR_SECOND not in movement_parties(ledger.movement(c.MRN))
     assert say(ledger, "arrive", FAR_SECOND) is Outcome.ACCEPTED
     movement = b.play(ledger, (("unload", CN, {"as_declared": True, **b.READ, **b.WEIGHED}, "discharged"),))
-    assert movement.more.gates == (SECOND, FAR_SECOND)
+    assert movement.extension.gates == (SECOND, FAR_SECOND)
     assert {SECOND, FAR_SECOND} <= movement_parties(movement)
     assert decode_movement(movement.encode()) == movement
 
@@ -62,7 +62,7 @@ def test_officers_leave_no_gate_on_record() -> None:
         ("reach_border", TRUCK, PLAIN, "started"),
         ("reach_border", KZ, {"in_place_of": "gate", **BECAUSE}, "at_border"),
     )
-    assert b.play(ledger, lines).more.gates == ()
+    assert b.play(ledger, lines).extension.gates == ()
 
 
 # --- terminals of one post ---

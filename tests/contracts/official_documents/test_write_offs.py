@@ -87,7 +87,7 @@ def test_a_suspended_plant_alerts_both_sides_and_blocks_the_handover_until_resum
         alerted(ledger, "escort", ledger.movement(mrn)) == alerted(ledger, "document", ledger.document(plant)) == {s.KZ}
     )
     assert not try_to_cross(ledger, mrn)
-    assert plant in str(ledger.movement(mrn).course.findings)
+    assert plant in str(ledger.movement(mrn).timeline.findings)
     ledger.must("document.resume_recognition", s.PARTNER, plant, s.WHY)
     assert alerted(ledger, "escort", ledger.movement(mrn)) == set()
     for finding in ledger.open_findings(mrn):
@@ -170,7 +170,7 @@ def rule_delivered(ledger, mrn, **terms):
     ruling = {"result": "delivered", "happened_ms": ledger.now_ms, **terms, **s.WHY}
     for officer in (s.OFFICER, s.PARTNER):
         ledger.must("escort.rule", officer, mrn, ruling)
-    return bool(ledger.movement(mrn).course.breaches)
+    return bool(ledger.movement(mrn).timeline.breaches)
 
 
 @pytest.mark.parametrize("in_breach", [False, True])

@@ -80,7 +80,7 @@ def same(story: CrossingHistory, record: m.Movement) -> None:
         record.plan.containers,
     )
     assert (story.plan["exit_post"], story.plan["entry_post"]) == (record.plan.exit_post, record.plan.entry_post)
-    left = {ucr: (how, time_ms) for ucr, _, how, time_ms, _ in record.more.parted}
+    left = {ucr: (how, time_ms) for ucr, _, how, time_ms, _ in record.extension.parted}
     how = {"resume": "taken off", "unload": "unloaded"}
     assert {ucr: (how[each.event], each.block_time_ms) for ucr, each in story.parted.items()} == left
     assert [(each.authority, each.liable, each.since.block_time_ms) for each in story.custody] == [

@@ -194,19 +194,19 @@ def test_a_finished_passage_is_dropped(last: Event) -> None:
 
 def counted(*events: Event) -> tuple[dwell.PassageState | None, list[tuple[str, int]]]:
     """Like `ridden`, with reverted decisions: `of` is the minute of the decision."""
-    course, measured = None, []
+    tracked, measured = None, []
     for minute, event, issuer, payload in ((0, "plan", "kz-kgd/officer", PLAN), *events):
         if event == "undo":
             payload = {"statement": bytes([payload["of"]]) * 32}
         statement: Any = SimpleNamespace(kind=f"escort.{event}", iss=issuer, payload=payload, id=bytes([minute]) * 32)
-        course, found, undone = dwell.advance_state(course, statement, minute * 60_000, minute)
-        if course is not None:
-            assert dwell.PassageState.decode(course.encode()) == course
+        tracked, found, undone = dwell.advance_state(tracked, statement, minute * 60_000, minute)
+        if tracked is not None:
+            assert dwell.PassageState.decode(tracked.encode()) == tracked
         measured += [(each.interval, each.took_ms // 60_000) for each in found if each.side == DESTINATION]
         for each in () if undone is None else undone.measured:
             if each.side == DESTINATION:
                 measured.remove((each.interval, each.took_ms // 60_000))
-    return course, measured
+    return tracked, measured
 
 
 HANDED_OVER = (*TRUCK_FIRST, at(135, "offer"), at(142, "accept"))
@@ -242,22 +242,22 @@ def test_a_passage_that_was_turned_back_by_mistake_resumes() -> None:
 def test_reverting_a_reroute_restores_the_first_post() -> None:
     elsewhere = {"exit_post": "KZ/DOSTYK@45250000,82480000", "entry_post": "CNAKL"}
     over = (at(140, "reroute", **elsewhere), at(150, "reach_border", TRUCK), at(151, "undo", of=140))
-    course, _ = counted(*TRUCK_FIRST, *over)
-    assert course == dwell.PassageState(ridden(*TRUCK_FIRST)[0])
+    tracked, _ = counted(*TRUCK_FIRST, *over)
+    assert tracked == dwell.PassageState(ridden(*TRUCK_FIRST)[0])
 
 
 def test_a_truncated_stored_passage_is_refused() -> None:
-    course, _ = counted(*HANDED_OVER, at(150, "arrive"))
-    assert course is not None
-    decision = dwell.ReversibleDecision.decode(course.decision)
-    assert decision.encode() == course.decision
-    whole = len(course.encode()) - len(course.decision)
+    tracked, _ = counted(*HANDED_OVER, at(150, "arrive"))
+    assert tracked is not None
+    decision = dwell.ReversibleDecision.decode(tracked.decision)
+    assert decision.encode() == tracked.decision
+    whole = len(tracked.encode()) - len(tracked.decision)
     for size in range(whole):
         with pytest.raises(Malformed):
-            dwell.PassageState.decode(course.encode()[:size])
-    for size in range(len(course.decision) - len(decision.before.encode()) + 1):
+            dwell.PassageState.decode(tracked.encode()[:size])
+    for size in range(len(tracked.decision) - len(decision.before.encode()) + 1):
         with pytest.raises(Malformed):
-            dwell.ReversibleDecision.decode(course.decision[:size])
+            dwell.ReversibleDecision.decode(tracked.decision[:size])
 
 
 def test_an_active_passage_is_kept() -> None:

@@ -19,7 +19,7 @@ import pytest
 from comity.ledger import cbor
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit import chunks as audit_chunks
-from comity.ledger.audit import run as audit_course
+from comity.ledger.audit import run as audit_run
 from comity.ledger.audit import saved_states as kept_states
 from comity.ledger.audit import segments as audit_segments
 from comity.ledger.audit.chunks import CheckedBundle
@@ -108,14 +108,14 @@ def folder(made: tuple[World, Path], tmp_path: Path) -> Path:
 def executed(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Where the segments begin that are really executed on their own."""
     begun: list[int] = []
-    execute = audit_course.ProcessRunner.execute
+    execute = audit_run.ProcessRunner.execute
 
     def seen(self, segments, keys, replay):  # type: ignore[no-untyped-def]
         for outcome in execute(self, segments, keys, replay):
             begun.append(outcome.begin)
             yield outcome
 
-    monkeypatch.setattr(audit_course.ProcessRunner, "execute", seen)
+    monkeypatch.setattr(audit_run.ProcessRunner, "execute", seen)
     return begun
 
 
@@ -270,7 +270,7 @@ def test_mismatched_segments_are_not_merged(world: World, archive: Path, folder:
     """As when a file of the archive changes between two of them."""
     outcomes: list[SegmentResult] = []
 
-    class Kept(audit_course.ProcessRunner):
+    class Kept(audit_run.ProcessRunner):
         def execute(self, *given):  # type: ignore[no-untyped-def]
             for outcome in super().execute(*given):
                 outcomes.append(outcome)

@@ -115,9 +115,9 @@ def test_a_passage_stores_its_intervals_and_the_effect_of_its_last_decision() ->
         ("unloading", "destination"): 1000,
     }
     ((_, row),) = ledger.store.iterate(dwell_rows.PASSAGE, dwell_rows.PASSAGE + b"\xff")
-    course = dwell.PassageState.decode(row)
-    assert course.passage is None
-    assert [each.interval for each in dwell.ReversibleDecision.decode(course.decision).measured] == ["unloading"]
+    tracked = dwell.PassageState.decode(row)
+    assert tracked.passage is None
+    assert [each.interval for each in dwell.ReversibleDecision.decode(tracked.decision).measured] == ["unloading"]
 
 
 def test_a_reverted_unloading_counts_until_its_reversal_and_the_correct_one_afterwards() -> None:

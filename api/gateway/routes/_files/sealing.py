@@ -52,7 +52,7 @@ _UPLOAD_TIMEOUT_S = 120.0
 router = APIRouter(tags=["attachments"])
 
 
-class Draft(Model):
+class SealingRequest(Model):
     """An open declaration with all its goods items. Bytes are `{"hex": …}`."""
 
     kind: Literal["declaration.lodge", "declaration.request_amendment"]
@@ -169,7 +169,7 @@ async def post_document(
         "requestBody": {
             "required": True,
             "description": "The open declaration.",
-            "content": {"application/json": {"schema": Draft.model_json_schema(), "example": _DRAFT}},
+            "content": {"application/json": {"schema": SealingRequest.model_json_schema(), "example": _DRAFT}},
         }
     },
     responses={200: example(_ANSWER), **_PROBLEMS},
@@ -195,9 +195,9 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
     return json_response({"problems": shown, "sealed": names, "payload": as_json(payload)}, 200, NO_STORE)
 
 
-def _parse_draft(body: bytes) -> Draft:
+def _parse_draft(body: bytes) -> SealingRequest:
     try:
-        draft = Draft.model_validate_json(body)
+        draft = SealingRequest.model_validate_json(body)
         draft.payload = {name: payload_from_json(value, name) for name, value in draft.payload.items()}
     except ValidationError as error:
         first = error.errors()[0]
@@ -208,7 +208,7 @@ def _parse_draft(body: bytes) -> Draft:
 
 
 def _seal(
-    draft: Draft, names: list[str], keys: dict[str, bytes]
+    draft: SealingRequest, names: list[str], keys: dict[str, bytes]
 ) -> tuple[dict[str, Any], list[tuple[kinds.AttachmentKind, bytes]]]:
     """Return the payload to sign and the files that it refers to."""
     files = []

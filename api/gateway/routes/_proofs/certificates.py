@@ -23,7 +23,7 @@ from comity.api.certificates.builder import (
 )
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.routes._courses import final_movement, lagging_problem
+from comity.api.gateway.routes._final_movement import final_movement, lagging_problem
 from comity.api.gateway.routes._records.formats import preferred_media_type
 from comity.api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, problems
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
@@ -31,9 +31,9 @@ from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity.api.problems import Problem
 from comity.contracts.declaration.record import declaration_key
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
-from comity.contracts.proofs._course_history import document_row_keys
+from comity.contracts.proofs._recorded_history import document_row_keys
 from comity.contracts.proofs.certificate import MAX_CERTIFICATE_RECORD_BYTES, MEDIA_TYPE, SUFFIX, parse_certificate
-from comity.contracts.proofs.certificate_selection import CourseSelector, StatementSelector
+from comity.contracts.proofs.certificate_selection import StatementSelector, TimelineSelector
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.status_proof import StatusProof, parse_status_proof
 from comity.ledger.statement import Statement
@@ -158,7 +158,7 @@ async def _certificate_of_record(gateway: Gateway, mrn: str, keys: list[str]) ->
     if not genesis.entries:
         raise lagging_problem()
     entries = {0: genesis.entries[0].raw, size - 1: proof.block.encode()}
-    selector = CourseSelector(movement, states, Genesis.decode(entries[0]), size)
+    selector = TimelineSelector(movement, states, Genesis.decode(entries[0]), size)
     await _feed(
         selector, gateway, selector.subjects, size, [(each.index, each.statement) for each in final.rulings_elsewhere]
     )
@@ -174,7 +174,7 @@ async def _certificate_of_record(gateway: Gateway, mrn: str, keys: list[str]) ->
 async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declarations: bool) -> bytes:
     rows = await gateway.pool.records([movement_key(mrn), *document_row_keys(mrn)])
     movement = decode_movement(rows[movement_key(mrn)]) if movement_key(mrn) in rows else None
-    if movement is not None and movement.course is not None:
+    if movement is not None and movement.timeline is not None:
         keys = await _visible_keys(gateway, caller, movement, rows) if declarations else []
         try:
             certificate = await _certificate_of_record(gateway, mrn, keys)
@@ -207,7 +207,7 @@ async def _replayed_certificate(gateway: Gateway, caller: Principal, mrn: str, d
     ):
         record, movement = (status_proof.value, status_proof.state_proof.encode()), decode_movement(status_proof.value)
         entries[size - 1] = status_proof.block.encode()
-        if movement.course is not None:  # it got its course during this request
+        if movement.timeline is not None:  # it got its timeline during this request
             raise lagging_problem()
     try:
         selector = StatementSelector(mrn, visible, Genesis.decode(entries[0]), size)

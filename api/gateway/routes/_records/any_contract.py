@@ -32,7 +32,7 @@ from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.queries import lists
-from comity.contracts.queries._courses import FIRST_COURSE_VERSION
+from comity.contracts.queries._timelines import FIRST_TIMELINE_VERSION
 from comity.contracts.queries.work import LISTINGS
 from comity.contracts.reference.json_schema import as_json, payload_schemas
 from comity.ledger.statement import parse_statement
@@ -75,7 +75,7 @@ def _states_of(name: str) -> dict[str, str]:
     states: dict[str, str] = {}
     for (other, version), contract in sorted(CONTRACTS.items()):
         # From version 4 the machine of `escort` has phases, but movements are listed by their released states.
-        if other == name and (name != "escort" or version < FIRST_COURSE_VERSION):
+        if other == name and (name != "escort" or version < FIRST_TIMELINE_VERSION):
             states |= contract.machines[0].states
     return dict(LISTINGS[name].states) or states
 

@@ -28,7 +28,7 @@ from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.records import GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files import opening
-from comity.api.gateway.routes._courses import final_movement
+from comity.api.gateway.routes._final_movement import final_movement
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -165,14 +165,14 @@ async def history_of(gateway: Gateway, subject: str, size: int = 0) -> History:
 
 
 async def _movement_history(gateway: Gateway, mrn: str) -> History:
-    """Return a movement's final entries, with its course in the same state if it has one."""
+    """Return a movement's final entries, with its timeline in the same state if it has one."""
     raw = (await gateway.pool.records([movement_key(mrn)])).get(movement_key(mrn))
-    final = await final_movement(gateway, mrn) if raw and decode_movement(raw).course else None
+    final = await final_movement(gateway, mrn) if raw and decode_movement(raw).timeline else None
     if final is None:
         return await history_of(gateway, mrn)
     history = await history_of(gateway, mrn, final.proof.checkpoint.size)
     entries = sorted((*history.entries, *final.rulings_elsewhere), key=lambda each: each.index)
-    return replace(history, entries=tuple(entries), course=final.record.course)
+    return replace(history, entries=tuple(entries), timeline=final.record.timeline)
 
 
 def _name(authority: Authority) -> str:

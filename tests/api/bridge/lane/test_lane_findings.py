@@ -17,7 +17,7 @@ LIGHT_G = c.MASS - 5_000_000
 
 
 def answer(link: Link, officer: str, verdict: str) -> None:
-    numbers = [each.number for each in link.ledger.movement(c.MRN).course.open_findings()]
+    numbers = [each.number for each in link.ledger.movement(c.MRN).timeline.open_findings()]
     assert (
         link.ledger.send("escort.answer", officer, c.MRN, {"findings": numbers, "verdict": verdict, **WHY}).fact
         == "accepted"
@@ -102,5 +102,5 @@ async def test_tare_and_trailer_are_signed_where_the_contract_takes_them(tmp_pat
     await gate.go()
     assert link.said == ["offer"]
     if version == 4:
-        last = link.ledger.movement(c.MRN).course.readings[-1]
+        last = link.ledger.movement(c.MRN).timeline.readings[-1]
         assert (last.mass_g, last.tare_g, last.trailer) == (c.MASS, 1000, "KZ/12ABC02")

@@ -17,7 +17,7 @@ from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry
 from tests.api.tables.log_support import archive, entries_of, played
-from tests.contracts.courses_support import eventful_day
+from tests.contracts.timelines_support import eventful_day
 
 
 def eventful_entries():

@@ -7,7 +7,7 @@ import random
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.escort.changeover import course_of
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import decode_movement
 from comity.contracts.escort.v4._reservations import claims
 from comity.contracts.kernel.outcome import Outcome
@@ -42,7 +42,7 @@ EXIT = c.plan()["exit_post"]
 def values(dice, post, mrn, mrns, ucrs):
     """Return plausible values for every field, by name."""
     record = post.movement(mrn)
-    undo = course_of(record).undo
+    undo = timeline_of(record).undo
     some = dice.sample(ucrs, dice.randint(1, 2))
     past_ms = post.now_ms - dice.choice((0, 5_000, HOUR * 1000, DAY * 1000))
     return {
@@ -84,7 +84,7 @@ def values(dice, post, mrn, mrns, ucrs):
 def payload_of(dice, event, post, mrn, mrns, ucrs):
     known = values(dice, post, mrn, mrns, ucrs)
     if event == "answer":
-        known["findings"] = [each.number for each in course_of(post.movement(mrn)).open_findings()][:2] or [1]
+        known["findings"] = [each.number for each in timeline_of(post.movement(mrn)).open_findings()][:2] or [1]
     payload = {}
     for field in SCHEMAS[event].fields:
         described = field.type.json_schema
@@ -103,17 +103,17 @@ def check(post, mrns, ucrs):
     records = [post.movement(mrn) for mrn in mrns]
     for ucr in ucrs:
         declaration = post.declaration(ucr)
-        lots = [lot for record in records for lot in course_of(record).lots if lot.ucr == ucr]
+        lots = [lot for record in records for lot in timeline_of(record).lots if lot.ucr == ucr]
         masses = [[lot.booked_g for lot in lots if lot.booked == how] for how in ("under_way", "exported", "breached")]
         assert (declaration.movements_open, declaration.exits) == tuple(map(len, masses[:2]))
         if count := declaration.consignment:
             assert [count.under_way_g(), count.gone_g(), count.breached[1]] == list(map(sum, masses))
     for record in records:
-        times = [each.happened_ms for each in course_of(record).custody]
+        times = [each.happened_ms for each in timeline_of(record).custody]
         assert times == sorted(times)
         assert record.state in CONTRACTS["escort", 3].machines[0].states
-        if record.course is not None:  # a validator that has not cached the record must come to the same result
-            assert record.course.claims in (None, claims(record, record.course))
+        if record.timeline is not None:  # a validator that has not cached the record must come to the same result
+            assert record.timeline.claims in (None, claims(record, record.timeline))
             assert decode_movement(record.encode()) == record
 
 

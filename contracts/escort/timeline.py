@@ -1,4 +1,4 @@
-"""The course of a movement: the part of its record that version 4 of `escort` adds.
+"""The timeline of a movement: the part of its record that version 4 of `escort` adds.
 
 Phase, custody and flags are stored independently. The released `state` is derived from them (`released_state`). The
 lists hold what was seen and decided. Each entry has two times: when it happened, and when the ledger recorded it.
@@ -238,8 +238,8 @@ class Undo(NamedTuple):
 
 
 @dataclass(slots=True)
-class Course:
-    """The course of one movement. A statement changes a `copy`, and nothing changes after `freeze`."""
+class Timeline:
+    """The timeline of one movement. A statement changes a `copy`, and nothing changes after `freeze`."""
 
     phase: str
     milestone: str
@@ -278,11 +278,11 @@ class Course:
     def __hash__(self) -> int:
         return hash(self.encoded)
 
-    def copy(self) -> Course:
-        return Course(*_values(self))
+    def copy(self) -> Timeline:
+        return Timeline(*_values(self))
 
-    def freeze(self, earlier: Course | None = None) -> Course:
-        """Cache the encoding. Entries that an earlier course has encoded are not encoded again."""
+    def freeze(self, earlier: Timeline | None = None) -> Timeline:
+        """Cache the encoding. Entries that an earlier timeline has encoded are not encoded again."""
         if earlier is None or not earlier.encoded:
             lists = [_encode_list(entries, (), b"") if entries else _LIST_HEADS[0] for entries in _lists(self)]
         else:
@@ -330,7 +330,7 @@ _LIST_TYPES: dict[str, Any] = {
     "breaches": Breach,
     "notes": Note,
 }
-_NAMES = tuple(each.name for each in fields(Course) if each.compare)
+_NAMES = tuple(each.name for each in fields(Timeline) if each.compare)
 _SCALAR_COUNT = _NAMES.index("undo")
 _values = attrgetter(*_NAMES)
 _settings = attrgetter(*(name for name in _NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
@@ -371,13 +371,13 @@ def _as_tuples(value: Any) -> Any:
     return tuple(map(_as_tuples, value)) if isinstance(value, list) else value
 
 
-def decode_course(values: list[Any]) -> Course:
-    """Build a course from its decoded CBOR array."""
+def decode_timeline(values: list[Any]) -> Timeline:
+    """Build a timeline from its decoded CBOR array."""
     values = list(map(_as_tuples, values))
     undo, *lists = values[_SCALAR_COUNT:]
     entries = [tuple(kind(*each) for each in found) for kind, found in zip(_LIST_TYPES.values(), lists, strict=True)]
     arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]
-    return Course(*arguments).freeze()
+    return Timeline(*arguments).freeze()
 
 
 _Entry = TypeVar("_Entry")

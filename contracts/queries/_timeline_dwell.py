@@ -15,11 +15,11 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any, NamedTuple, cast
 
-from comity.contracts.escort.changeover import course_of
-from comity.contracts.escort.course import MAX_STEPS_KEPT, Course, Step
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import AT_BORDER, Movement, decode_movement, movement_key
+from comity.contracts.escort.timeline import MAX_STEPS_KEPT, Step, Timeline
 from comity.contracts.kernel.working_set import cached_record
-from comity.contracts.queries._courses import keeps_courses
+from comity.contracts.queries._timelines import keeps_timelines
 from comity.contracts.queries.dwell import (
     BORDER_NOT_WAIVED,
     BORDER_WAIVED,
@@ -35,7 +35,7 @@ from comity.ledger import cbor
 from comity.ledger.statement import Statement
 
 _WAIVE = "document.waive"
-# A full course drops steps from its middle, so only these can still be read later.
+# A full timeline drops steps from its middle, so only these can still be read later.
 _STEPS_READ = MAX_STEPS_KEPT // 2
 _WAIVERS_COUNTED = 16
 _TRUCK, _GATE = "truck_at_border", "gate_at_border"
@@ -96,10 +96,10 @@ def _spans(steps: Iterable[Step]) -> Iterator[tuple[str, int, Step]]:
                 began[name] = step.happened_ms
 
 
-def _post_at(record: Movement, course: Course, side: str, recorded_ms: int) -> str:
+def _post_at(record: Movement, timeline: Timeline, side: str, recorded_ms: int) -> str:
     """Return the post of one side as it was planned at a block time."""
     name = "exit_post" if side == DEPARTURE else "entry_post"
-    for amendment in course.amendments:
+    for amendment in timeline.amendments:
         for changed, old, _ in amendment.changes:
             if changed == name and amendment.recorded_ms > recorded_ms:
                 return post_code(old)
@@ -108,8 +108,8 @@ def _post_at(record: Movement, course: Course, side: str, recorded_ms: int) -> s
 
 def _intervals(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequence[int] = ()) -> list[_Interval]:
     """Return the intervals within a movement's first steps, as of a block time."""
-    course = course_of(record)
-    steps = [step for step in course.steps[:step_count] if step.what in _SPANS_OF and not 0 < step.void <= time_ms]
+    timeline = timeline_of(record)
+    steps = [step for step in timeline.steps[:step_count] if step.what in _SPANS_OF and not 0 < step.void <= time_ms]
     spans = [(name, began_ms, step.happened_ms, step.recorded_ms) for name, began_ms, step in _spans(steps)]
     compared = BORDER_WAIVED if waivers_ms else BORDER_NOT_WAIVED
     spans += [(compared, *each[1:]) for each in spans if each[0] == "border"]
@@ -117,7 +117,7 @@ def _intervals(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequ
         reached_ms = [step.happened_ms for step in steps if step.what in (_TRUCK, _GATE)]
         spans += [("waiver", min([each, *reached_ms]), each, each) for each in waivers_ms]
     return [
-        (_post_at(record, course, side, recorded_ms), side, name, ended_ms, ended_ms - began_ms)
+        (_post_at(record, timeline, side, recorded_ms), side, name, ended_ms, ended_ms - began_ms)
         for name, began_ms, ended_ms, recorded_ms in spans
         for side in INTERVALS[name].sides
     ]
@@ -172,7 +172,7 @@ def recount(
         if raw is None:
             continue
         record = cast(Movement, cached_record(raw) or decode_movement(raw))
-        steps = course_of(record).steps[:_STEPS_READ]
+        steps = timeline_of(record).steps[:_STEPS_READ]
         statement_id = statement.id
         own = [count for count, step in enumerate(steps, 1) if step.statement == statement_id]
         if not own and statement.kind != _WAIVE:
@@ -205,7 +205,7 @@ def read_executing(reader: DwellLogReader, entries: Iterable[bytes], size: int) 
 
     def observe(index: int, statement: Statement) -> None:
         reader.last_time_ms = state.last_time_ms
-        if not keeps_courses(state.get, state.height):
+        if not keeps_timelines(state.get, state.height):
             reverted.extend(reader._apply(passages, statement))
             return
         for each in recount(state.get, tally_of, statement, state.last_time_ms, index):

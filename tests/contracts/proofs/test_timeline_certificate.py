@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pypdfium2
 import pytest
 
-from comity.api.certificates._course_sections import course_sections
+from comity.api.certificates._timeline_sections import timeline_sections
 from comity.api.certificates.builder import certificate_of_archive
 from comity.api.certificates.pdf import certificate_pdf
 from comity.api.certificates.translations import LANGUAGES, event_detail, event_title
@@ -17,7 +17,7 @@ from comity.api.formats.epcis.document import movement_document
 from comity.api.history import History, RecordedStatement, authorities_of, read_archive
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.proofs import certificate_selection
-from comity.contracts.proofs._course_history import CourseHistory
+from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate_check import check_certificate
 from comity.contracts.proofs.certificate_facts import certificate_facts
 from comity.contracts.proofs.crossing_history import HistoryEvent
@@ -31,9 +31,9 @@ from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.authoring.script import write_script
 from tests.api.access.network import both_gateways
 from tests.api.formats.epcis.document_support import OUR_SCHEMA
-from tests.contracts.courses_support import HOUR_MS, ChainedPost, eventful_day, forged_certificates
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ
+from tests.contracts.timelines_support import HOUR_MS, ChainedPost, eventful_day, forged_certificates
 from tests.nodes.everything_support import Playing
 
 
@@ -202,12 +202,12 @@ def test_every_crossing_of_the_border_day_can_be_told_in_every_language_and_expo
             for each in own
             if each.statement.kind != "escort.position"
         ]
-        told = CourseHistory(record, {}, events, playing.now_ms)
+        told = RecordedHistory(record, {}, events, playing.now_ms)
         assert (told.missing_statements(), told.custody[-1].authority) == ([], story.custody)
         for language in LANGUAGES:
-            assert all(text for _, rows in course_sections(told, language) for _, text in rows)
+            assert all(text for _, rows in timeline_sections(told, language) for _, text in rows)
             assert all(event_title(each, language) + event_detail(each, language) for each in told.told)
-        history = History("example.org/log", 1, 0, authorities_of(playing.genesis), own, record.course)
+        history = History("example.org/log", 1, 0, authorities_of(playing.genesis), own, record.timeline)
         document = json.loads(movement_document(story.subject, history))
         OUR_SCHEMA.validate(document)
         assert document["epcisBody"]["eventList"][-1]["comity:custody"] == story.custody

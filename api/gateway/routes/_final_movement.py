@@ -31,12 +31,12 @@ def lagging_problem() -> Problem:
 
 
 async def final_movement(gateway: Gateway, mrn: str, more_keys: Sequence[str] = ()) -> FinalMovement | None:
-    """Return a movement in the newest final state, or None if it has no course there. Raises Problem."""
+    """Return a movement in the newest final state, or None if it has no timeline there. Raises Problem."""
     reply = await gateway.pool.status_proof(movement_key(mrn), more_keys)
     if not reply.proof:
         raise Problem("state_not_final", retry_after_ms=STATE_RETRY_AFTER_MS)
     proof = parse_status_proof(reply.proof)
-    if proof.value is None or (record := decode_movement(proof.value)).course is None:
+    if proof.value is None or (record := decode_movement(proof.value)).timeline is None:
         return None
     try:
         async with asyncio.timeout(_CHECKPOINT_WAIT_S):  # the validator's checkpoint may not have arrived here yet
@@ -44,7 +44,7 @@ async def final_movement(gateway: Gateway, mrn: str, more_keys: Sequence[str] = 
     except TimeoutError as error:
         raise lagging_problem() from error
     rulings = []
-    for statement_id in dict.fromkeys(ruling_statements(record.course)):
+    for statement_id in dict.fromkeys(ruling_statements(record.timeline)):
         info = await gateway.pool.statement(statement_id)
         if not info.found:
             raise lagging_problem()

@@ -1,4 +1,4 @@
-"""Tells whether a ledger has movements whose record holds their course (`escort` 4 and later)."""
+"""Tells whether a ledger has movements whose record holds their timeline (`escort` 4 and later)."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from comity.contracts.kernel.working_set import row_of
 from comity.ledger.errors import LedgerError
 from comity.ledger.tlog.entry import Genesis, parse_entry
 
-FIRST_COURSE_VERSION = 4
+FIRST_TIMELINE_VERSION = 4
 _VERSION_KEY = "contract/escort"
 _STATEMENT_TAG = b"\xd2"
 _PROPOSAL = b"application/comity.governance.propose."
 
 
-def may_introduce_courses(index: int, raw: bytes) -> bool:
+def may_introduce_timelines(index: int, raw: bytes) -> bool:
     """Return whether a log entry starts the ledger with such a version, or proposes one.
 
     A reader of entries must then execute them: what a statement did no longer follows from its kind.
@@ -26,27 +26,27 @@ def may_introduce_courses(index: int, raw: bytes) -> bool:
         entry = parse_entry(raw)
     except LedgerError:
         return False
-    return introduces_courses(entry)
+    return introduces_timelines(entry)
 
 
-def introduces_courses(entry: object) -> bool:
-    """Return the same as `may_introduce_courses`, for a parsed entry."""
+def introduces_timelines(entry: object) -> bool:
+    """Return the same as `may_introduce_timelines`, for a parsed entry."""
     if isinstance(entry, Genesis):
-        return entry.contracts.get("escort", 1) >= FIRST_COURSE_VERSION
+        return entry.contracts.get("escort", 1) >= FIRST_TIMELINE_VERSION
     if getattr(entry, "kind", "") != "governance.propose":
         return False
     changes = getattr(entry, "payload", {}).get("changes")
     for change in changes if isinstance(changes, list) else ():
         match change:
-            case {"contract": {"name": "escort", "to": int(version)}} if version >= FIRST_COURSE_VERSION:
+            case {"contract": {"name": "escort", "to": int(version)}} if version >= FIRST_TIMELINE_VERSION:
                 return True
     return False
 
 
-def keeps_courses(get: Callable[[str], bytes | None], height: int) -> bool:
+def keeps_timelines(get: Callable[[str], bytes | None], height: int) -> bool:
     """Return whether the block at `height` was executed under such a version. `get` reads that or any later state."""
     version = get(_VERSION_KEY)
-    if version is None or int(row_of(_VERSION_KEY, version)[0]) < FIRST_COURSE_VERSION:
+    if version is None or int(row_of(_VERSION_KEY, version)[0]) < FIRST_TIMELINE_VERSION:
         return False
     key = last_change_key(_VERSION_KEY)
     changed = get(key)

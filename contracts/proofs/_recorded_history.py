@@ -1,7 +1,7 @@
 """Tells the history of a crossing from its proven record, for `escort` 4 and later.
 
-The contract's transitions write what they did into the record's course, so nothing is decided again here: states,
-custody and times are read from the course. The statements add who signed what, and are matched to it by id.
+The contract's transitions write what they did into the record's timeline, so nothing is decided again here: states,
+custody and times are read from the timeline. The statements add who signed what, and are matched to it by id.
 
 Guarantee: unless the certificate is abridged, a statement that the record names cannot be left out unnoticed.
 """
@@ -14,10 +14,10 @@ from typing import Any
 
 from comity.contracts.catalogue import kind_parts
 from comity.contracts.declaration.record import Declaration, declaration_key, decode_declaration
-from comity.contracts.escort import record as m
-from comity.contracts.escort.changeover import course_of
-from comity.contracts.escort.course import Step
+from comity.contracts.escort import record as escort
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import Step
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.indexes import movement_index_key, presented_for_movement
 from comity.contracts.official_documents.record import OfficialDocument, load_document
@@ -60,23 +60,33 @@ def documents_of(mrn: str, states: States) -> list[DocumentUse]:
 
 def named_statements(record: Movement) -> list[bytes]:
     """Return the ids of the statements that a movement's record names, the most important first."""
-    course = course_of(record)
-    named: list[bytes | None] = [record.plan.planned_statement, *(each.statement for each in reversed(course.custody))]
-    named += [signature[2] for ruling in course.rulings for signature in ruling.signatures]
-    for entries in (course.breaches, course.steps, course.findings, course.amendments, course.readings, course.notes):
+    timeline = timeline_of(record)
+    named: list[bytes | None] = [
+        record.plan.planned_statement,
+        *(each.statement for each in reversed(timeline.custody)),
+    ]
+    named += [signature[2] for ruling in timeline.rulings for signature in ruling.signatures]
+    for entries in (
+        timeline.breaches,
+        timeline.steps,
+        timeline.findings,
+        timeline.amendments,
+        timeline.readings,
+        timeline.notes,
+    ):
         named += [each.statement for each in entries]
-    named += [each.answer_statement for each in course.findings]
+    named += [each.answer_statement for each in timeline.findings]
     named += [each.statement for each in record.incidents]
     return list(dict.fromkeys(filter(None, named)))
 
 
-class CourseHistory(CrossingHistory):
+class RecordedHistory(CrossingHistory):
     """A crossing's history as its record has it. `documents` is None if the certificate does not list them."""
 
     def __init__(self, record: Movement, states: States, events: Iterable[HistoryEvent], time_ms: int) -> None:
         """Build the history as of block time `time_ms`. Raises Untrue if a statement is foreign or repeated."""
         super().__init__(record.plan.mrn)
-        self.record, self.course, self.time_ms = record, course_of(record), time_ms
+        self.record, self.timeline, self.time_ms = record, timeline_of(record), time_ms
         self.told = list(self._with_steps(events))
         self._by_id = {told.statement.id: told for told in self.told}
         self._check_statements()
@@ -99,7 +109,7 @@ class CourseHistory(CrossingHistory):
         """Add to each event the state that it led to, and when it really happened."""
         steps: dict[bytes, tuple[Step, str]] = {}
         lapsed = ""
-        for step in self.course.steps:
+        for step in self.timeline.steps:
             if step.statement is not None:
                 steps[step.statement], lapsed = (step, lapsed), ""
             elif step.event == "deadline":
@@ -144,15 +154,17 @@ class CourseHistory(CrossingHistory):
         self.truck, self.vehicle, self.containers = record.truck, record.vehicle, plan.containers
         self.custody = [
             CustodyPeriod(each.authority, each.liable, replace(by_id[each.statement], happened_ms=each.happened_ms))
-            for each in self.course.custody
+            for each in self.timeline.custody
             if each.statement in by_id
         ]
         own = [told for told in self.told if told.statement.sub == self.mrn]
         self.incidents = [told for told in own if told.statement.kind == "escort.incident"]
         self.masses_g = [(told, told.payload["mass_g"]) for told in own if "mass_g" in told.payload]
-        if record.state == m.DISCHARGED:
-            self.discharged = next((told for told in self.told if told.state == m.DISCHARGED and not told.void), None)
-        for ucr, _, _, time_ms, _ in record.more.parted:
+        if record.state == escort.DISCHARGED:
+            self.discharged = next(
+                (told for told in self.told if told.state == escort.DISCHARGED and not told.void), None
+            )
+        for ucr, _, _, time_ms, _ in record.extension.parted:
             for told in own:
                 if told.block_time_ms == time_ms:
                     self.parted[ucr] = told
@@ -172,7 +184,7 @@ class CourseHistory(CrossingHistory):
                 ended[told.payload["seal"]] = told
         for each in self.record.seals:
             if each.id in put_on:
-                end = None if each.state == m.INTACT else ended.get(each.id)
+                end = None if each.state == escort.INTACT else ended.get(each.id)
                 known = (each.id, each.seal_class, each.container, each.device, put_on[each.id], each.state)
                 self.seals[each.id] = SealHistory(*known, end, readings.get(each.id, []))
 

@@ -1,4 +1,4 @@
-"""The part of a movement's JSON view that shows its course. Every entry has `happened_ms` and `recorded_ms`."""
+"""The part of a movement's JSON view that shows its timeline. Every entry has `happened_ms` and `recorded_ms`."""
 
 from __future__ import annotations
 
@@ -6,8 +6,7 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from comity.contracts.declaration.quantities import from_millionths
-from comity.contracts.escort import course as c
-from comity.contracts.escort.course import Course
+from comity.contracts.escort.timeline import GRAMS, Timeline
 from comity.contracts.kernel.notes import notes_view
 from comity.contracts.kernel.plain_view import View
 from comity.ledger.cbor import decode
@@ -30,42 +29,44 @@ def _maps(names: tuple[str, ...], rows: Iterable[tuple[Any, ...]] | None) -> lis
     return None if rows is None else [dict(zip(names, map(_plain, row), strict=True)) for row in rows]
 
 
-def course_view(course: Course) -> View:
-    mass = course.measure(c.GRAMS)
+def timeline_view(timeline: Timeline) -> View:
+    mass = timeline.measure(GRAMS)
     signature = ("authority", "by", "statement", "reason_code", "reason")
-    manifest = course.manifest
+    manifest = timeline.manifest
     return {
-        "phase": course.phase,
-        "milestone": course.milestone,
-        "flags": list(course.flags),
-        "reason_code": course.reason_code or None,
-        "trailer": course.trailer or None,
+        "phase": timeline.phase,
+        "milestone": timeline.milestone,
+        "flags": list(timeline.flags),
+        "reason_code": timeline.reason_code or None,
+        "trailer": timeline.trailer or None,
         "manifest": None
         if manifest is None
         else {"sha256": manifest[0].hex(), "lines": manifest[1], "mass_g": manifest[2]},
-        "awaiting_consent": _maps(("role", "party"), course.nominees),
+        "awaiting_consent": _maps(("role", "party"), timeline.nominees),
         "goods_g": None if mass is None else mass.latest,
         "quantities": [
-            {"unit": each.unit, "amount": from_millionths(each.latest)} for each in course.measures if each is not mass
+            {"unit": each.unit, "amount": from_millionths(each.latest)}
+            for each in timeline.measures
+            if each is not mass
         ],
         "lots": [
             {"ucr": lot.ucr, "mass_g": lot.mass_g, "place": lot.place, "counted": lot.booked, "counted_g": lot.booked_g}
-            for lot in course.lots
+            for lot in timeline.lots
         ],
-        "custody_periods": [_entry(each) for each in course.custody],
-        "steps": [_entry(each, void=bool(each.void)) for each in course.steps],
+        "custody_periods": [_entry(each) for each in timeline.custody],
+        "steps": [_entry(each, void=bool(each.void)) for each in timeline.steps],
         "readings": [
             _entry(
                 each, quantities=_maps(("unit", "amount"), each.quantities), seals=_maps(("id", "state"), each.seals)
             )
-            for each in course.readings
+            for each in timeline.readings
         ],
-        "finding_details": [_entry(each, open=not each.verdict) for each in course.findings],
+        "finding_details": [_entry(each, open=not each.verdict) for each in timeline.findings],
         "amendments": [
-            _entry(each, changes=_maps(("field", "old", "new"), each.changes)) for each in course.amendments
+            _entry(each, changes=_maps(("field", "old", "new"), each.changes)) for each in timeline.amendments
         ],
-        "proposed_rulings": [_entry(each, terms=_plain(decode(each.terms))) for each in course.proposals],
-        "rulings": [_entry(each, signatures=_maps(signature, each.signatures)) for each in course.rulings],
-        "breaches": [_entry(each) for each in course.breaches],
-        "notes": notes_view(course.notes),
+        "proposed_rulings": [_entry(each, terms=_plain(decode(each.terms))) for each in timeline.proposals],
+        "rulings": [_entry(each, signatures=_maps(signature, each.signatures)) for each in timeline.rulings],
+        "breaches": [_entry(each) for each in timeline.breaches],
+        "notes": notes_view(timeline.notes),
     }

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from comity.api.certificates.translations import labelled, mass, translate, utc, word
-from comity.contracts.escort.course import GRAMS, Amendment, Breach, Finding, Reading, Ruling
+from comity.contracts.escort.timeline import GRAMS, Amendment, Breach, Finding, Reading, Ruling
 from comity.contracts.kernel.notes import Note
-from comity.contracts.proofs._course_history import CourseHistory, SupportingDocument
+from comity.contracts.proofs._recorded_history import RecordedHistory, SupportingDocument
 
 # Shorter delays between an event and its entry are transmission time, and are not printed.
 _NOTABLE_DELAY_MS = 60_000
@@ -20,16 +20,16 @@ def is_delayed(happened_ms: int, recorded_ms: int) -> bool:
     return abs(recorded_ms - happened_ms) >= _NOTABLE_DELAY_MS
 
 
-def course_sections(story: CourseHistory, language: str) -> list[tuple[str, list[Row]]]:
+def timeline_sections(story: RecordedHistory, language: str) -> list[tuple[str, list[Row]]]:
     """Return the title and rows of each section that has any. There are as many rows in every language."""
-    course = story.course
+    timeline = story.timeline
     sections: dict[str, list[Row]] = {
-        "breaches": [_dated(each, _breach(each, language), language) for each in course.breaches],
-        "rulings": [_dated(each, _ruling(each, language), language) for each in course.rulings],
-        "findings": [_dated(each, _finding(each, language), language) for each in course.findings],
-        "readings": [_dated(each, _reading(each, language), language) for each in course.readings],
-        "amendments": [_dated(each, _amendment(each, language), language) for each in course.amendments],
-        "notes": [(utc(each.recorded_ms), _joined(_note(each, language))) for each in course.notes],
+        "breaches": [_dated(each, _breach(each, language), language) for each in timeline.breaches],
+        "rulings": [_dated(each, _ruling(each, language), language) for each in timeline.rulings],
+        "findings": [_dated(each, _finding(each, language), language) for each in timeline.findings],
+        "readings": [_dated(each, _reading(each, language), language) for each in timeline.readings],
+        "amendments": [_dated(each, _amendment(each, language), language) for each in timeline.amendments],
+        "notes": [(utc(each.recorded_ms), _joined(_note(each, language))) for each in timeline.notes],
         "documents": [(each.use.document, _joined(_document(each, language))) for each in story.documents or ()],
     }
     return [(translate(language, f"course.{name}"), rows) for name, rows in sections.items() if rows]

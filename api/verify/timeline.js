@@ -1,53 +1,53 @@
 // The history of a crossing as its proven record has it, for `escort` 4 and later
-// (contracts/proofs/_course_history.py). Nothing is replayed.
+// (contracts/proofs/_recorded_history.py). Nothing is replayed.
 
 import { decode, hex } from "./cbor.js";
 import { Said, said } from "./languages.js";
-import { COURSE, COURSE_ENTRIES, DOCUMENT, EXTENSION } from "./tables.js";
+import { DOCUMENT, EXTENSION, TIMELINE, TIMELINE_ENTRIES } from "./tables.js";
 import { Untrue } from "./trees.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
 const named = (names, values) => Object.fromEntries(names.map((name, at) => [name, values[at]]));
 
-// Return the course of a movement with its entries by name, or null if the record has none.
-export function readCourse(value) {
+// Return the timeline of a movement with its entries by name, or null if the record has none.
+export function readTimeline(value) {
   const [, plan, custody, , , , incidents, , , extension, values] = decode(value, MAX_RECORD_BYTES);
   if (values === undefined) return null;
-  const course = named(COURSE, values);
-  for (const [name, fields] of Object.entries(COURSE_ENTRIES))
-    course[name] = course[name].map((each) => named(fields, each));
+  const timeline = named(TIMELINE, values);
+  for (const [name, fields] of Object.entries(TIMELINE_ENTRIES))
+    timeline[name] = timeline[name].map((each) => named(fields, each));
   // The extension alternates field numbers and values.
   const particulars = extension[0] ?? [];
   const parted = particulars.find((_, at) => at % 2 === 1 && particulars[at - 1] === EXTENSION.indexOf("parted")) ?? [];
-  course.declarations = [...plan[5], ...parted].map(([ucr]) => ucr);
-  course.needed = [plan.at(-1), custody.at(-1)].map(hex);
-  course.incidents = incidents.map((each) => ({ statement: each[5] }));
-  return course;
+  timeline.declarations = [...plan[5], ...parted].map(([ucr]) => ucr);
+  timeline.needed = [plan.at(-1), custody.at(-1)].map(hex);
+  timeline.incidents = incidents.map((each) => ({ statement: each[5] }));
+  return timeline;
 }
 
-function namedStatements(course) {
+function namedStatements(timeline) {
   const lists = ["custody", "breaches", "steps", "findings", "amendments", "readings", "notes", "incidents"];
   const ids = [
-    ...lists.flatMap((name) => course[name].map(({ statement }) => statement)),
-    ...course.rulings.flatMap(({ signatures }) => signatures.map((each) => each[2])),
-    ...course.findings.map(({ answer_statement }) => answer_statement),
+    ...lists.flatMap((name) => timeline[name].map(({ statement }) => statement)),
+    ...timeline.rulings.flatMap(({ signatures }) => signatures.map((each) => each[2])),
+    ...timeline.findings.map(({ answer_statement }) => answer_statement),
   ];
-  return new Set([...course.needed, ...ids.filter(Boolean).map(hex)]);
+  return new Set([...timeline.needed, ...ids.filter(Boolean).map(hex)]);
 }
 
 // Throw Untrue if a statement is foreign or repeated, or if one that the record names is missing.
-export function checkStatements(certificate, course) {
-  const wanted = namedStatements(course);
+export function checkStatements(certificate, timeline) {
+  const wanted = namedStatements(timeline);
   const present = new Set(certificate.statements.map(({ statement }) => hex(statement.id)));
   if (present.size !== certificate.statements.length) throw new Untrue("a statement occurs twice");
   for (const { index, statement } of certificate.statements) {
     const { kind, subject } = statement;
     const isOfMovement = kind.startsWith("escort.") && kind !== "escort.position" && subject === certificate.mrn;
-    const isOfGoods = kind.startsWith("declaration.") && course.declarations.includes(subject);
+    const isOfGoods = kind.startsWith("declaration.") && timeline.declarations.includes(subject);
     if (!isOfMovement && !isOfGoods && !wanted.has(hex(statement.id)))
       throw new Untrue(`entry ${index}: ${kind} about ${subject} does not belong`);
   }
-  for (const id of certificate.abridgement === null ? wanted : course.needed) {
+  for (const id of certificate.abridgement === null ? wanted : timeline.needed) {
     if (!present.has(id)) throw new Untrue(`statement ${id}, which the record names, is not in the certificate`);
   }
 }
@@ -60,9 +60,9 @@ const kindOf = ({ kind, subject }) =>
   subject && subject !== "g" ? [word("finding", kind), subject] : word("finding", kind);
 
 // Describe what the record says of a statement: its title, when it really happened, and what it found or decided.
-export function describe(course, id, title, time) {
+export function describe(timeline, id, title, time) {
   const isIt = (statement) => statement !== null && hex(statement) === id;
-  const own = (name) => course[name].filter(({ statement }) => isIt(statement));
+  const own = (name) => timeline[name].filter(({ statement }) => isIt(statement));
   const step = own("steps").at(-1);
   const parts = [title];
   if (step?.void) parts.push(text("void"));
@@ -81,7 +81,7 @@ export function describe(course, id, title, time) {
   for (const each of own("breaches")) parts.push(text("breach", { what: kindOf(each) }));
   for (const each of own("notes"))
     parts.push(...[each.text, each.record, each.status === "pending" && text("pending")].filter(Boolean));
-  if (step && step.state !== course.steps[course.steps.indexOf(own("steps")[0]) - 1]?.state)
+  if (step && step.state !== timeline.steps[timeline.steps.indexOf(own("steps")[0]) - 1]?.state)
     parts.push(text("then", { state: word("movement.state", step.state) }));
   return text("one", { each: parts });
 }
@@ -105,8 +105,8 @@ export function supportingDocuments(mrn, states) {
 }
 
 // Add to a summary what a reader must not miss.
-export function withWarnings(course, summary) {
-  const open = course.findings.filter(({ verdict }) => !verdict).length;
+export function withWarnings(timeline, summary) {
+  const open = timeline.findings.filter(({ verdict }) => !verdict).length;
   const says = open ? said("says.findings", { says: summary, count: open }) : summary;
-  return course.breaches.length ? said("says.breach", { says }) : says;
+  return timeline.breaches.length ? said("says.breach", { says }) : says;
 }
