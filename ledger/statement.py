@@ -172,7 +172,7 @@ def _wrong_start(raw: bytes) -> Malformed:
         )
     if len(raw) < 2:
         return Malformed("malformed_cbor", "statement ends after its tag")
-    return Malformed("malformed_cbor", f"cose_sign1 must be an array of four: expected 0x84, got {raw[1]:#04x}")
+    return Malformed("malformed_cbor", f"cose_sign1: expected an array of 4 items (0x84), got {raw[1]:#04x}")
 
 
 def _unprotected_not_empty(raw: bytes, start: int) -> Malformed:

@@ -183,7 +183,7 @@ class ValidatorComponents(ABC):
             on_garbage=self.offences.add,
             all_final=lambda: self.finality.final_size >= self.chain.size,
             links=self.transport.links,
-            round_trip_s=lambda: self.ordering.line.round_trip_s,
+            round_trip_s=lambda: self.ordering.link.round_trip_s,
             block_room=self.ordering.block_room,
         )
         self.snapshots = SnapshotService(
@@ -202,7 +202,7 @@ class ValidatorComponents(ABC):
         self.transport.cut_off = self.offences.why
 
     def _snapshot_source(self, leader: str) -> str:
-        """Return whom to ask first for a snapshot: the leader, unless it is across the line and another is not."""
+        """Return whom to ask first for a snapshot: the leader, unless it is across the link and another is not."""
         near = [name for name, link in self.transport.links().items() if not link.distant]
         return near[0] if near and leader not in near else leader
 
@@ -287,7 +287,7 @@ class ValidatorComponents(ABC):
             self.ordering,
             self.transport,
             self.recollection,
-            lambda: self.ordering.line.round_trip_s,
+            lambda: self.ordering.link.round_trip_s,
         )
         self.changes = MembershipCoordinator(
             ChangeDependencies(

@@ -79,7 +79,7 @@ class ProtocolFeature(Enum):
     REGISTRAR_KEYS = "registrar keys in a membership change"
     ATTESTATIONS = "receipts and crossing passes"
     RECOVERY = "recoveries of an authority that lost all its validators"
-    SLOW_LINES = "flow control, relayed entries and early commits"
+    SLOW_LINKS = "flow control, relayed entries and early commits"
 
 
 # The first version that has each feature. An entry never changes once it is released.
@@ -90,7 +90,7 @@ FEATURE_VERSIONS = {
     ProtocolFeature.REGISTRAR_KEYS: 3,
     ProtocolFeature.ATTESTATIONS: 4,
     ProtocolFeature.RECOVERY: 5,
-    ProtocolFeature.SLOW_LINES: 6,
+    ProtocolFeature.SLOW_LINKS: 6,
 }
 
 

@@ -147,7 +147,7 @@ class Validator(ValidatorComponents):
             # Transfer leadership, so that the others do not have to wait for an election timeout.
             self.handing_over.now()
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(HAND_OVER_S + 2 * self.ordering.line.round_trip_s):
+                async with asyncio.timeout(HAND_OVER_S + 2 * self.ordering.link.round_trip_s):
                     await self.ordering.not_leading.wait()
         for task in self._tasks:
             task.cancel()

@@ -1,4 +1,4 @@
-"""Declarations of about 25 kB, the load that fills a slow line."""
+"""Declarations of about 25 kB, the load that fills a slow link."""
 
 from __future__ import annotations
 

@@ -191,7 +191,7 @@ class Connector:
             self._start(_DECISIONS, _WhenCaughtUp(decider, following))
 
     def _is_settled(self) -> bool:
-        """Whether every part has found nothing to do since any of them last did something."""
+        """Return whether all workers are idle."""
         working = [each for each in self._workers.values() if each.failures < _ONCE_FAILURES]
         if any(isinstance(each.part, FolderReader) and each.part.is_settling for each in working):
             return False

@@ -23,7 +23,7 @@ _CLOSED_AT_ONCE: Final = (
     "it closes connections immediately: it is stopping, is down behind a relay, "
     "or does not trust this node's certificate"
 )
-_SILENT: Final = "the connection fell silent: the line is down, or a firewall or relay has dropped it"
+_SILENT: Final = "the connection fell silent: the link is down, or a firewall or relay has dropped it"
 # Substrings of gRPC's text, and their explanations. The first match wins.
 _MEANINGS: Final = (
     ("Connection refused", "connection refused: nothing listens at its address"),

@@ -24,7 +24,7 @@ function sign1(data, what, maxBytes) {
   if (data[0] !== 0xd2) throw new Malformed(`${what} must start with tag 18 (cose_sign1)`);
   const parts = decode(data.subarray(1), maxBytes);
   if (!Array.isArray(parts) || parts.length !== 4 || !isBytes(parts[0]))
-    throw new Malformed(`${what} must be an array of four that begins with a byte string`);
+    throw new Malformed(`${what}: expected an array of 4 items that begins with a byte string`);
   return parts;
 }
 

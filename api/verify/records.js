@@ -29,7 +29,7 @@ export async function parseStatement(raw) {
     throw new Malformed(`statement is too large: at most ${MAX_STATEMENT_BYTES} bytes`);
   if (!isStatement(raw)) throw new Malformed("statement must start with tag 18 (cose_sign1)");
   const parts = decode(raw.subarray(1), MAX_STATEMENT_BYTES);
-  if (!Array.isArray(parts) || parts.length !== 4) throw new Malformed("cose_sign1 must be an array of four");
+  if (!Array.isArray(parts) || parts.length !== 4) throw new Malformed("cose_sign1: expected an array of 4 items");
   const [protectedHeader, unprotected, payloadBytes, signature] = parts;
   if (!(unprotected instanceof Map) || unprotected.size)
     throw new Malformed("unprotected header must be empty, because it is not signed");

@@ -297,6 +297,7 @@ MODULES: Final[dict[str, str]] = {
     "nodes._config_url": "nodes.config._url",
     "nodes._connect_config": "nodes.config._connect",
     "nodes._device_settings": "nodes.config._device_settings",
+    "nodes._doctor.line": "nodes._doctor.link",
     "nodes._map_config": "nodes.config._map",
     "nodes.bridge_config": "nodes.config._bridge",
     "nodes.cli.archive_lookup": "nodes.cli.archives.archive_lookup",
@@ -365,6 +366,7 @@ MODULES: Final[dict[str, str]] = {
     "nodes.lane_config": "nodes.config._lane",
     "nodes.membership.keys_in_force": "nodes.membership.active_keys",
     "nodes.monitoring.metrics_reference": "nodes.docgen.metrics_reference",
+    "nodes.ordering._line": "nodes.ordering._link_adapter",
     "nodes.ordering.order_tail": "nodes.ordering.log_retention",
     "nodes.provisioning.further_gateway": "nodes.provisioning.additional_gateway",
     "nodes.statesync.held_snapshot": "nodes.statesync.pinned_snapshot",
@@ -1575,6 +1577,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "NotWhatWasProposed": "ProposalMismatch",
     },
     "nodes.config": {
+        "LineSettings": "LinkSettings",
         "FurtherEntry": "ExtraCosignatureSettings",
     },
     "nodes.data_files": {
@@ -1959,6 +1962,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "execute_again": "verify_by_reexecution",
     },
     "nodes.statesync.serve": {
+        "TURN_BYTES": "READ_BATCH_BYTES",
         "OrderRecord": "RaftPositionLookup",
     },
     "nodes.statesync.snapshots": {
@@ -2017,6 +2021,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "nodes.transport.misbehaviour": {
         "GOOD_AFTER_S": "BACKOFF_RESET_S",
         "Offences": "MisbehaviourTracker",
+    },
+    "nodes.transport.peers": {
+        "TURN_S": "nodes.transport._stream_runner:TIME_SLICE_S",
     },
 }
 
@@ -2096,6 +2103,11 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
             "order_of_block": "raft_index_of_block",
         },
     },
+    "nodes.demo.traffic": {
+        "Trip": {
+            "turn": "incident",
+        },
+    },
     "nodes.execution.apply_loop": {
         "ApplyLoop": {
             "list_when_asked": "list_deferred_records",
@@ -2128,7 +2140,13 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
     },
     "nodes.ordering.raft_ordering": {
         "RaftOrdering": {
+            "line": "link",
             "not_believed": "ignored_leader_reason",
+        },
+    },
+    "nodes.protocol_versions": {
+        "ProtocolFeature": {
+            "SLOW_LINES": "SLOW_LINKS",
         },
     },
     "nodes.transport.certificates": {
@@ -2153,5 +2171,10 @@ KEYWORDS: Final[dict[str, dict[str, dict[str, str]]]] = {
     },
     "contracts.queries.dwell": {
         "advance_state": {"course": "state"},
+    },
+    "nodes.demo.traffic": {
+        "Trip.__init__": {
+            "turn": "incident",
+        },
     },
 }

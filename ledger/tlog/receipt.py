@@ -150,7 +150,7 @@ def _sign1(data: bytes, code: str, what: str, max_bytes: int) -> tuple[bytes, cb
         raise Malformed("wrong_tag", f"{what} must start with tag 18 (cose_sign1): got {data[:1].hex() or 'nothing'}")
     items = cbor.decode(data[1:], max_bytes=max_bytes)
     if type(items) is not list or len(items) != 4 or type(items[0]) is not bytes:
-        raise Malformed(code, f"{what} must be an array of four that begins with a byte string")
+        raise Malformed(code, f"{what}: expected an array of 4 items that begins with a byte string")
     return items[0], items[1], items[2], items[3]
 
 

@@ -19,7 +19,7 @@ from comity.api.gateway.config import CopySource, GatewayConfig, TlsPaths, Valid
 from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.api.runtime.connection_errors import detail_of, explain_connection_error
-from comity.nodes._doctor import certificates, line, machine, node_http
+from comity.nodes._doctor import certificates, link, machine, node_http
 from comity.nodes._doctor.findings import Finding, failed, ok, warning
 from comity.nodes.config import Address, load_gateway_config
 
@@ -98,9 +98,9 @@ async def _check_validator(endpoint: ValidatorEndpoint, tls: TlsPaths) -> Findin
     async with channel_to(endpoint, credentials) as channel:
         stub = validator_pb2_grpc.ValidatorStub(channel)
         try:
-            await stub.GetStatus(validator_pb2.StatusQuery(), timeout=line.CALL_TIMEOUT_S)
+            await stub.GetStatus(validator_pb2.StatusQuery(), timeout=link.CALL_TIMEOUT_S)
             began_s = time.perf_counter()
-            await stub.GetStatus(validator_pb2.StatusQuery(), timeout=line.CALL_TIMEOUT_S)
+            await stub.GetStatus(validator_pb2.StatusQuery(), timeout=link.CALL_TIMEOUT_S)
         except grpc.aio.AioRpcError as error:
             advice = "Start it. Check [[validators]] here, `gateways` in its validator.toml, and the firewall."
             return failed("dial out", endpoint.name, f"{address}: {explain_connection_error(detail_of(error))}", advice)
@@ -113,7 +113,7 @@ async def _check_source(source: CopySource) -> list[Finding]:
     subject = f"gateway of {source.authority}"
     try:
         trust = ssl.create_default_context(cafile=source.ca_certificate)
-        async with httpx.AsyncClient(verify=trust, timeout=line.CALL_TIMEOUT_S) as client:
+        async with httpx.AsyncClient(verify=trust, timeout=link.CALL_TIMEOUT_S) as client:
             response = (await client.get(f"{source.url.rstrip('/')}/healthz")).raise_for_status()
     except (httpx.HTTPError, OSError) as error:
         advice = "Its documents cannot be copied. Check [[attachments.copy.sources]] and both firewalls."
@@ -122,6 +122,6 @@ async def _check_source(source: CopySource) -> list[Finding]:
     with suppress(KeyError, ValueError):
         # The header is truncated to whole seconds, and servers refresh it once a second.
         ahead_s = parsedate_to_datetime(response.headers["date"]).timestamp() + 1 - time.time()
-        if abs(ahead_s) >= line.CLOCK_LIMIT_S:
-            findings.append(line.judge_clock(subject, ahead_s))
+        if abs(ahead_s) >= link.CLOCK_LIMIT_S:
+            findings.append(link.judge_clock(subject, ahead_s))
     return findings

@@ -1,4 +1,4 @@
-"""Checks both directions of dialling between a validator and its peers, and measures each line.
+"""Checks both directions of dialling between a validator and its peers, and measures each link.
 
 Before the validator starts, the doctor takes its place on the peer port. It answers other doctors, and notes which
 peers connect: a running validator dials all the time.
@@ -16,7 +16,7 @@ import grpc
 
 from comity.api.runtime.connection_errors import detail_of, explain_connection_error
 from comity.api.runtime.proxies import WITHOUT_PROXY
-from comity.nodes._doctor import line
+from comity.nodes._doctor import link
 from comity.nodes._doctor.findings import Finding, failed, ok, warning
 from comity.nodes._doctor.machine import local_address
 from comity.nodes.config import Address, PeerEntry, ValidatorConfig
@@ -45,7 +45,7 @@ class PeerChecker:
         self._directory = PeerDirectory({peer.name: peer.authority for peer in self.peers}, self._cas)
         self.callers: set[str] = set()
         self._last_probe_s = -QUIET_S
-        self._results: dict[str, line.LineMeasurement | str] = {}
+        self._results: dict[str, link.LinkMeasurement | str] = {}
 
     def _channel(self, name: str, authority: str, address: Address) -> grpc.aio.Channel:
         credentials = grpc.ssl_channel_credentials(self._cas[authority], self._key, self._certificate)
@@ -57,7 +57,7 @@ class PeerChecker:
         config = self._config
         async with self._channel(config.name, config.authority, local_address(config.peer_address)) as channel:
             try:
-                await probe_pb2_grpc.ProbeStub(channel).Echo(probe_pb2.EchoRequest(), timeout=line.CALL_TIMEOUT_S)
+                await probe_pb2_grpc.ProbeStub(channel).Echo(probe_pb2.EchoRequest(), timeout=link.CALL_TIMEOUT_S)
             except grpc.aio.AioRpcError as error:
                 return error.code() in (grpc.StatusCode.UNAUTHENTICATED, grpc.StatusCode.UNIMPLEMENTED)
         return True
@@ -83,14 +83,14 @@ class PeerChecker:
         await server.start()
         try:
             yield
-            deadline_s = time.monotonic() + 6 * line.CALL_TIMEOUT_S
+            deadline_s = time.monotonic() + 6 * link.CALL_TIMEOUT_S
             while (left_s := min(self._last_probe_s + QUIET_S, deadline_s) - time.monotonic()) > 0:  # noqa: ASYNC110
                 await asyncio.sleep(left_s)
         finally:
             await server.stop(None)
 
     async def probe(self, wait_s: float, *, await_callers: bool) -> None:
-        """Measure each peer in turn, since they share a line. Repeat for up to `wait_s` while one is missing."""
+        """Measure each peer in turn, since they share a link. Repeat for up to `wait_s` while one is missing."""
         deadline_s = time.monotonic() + wait_s
         missing = dialled = [peer for peer in self.peers if self._may_dial(peer)]
         while True:
@@ -111,15 +111,15 @@ class PeerChecker:
     async def _connection_error(self, peer: PeerEntry) -> str:
         async with self._channel(peer.name, peer.authority, peer.address) as channel:
             try:
-                await line.connect(channel)
+                await link.connect(channel)
             except grpc.aio.AioRpcError as error:
                 return explain_connection_error(detail_of(error))
         return ""
 
-    async def _measure(self, peer: PeerEntry) -> line.LineMeasurement | str:
+    async def _measure(self, peer: PeerEntry) -> link.LinkMeasurement | str:
         async with self._channel(peer.name, peer.authority, peer.address) as channel:
             try:
-                return await line.measure(channel)
+                return await link.measure(channel)
             except grpc.aio.AioRpcError as error:
                 return explain_connection_error(detail_of(error))
 
@@ -127,20 +127,20 @@ class PeerChecker:
         """Judge the probes. `callers` are the peers that have dialled this validator, or None if that is unknown."""
         for peer in self.peers:
             result = self._results.get(peer.name)
-            reached = isinstance(result, line.LineMeasurement)
+            reached = isinstance(result, link.LinkMeasurement)
             yield self._judge_outgoing(peer, result, called=peer.name in (callers or ()))
             yield self._judge_incoming(peer, callers, reached=reached)
-            if isinstance(result, line.LineMeasurement):
-                yield from line.judge(peer.name, result, self._network)
+            if isinstance(result, link.LinkMeasurement):
+                yield from link.judge(peer.name, result, self._network)
 
-    def _judge_outgoing(self, peer: PeerEntry, result: line.LineMeasurement | str | None, *, called: bool) -> Finding:
+    def _judge_outgoing(self, peer: PeerEntry, result: link.LinkMeasurement | str | None, *, called: bool) -> Finding:
         if result is None:
-            return ok("dial out", peer.name, "switched off by line.dial; its operator's doctor measures the line")
+            return ok("dial out", peer.name, "switched off by line.dial; its operator's doctor measures the link")
         if not isinstance(result, str):
             return ok("dial out", peer.name, f"connected to {peer.address}")
         detail = f"{peer.address}: {result}"
         if called:
-            advice = "One direction is enough, if both run 0.3.0 or later. Have its operator measure the line."
+            advice = "One direction is enough, if both run 0.3.0 or later. Have its operator measure the link."
             return warning("dial out", peer.name, detail, advice)
         advice = "Have its operator start it or run comity doctor --wait 300. Check [[peers]] and both firewalls."
         return failed("dial out", peer.name, detail, advice)

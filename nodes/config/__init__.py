@@ -10,7 +10,7 @@ from comity.nodes.config._table import MAX_CONFIG_BYTES, MAX_PORT, Address, Conf
 from comity.nodes.config._validator import (
     AuthorityEntry,
     ExtraCosignatureSettings,
-    LineSettings,
+    LinkSettings,
     PeerEntry,
     Tuning,
     ValidatorConfig,
@@ -28,7 +28,7 @@ __all__ = [
     "AuthorityEntry",
     "ConfigError",
     "ExtraCosignatureSettings",
-    "LineSettings",
+    "LinkSettings",
     "PeerEntry",
     "Tuning",
     "ValidatorConfig",

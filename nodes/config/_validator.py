@@ -83,8 +83,8 @@ class ExtraCosignatureSettings:
 
 
 @dataclass(frozen=True, slots=True)
-class LineSettings:
-    """Settings for the line between the authorities."""
+class LinkSettings:
+    """Settings for the link between the authorities."""
 
     # Whether to dial the validators of other parties. If not, they must dial us.
     dial: bool = True
@@ -125,7 +125,7 @@ class ValidatorConfig:
     # Optional keys of other algorithms for extra cosignatures.
     sm2_key: Path | None = None
     gost_key: Path | None = None
-    line: LineSettings = LineSettings()
+    line: LinkSettings = LinkSettings()
 
     def authority_of(self, validator: str) -> AuthorityEntry:
         """Return the authority of a validator, which may be this node itself."""
@@ -182,11 +182,11 @@ def _further(table: ConfigTable) -> ExtraCosignatureSettings:
     return ExtraCosignatureSettings(policy, **interval)
 
 
-def _line(table: ConfigTable, authorities: tuple[str, ...]) -> LineSettings:
+def _line(table: ConfigTable, authorities: tuple[str, ...]) -> LinkSettings:
     dial = table.flag("dial", True)
     leader = table.choice("leader", authorities) if "leader" in table else None
     table.end()
-    return LineSettings(dial, leader)
+    return LinkSettings(dial, leader)
 
 
 def load_validator_config(path: str | Path) -> ValidatorConfig:
@@ -231,7 +231,7 @@ def load_validator_config(path: str | Path) -> ValidatorConfig:
         tuning=_tuning(table.subtable("tuning")) if "tuning" in table else Tuning(),
         line=_line(table.subtable("line"), tuple(each.name for each in authorities))
         if "line" in table
-        else LineSettings(),
+        else LinkSettings(),
         tracing=read_tracing(table.subtable("tracing")) if "tracing" in table else None,
     )
     for part in (listen, keys, table):

@@ -157,9 +157,11 @@ class TrafficGenerator:
                     continue
                 self._number += 1
                 # Limit the cases that wait for visitors, so that some trucks keep moving.
-                turn = (self._number - self._first) % INCIDENT_CYCLE_TRIPS if self.counts.waiting < WAITING_MAX else 0
+                incident = (
+                    (self._number - self._first) % INCIDENT_CYCLE_TRIPS if self.counts.waiting < WAITING_MAX else 0
+                )
                 carrier = self._carriers.get(self.scenario.participants[truck.id].authority, truck.carrier)
-                trips.create_task(self._follow(Trip(self, truck, self._number, turn, carrier), planned=False))
+                trips.create_task(self._follow(Trip(self, truck, self._number, incident, carrier), planned=False))
                 await asyncio.sleep(self._pace.step_s * 2)
 
     async def _left_on_the_road(self) -> list[Trip]:
@@ -253,12 +255,12 @@ class TrafficGenerator:
 
 @dataclass
 class Trip:
-    """One truck's trip from declaration to discharge. `turn` selects the incident on the way."""
+    """One truck's trip from declaration to discharge. `incident` selects what happens on the way."""
 
     traffic: TrafficGenerator
     truck: Truck
     number: int
-    turn: int
+    incident: int
     carrier: str = ""  # the truck's own carrier by default
     rng: random.Random = field(default_factory=random.Random)
 
@@ -366,7 +368,7 @@ class Trip:
         await self.customs(home, "declaration.release", self.ucr, {})
         recognition = recognition_of(self.traffic.scenario, 1, "checked")
         recognition["number"] = self.national_number(partner)
-        if self.turn == WAITS:
+        if self.incident == WAITS:
             state = await self._people_may_decide("declarations", partner, lambda each: each["recognition"]["state"])
             if state == "recognised":
                 return
@@ -441,8 +443,8 @@ class Trip:
         count = self.traffic.pace.positions
         for number, point in enumerate(positions_along(self.route.points, count)[: count // 2]):
             await self.drive(self.home, point)
-            if self.turn == BROKEN and number == count // POSITIONS:
-                self.turn = 0  # once
+            if self.incident == BROKEN and number == count // POSITIONS:
+                self.incident = 0  # once
                 await self.break_seal()
                 return
         await self.reach_border()
@@ -488,7 +490,7 @@ class Trip:
             finder = self.traffic.scenario.authority(findings[0]["authority"])
             numbers = [each["number"] for each in findings if each["authority"] == finder.name]
             answer = {"findings": numbers, "verdict": "misread", "reason": "checked"}
-            self.turn = 0
+            self.incident = 0
             await self.traffic.say(finder.officer, finder.name, "escort.answer", self.mrn, answer)
         else:
             seals = [new_seal(self._seal(3 + self.rng.randrange(7), None))]
@@ -506,7 +508,7 @@ class Trip:
 
     async def answer(self) -> None:
         answer = {"seals": await self._readings(), "mass_g": self.mass_g}
-        if self.turn != DIFFERS:
+        if self.incident != DIFFERS:
             await self.terminal(self.enters, "weighbridge", "accept", answer)
             return
         answer["mass_g"] = int(self.mass_g * DISPUTED_MASS_SHARE)

@@ -31,7 +31,7 @@ class _SignatureRecorder(Protocol):
     def signed(self, size: int, lines: Sequence[NoteSignature]) -> None: ...
 
 
-# A signature that seemed unnecessary is sent anyway if it is not final after this time plus the line's round trip.
+# A signature that seemed unnecessary is sent anyway if it is not final after this time plus the link's round trip.
 LATE_S = 0.15
 
 

@@ -1,4 +1,4 @@
-"""Statements that wait for room on the line, and the limit on how many may wait.
+"""Statements that wait for room on the link, and the limit on how many may wait.
 
 Small statements, such as a gate's, may overtake large ones that have to wait. They never overtake a statement of the
 same issuer or about the same subject, on which they may depend. While there is room, the order is that of arrival.
@@ -15,12 +15,12 @@ from comity.ledger.errors import Malformed
 from comity.ledger.statement import parse_statement
 
 SMALL_STATEMENT_BYTES = 2048
-# How far small statements may exceed the room of the line.
+# How far small statements may exceed the room of the link.
 _SMALL_EXTRA_BYTES = 32 * 1024
-# Each size class may always have this much under way, and more if the line carries it within `_ADMITTED_S`.
+# Each size class may always have this much under way, and more if the link carries it within `_ADMITTED_S`.
 _ADMITTED_BYTES = 1024 * 1024
 _ADMITTED_S = 4.0
-# With less than this under way, a delay is not caused by the line.
+# With less than this under way, a delay is not caused by the link.
 _CONGESTED_BYTES = 64 * 1024
 
 
@@ -62,7 +62,7 @@ class Backlog(Generic[_Item]):
         return len(self._fast) + len(self._slow)
 
     def add(self, item: _Item, *, may_overtake: bool) -> None:
-        """Queue an item. Without `may_overtake`, as on a fast line, statements are not examined."""
+        """Queue an item. Without `may_overtake`, as on a fast link, statements are not examined."""
         self._number += 1
         large = may_overtake and len(item.raw) > SMALL_STATEMENT_BYTES
         names = _names_of(item.raw) if large or self._slow else ()
@@ -106,8 +106,8 @@ class Backlog(Generic[_Item]):
         return fast if fast and (room_bytes is None or room_bytes + _SMALL_EXTRA_BYTES > 0) else None
 
 
-class LineAdmission:
-    """Counts the statements submitted here and not yet executed, and says when the line cannot take more.
+class LinkAdmission:
+    """Counts the statements submitted here and not yet executed, and says when the link cannot take more.
 
     Small and large statements are counted apart, so a flood of declarations does not shut out the gates.
     """

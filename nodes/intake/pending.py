@@ -9,8 +9,8 @@ The leader proposes at most one block per `block_interval_ms`, with at most `blo
 While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. So under load,
 blocks grow instead of queues.
 
-Over a long line the last block is hardly ever final, so only the rate of statements sets the interval, and a round
-trip's worth of blocks may be in flight. Statements wait here until the line has room (`_backlog`), and senders are told
+Over a long link the last block is hardly ever final, so only the rate of statements sets the interval, and a round
+trip's worth of blocks may be in flight. Statements wait here until the link has room (`_backlog`), and senders are told
 to retry when too many wait.
 """
 
@@ -30,7 +30,7 @@ from comity.ledger.statement import MAX_STATEMENT_BYTES
 from comity.nodes.clock import Clock
 from comity.nodes.config import Tuning
 from comity.nodes.execution.executor import Rejected, UnparsableStatement
-from comity.nodes.intake._backlog import Backlog, LineAdmission
+from comity.nodes.intake._backlog import Backlog, LinkAdmission
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_ordering import NotLeading, Ordering
@@ -41,9 +41,9 @@ HOUSEKEEPING_S = 0.2
 # A statement that was forwarded and not executed after this is forwarded again.
 FORWARD_AGAIN_S = 1.0
 # The same for one that is far more likely to be waiting than lost: it has come back in a block, or blocks are being
-# executed over a long line.
+# executed over a long link.
 _FORWARD_AGAIN_LATE_S = 10.0
-# How often statements that wait for the line look for room.
+# How often statements that wait for the link look for room.
 _ROOM_POLL_S = 0.02
 MOVING_TIMEOUT_FACTOR = 3
 # How long a statement stays queued after its sender was told to resend it.
@@ -152,7 +152,7 @@ class StatementQueue:
             lambda pending: self._is_pending(pending) and not pending.proposed
         )
         self._to_forward = Backlog(self._is_pending)
-        self._admission = LineAdmission(tuning.order_timeout_ms / 1000)
+        self._admission = LinkAdmission(tuning.order_timeout_ms / 1000)
         self._executed_s = 0.0
         self._bytes = 0
         self._of_origin: collections.Counter[str] = collections.Counter()
@@ -209,15 +209,15 @@ class StatementQueue:
         stuck = self._stuck_since_s
         if stuck is not None and (self._clock.monotonic_s() - stuck) * 1000 > tuning.order_timeout_ms:
             return self._unavailable()
-        return self._line_refusal(size) if self._round_trip_s() and stuck is None else None
+        return self._link_refusal(size) if self._round_trip_s() and stuck is None else None
 
-    def _line_refusal(self, size: int) -> TemporaryRefusal | None:
+    def _link_refusal(self, size: int) -> TemporaryRefusal | None:
         windows = [link.window_bytes for link in self._links().values() if link.distant]
         bytes_per_s = max(windows, default=0) / self._round_trip_s()
         ahead = self._admission.excess(size, bytes_per_s, self._clock.monotonic_s())
         if not ahead:
             return None
-        return TemporaryRefusal(True, f"the line between the authorities is busy: {ahead // 1000} kB are waiting", 1000)
+        return TemporaryRefusal(True, f"the link between the authorities is busy: {ahead // 1000} kB are waiting", 1000)
 
     def _unavailable(self) -> TemporaryRefusal:
         missing = self._missing_authorities()
@@ -268,7 +268,7 @@ class StatementQueue:
                 asyncio.get_running_loop().call_soon(self._forward)
 
     def _forward(self) -> None:
-        """Forward waiting statements to the leader, in batches, as far as the line has room."""
+        """Forward waiting statements to the leader, in batches, as far as the link has room."""
         self._forward_scheduled = False
         leader = self._ordering.leader
         if leader is None or leader == self._name:
@@ -451,7 +451,7 @@ class StatementQueue:
         interval too.
         """
         tuning = self._tuning
-        # Over a long line, a block that is not final says nothing about the load.
+        # Over a long link, a block that is not final says nothing about the load.
         busy = (self._in_flight or not self._all_final()) and self._round_trip_s() * 1000 < tuning.block_interval_ms
         if busy and len(self._unproposed) < tuning.block_max_statements:
             return max(tuning.block_interval_ms, tuning.block_interval_max_ms)

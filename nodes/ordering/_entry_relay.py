@@ -1,4 +1,4 @@
-"""Sends each entry across the line once: the other validators of that side get it from the one that has it.
+"""Sends each entry across the link once: the other validators of that side get it from the one that has it.
 
 In place of entries that a distant follower's colleague already has or is being sent, the leader sends their hash and
 that colleague's name. The follower asks the colleague, checks the hash, and passes the completed append to the core. A
@@ -6,7 +6,7 @@ follower that has fallen behind catches up at home in the same way.
 
 The core sees only appends as the leader made them, in the order in which it sent them, so the colleague is not trusted.
 If it does not deliver, the follower drops the append, as a network might, and the leader sends entries whole for a
-while. See docs/design.md#the-line.
+while. See docs/design.md#the-link.
 """
 
 from __future__ import annotations

@@ -50,7 +50,7 @@ from comity.nodes.ordering._block_checks import block_violation, payload_of
 from comity.nodes.ordering._entry_relay import EntrySource, Links, ReferenceResolver, ReferenceSender
 from comity.nodes.ordering._interface import NotLeading as NotLeading
 from comity.nodes.ordering._interface import Ordering as Ordering
-from comity.nodes.ordering._line import LineAdapter
+from comity.nodes.ordering._link_adapter import LinkAdapter
 from comity.nodes.ordering.blocks import block_time_ms
 from comity.nodes.ordering.disk_health import STUCK_S, DiskHealth
 from comity.nodes.ordering.peer_clocks import PeerClocks
@@ -105,7 +105,7 @@ class RaftOrdering:
         self._name = config.id
         self._tick_s = tick_ms / 1000
         self._send = send
-        self.line = LineAdapter(config.id, self._node, links, config.election_timeout_ticks * self._tick_s)
+        self.link = LinkAdapter(config.id, self._node, links, config.election_timeout_ticks * self._tick_s)
         self._references = ReferenceSender(self._node, links, clock, config.election_timeout_ticks // 2)
         self._resolver = ReferenceResolver(send, self._step, clock)
         self._source = EntrySource(self._node, send, links, clock)
@@ -183,8 +183,8 @@ class RaftOrdering:
         self._wake.set()
 
     def block_room(self) -> int | None:
-        """Return how many bytes of statements the line can take now, or None if it sets no limit."""
-        return self.line.block_room(self._membership, self._references.sources)
+        """Return how many bytes the cross-border link can accept now, or None if it sets no limit."""
+        return self.link.block_room(self._membership, self._references.sources)
 
     def refusers(self, time_ms: int) -> list[str]:
         """Return the voters that would refuse a block with this timestamp, because it is too far ahead of their
@@ -343,7 +343,7 @@ class RaftOrdering:
             self.refused += 1
             if isinstance(error, InvalidChangeFromLeader):
                 # None of its later entries can be accepted, so ignore it until another leader is elected.
-                self._silenced[sender] = (self._clock.monotonic_s() + IGNORE_LEADER_S * self.line.slowdown, str(error))
+                self._silenced[sender] = (self._clock.monotonic_s() + IGNORE_LEADER_S * self.link.slowdown, str(error))
             self._log.warning("raft_message_refused", peer=sender, code=error.code, reason=str(error))
             if error.code != "unknown_type":  # a newer peer may well know more types than we do
                 self._on_refused(sender, f"an invalid Raft message: {error.code}")
@@ -369,7 +369,7 @@ class RaftOrdering:
         if violation is not None:
             if message.sender not in self._silenced:
                 self._log.error("leader_not_believed", peer=message.sender, reason=violation)
-            self._silenced[message.sender] = (now_s + IGNORE_LEADER_S * self.line.slowdown, violation)
+            self._silenced[message.sender] = (now_s + IGNORE_LEADER_S * self.link.slowdown, violation)
             self.refused += 1
             return False
         if message.sender not in self._silenced:
@@ -442,11 +442,11 @@ class RaftOrdering:
     async def _tick(self) -> None:
         # One tick per iteration, however late: after a stall, pending messages are read before time-outs fire.
         while True:
-            tick_s = self._tick_s * self.line.slowdown
+            tick_s = self._tick_s * self.link.slowdown
             due_s = self._clock.monotonic_s() + tick_s
             await asyncio.sleep(tick_s)
             self._metrics.late_s.observe(max(0.0, self._clock.monotonic_s() - due_s))
-            self.line.update(self._membership, self._references.sources)
+            self.link.update(self._membership, self._references.sources)
             self._resolver.tick()
             self._node.tick()
             self._wake.set()
@@ -470,14 +470,14 @@ class RaftOrdering:
                         await self._wait_for_disk(error)
                         continue
                     self.disk_trouble = None
-                    await self._turn(ready)
+                    await self._handle_ready(ready)
                     # A long backlog is read in this loop, so yield to heartbeats and status requests.
                     await asyncio.sleep(0)
                 self._compact_some()
         finally:
             self._ticks.cancel()
 
-    async def _turn(self, ready: Ready) -> None:
+    async def _handle_ready(self, ready: Ready) -> None:
         self._dispatch(ready.messages)
         if ready.entries:
             if self._roster is not None:

@@ -35,7 +35,7 @@ MAX_SESSIONS = 3
 # Bundles are split into pieces of this size, so that a large one does not delay other messages.
 BUNDLE_PIECE_BYTES = 256 * 1024
 # Bytes read per call to the worker thread. Under load, a thread switch takes longer than reading one bundle.
-TURN_BYTES = 512 * 1024
+READ_BATCH_BYTES = 512 * 1024
 # The pause after each read, as a multiple of its duration.
 REST_FACTOR = 1
 # How long a session waits for the current size to become final, and the polling interval.
@@ -162,12 +162,12 @@ class SnapshotServer:
             pieces = _pieces(source, request)
             while self._sessions.get(peer) is mine:
                 began_s = loop.time()
-                turn = await loop.run_in_executor(self._executor, _read_some, pieces)
-                if not turn:
+                batch = await loop.run_in_executor(self._executor, _read_some, pieces)
+                if not batch:
                     self._log.info("snapshot_sent", peer=peer, size=descriptor.size)
                     return
                 read_s = loop.time()
-                for piece in turn:
+                for piece in batch:
                     if self._sessions.get(peer) is not mine:
                         raise FetchRefused(_SUPERSEDED)
                     yield piece
@@ -210,13 +210,13 @@ async def _refuse(why: str) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
 
 
 def _read_some(pieces: Iterator[peer_pb2.FetchPiece]) -> list[peer_pb2.FetchPiece]:
-    turn, size = [], 0
+    batch, size = [], 0
     for piece in pieces:
-        turn.append(piece)
+        batch.append(piece)
         size += len(piece.hashes) + len(piece.bundle.data) + len(piece.state)
-        if size >= TURN_BYTES:
+        if size >= READ_BATCH_BYTES:
             break
-    return turn
+    return batch
 
 
 def _pieces(source: SnapshotSource, request: peer_pb2.FetchRequest) -> Iterator[peer_pb2.FetchPiece]:

@@ -1,6 +1,6 @@
 """Carries snapshot requests inside the stream between two validators.
 
-A separate connection could not be opened to a peer that only dials, and on a slow line it would fill the buffers in
+A separate connection could not be opened to a peer that only dials, and on a slow link it would fill the buffers in
 front of our heartbeats. The requester grants credit for a few pieces at a time, so neither end has to hold a snapshot
 in memory. Pieces are numbered, because a stream that breaks loses some.
 """

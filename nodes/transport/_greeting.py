@@ -70,7 +70,7 @@ class Greeting:
         except ValueError as error:
             raise PeerAuthenticationFailed(f"{name}: {error}") from error
         self.on_announced(name, theirs)
-        return min(theirs.versions.highest, self.own.versions.highest) >= FEATURE_VERSIONS[ProtocolFeature.SLOW_LINES]
+        return min(theirs.versions.highest, self.own.versions.highest) >= FEATURE_VERSIONS[ProtocolFeature.SLOW_LINKS]
 
     def refusal(self, name: str, batch: peer_pb2.Batch, *, first: bool) -> str | None:
         """Return why a batch from the peer with this certified name is refused, or None."""

@@ -2,9 +2,9 @@
 
 Envelopes travel in lanes, and keep their order within a lane. Heartbeats, votes, acknowledgements and cosignatures go
 first and never wait for the window (`_window`). Blocks and snapshots are cut into chunks, take turns, and leave only as
-fast as the peer acknowledges them. So a slow line delays blocks, and costs nobody the leadership.
+fast as the peer acknowledges them. So a slow link delays blocks, and costs nobody the leadership.
 
-Frames must be delivered reliably and in order, as TCP does. See docs/design.md#the-line.
+Frames must be delivered reliably and in order, as TCP does. See docs/design.md#the-link.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ class LinkStatus:
 
     @property
     def room_bytes(self) -> int:
-        """How much more is needed to keep the line busy. Negative if more than that is waiting."""
+        """How much more is needed to keep the link busy. Negative if more than that is waiting."""
         return self.window_bytes * 5 // 4 - min(self.in_flight_bytes, self.window_bytes) - self.backlog_bytes
 
 
@@ -129,7 +129,7 @@ class Link:
     def __init__(self, now_s: float) -> None:
         self.window = SendWindow(now_s)
         self._lanes = [_SendLane(lane) for lane in Lane]
-        self._turns = collections.deque(self._lanes[Lane.LOG :])
+        self._round_robin = collections.deque(self._lanes[Lane.LOG :])
         # For each unacknowledged frame: when it was sent, and its size.
         self._in_flight: collections.deque[tuple[float, int]] = collections.deque()
         self._in_flight_bytes = 0
@@ -199,15 +199,15 @@ class Link:
 
     def _add_bulk(self, frame: peer_pb2.Frame, now_s: float) -> int:
         """Add data of the lane whose turn it is, if the window has room."""
-        lane = next((lane for lane in self._turns if lane.waiting), None)
+        lane = next((lane for lane in self._round_robin if lane.waiting), None)
         if lane is None:
             return 0
         window_bytes = self.window.size_bytes
         if self._in_flight_bytes >= window_bytes:
             self.window.filled(now_s)
             return 0
-        self._turns.remove(lane)
-        self._turns.append(lane)
+        self._round_robin.remove(lane)
+        self._round_robin.append(lane)
         # Several frames to a window, so that acknowledgements come back while the rest is under way.
         return lane.move_to(frame, min(max(window_bytes // 8, _ACKNOWLEDGE_BYTES), _LARGEST_FRAME_BYTES))
 

@@ -15,7 +15,7 @@ from comity.nodes.transport._link import Link, LinkBroken
 from comity.nodes.transport._streams import Peer, PlainQueue, Stream
 
 # How long one peer's batch is processed before yielding to the event loop.
-TURN_S = 0.01
+TIME_SLICE_S = 0.01
 
 # Writes a frame or plain envelopes to a stream, and returns their size.
 Write = Callable[[peer_pb2.Frame | None, Sequence[peer_pb2.Envelope]], Awaitable[int]]
@@ -105,7 +105,7 @@ class StreamRunner:
         for envelope in envelopes:
             if envelope is not None and not self._tunnel.take(name, envelope):
                 self._deliver(name, envelope)
-            if self._clock.monotonic_s() - began_s > TURN_S:
+            if self._clock.monotonic_s() - began_s > TIME_SLICE_S:
                 # A dishonest peer can fit millions of tiny envelopes into one batch.
                 await asyncio.sleep(0)
                 began_s = self._clock.monotonic_s()

@@ -2,8 +2,8 @@
 
 Whatever is handed to TCP waits in buffers that nothing can overtake, so a heartbeat is as late as those buffers are
 full. The window keeps them short. As in FAST TCP, it is scaled once per round trip so that the measured round trip
-approaches that of the empty line plus a small allowance. The rate of the line need not be known, and connections that
-share a line share the allowance.
+approaches that of the empty link plus a small allowance. The rate of the link need not be known, and connections that
+share a link share the allowance.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ SMALLEST_WINDOW_BYTES = 8 * 1024
 LARGEST_WINDOW_BYTES = 8 * 1024 * 1024
 # The delay that our data may add to a round trip: this much, or a quarter of the round trip if that is more.
 QUEUE_ALLOWANCE_S = 0.1
-# Added in every round, so that a small window gains on a large one that shares its line.
+# Added in every round, so that a small window gains on a large one that shares its link.
 _FAIRNESS_BYTES = 1024
-# A window that was not filled for this long is halved: it no longer says what the line can carry.
+# A window that was not filled for this long is halved: it no longer says what the link can carry.
 _UNUSED_S = 2.0
 # A delay that lasts this long at the smallest window is not our queue, but a longer route or other traffic.
 _REBASE_S = 10.0
 _RECENT_SAMPLES = 4
-# A rate that the line has shown counts half as much after this long.
+# A rate that the link has shown counts half as much after this long.
 _RATE_HALF_LIFE_S = 10.0
 # A peer with at least this round trip is on another site: saving bytes and round trips is worth some computation.
 DISTANT_S = 0.005
@@ -34,7 +34,7 @@ class SendWindow:
 
     def __init__(self, now_s: float) -> None:
         self.size_bytes = INITIAL_WINDOW_BYTES
-        # The round trip of the empty line; None before the first sample.
+        # The round trip of the empty link; None before the first sample.
         self.base_s: float | None = None
         self._recent: collections.deque[float] = collections.deque(maxlen=_RECENT_SAMPLES)
         self._round_least_s = math.inf
@@ -59,7 +59,7 @@ class SendWindow:
             self.base_s = round_trip_s
 
     def delivered(self, size_bytes: int, within_s: float, now_s: float) -> None:
-        """Record that the line has carried this much in this time, so its rate is at least that."""
+        """Record that the link has carried this much in this time, so its rate is at least that."""
         rate = size_bytes / max(within_s, 0.001)
         if rate > self._rate(now_s):
             self._shown_rate = (rate, now_s)
@@ -80,10 +80,10 @@ class SendWindow:
         if least_s > base_s + allowance_s:
             size *= max(0.5, (base_s + allowance_s) / least_s)
         elif self._filled_in_round or size < INITIAL_WINDOW_BYTES:
-            # Grow by the latest sample: the first frames of a burst still found the line empty.
+            # Grow by the latest sample: the first frames of a burst still found the link empty.
             latest_s = self._recent[-1]
-            line_is_empty = latest_s <= base_s + allowance_s / 4
-            size = size * (2 if line_is_empty else min(max((base_s + allowance_s) / latest_s, 1), 2)) + _FAIRNESS_BYTES
+            link_is_empty = latest_s <= base_s + allowance_s / 4
+            size = size * (2 if link_is_empty else min(max((base_s + allowance_s) / latest_s, 1), 2)) + _FAIRNESS_BYTES
         elif now_s - self._filled_s > _UNUSED_S:
             size, self._filled_s = max(INITIAL_WINDOW_BYTES, size / 2), now_s
         if not self.distant:

@@ -51,7 +51,6 @@ from comity.nodes.transport._link import QUEUE_MAX_BYTES as QUEUE_MAX_BYTES
 from comity.nodes.transport._link import QUEUE_MAX_ENVELOPES as QUEUE_MAX_ENVELOPES
 from comity.nodes.transport._link import Link, LinkBroken, LinkStatus
 from comity.nodes.transport._probe import ProbeService
-from comity.nodes.transport._stream_runner import TURN_S as TURN_S
 from comity.nodes.transport._stream_runner import StreamRunner
 from comity.nodes.transport._streams import BATCH_MAX_BYTES as BATCH_MAX_BYTES
 from comity.nodes.transport._streams import CHECK_S, Peer, PeerStatus, PlainQueue, Stream

@@ -25,7 +25,7 @@ from comity.nodes.provisioning.rehearsal_network import free_ports
 from tests.benchmarks.machine import REPOSITORY, percentiles
 from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.raw_http import Answer, HttpConnection
-from tests.nodes.line_support import Line
+from tests.nodes.slow_link_support import SlowLink
 
 MODULE = "github.com/cometbft/cometbft/cmd/cometbft"
 VERSION = "v0.38.17"
@@ -61,7 +61,7 @@ def build() -> Path:
 class Peers:
     """Four CometBFT validators running its bundled key-value store. A `line` separates two from the others."""
 
-    def __init__(self, directory: Path, line: Line | None = None) -> None:
+    def __init__(self, directory: Path, line: SlowLink | None = None) -> None:
         self._line = line
         self._binary = build()
         self._homes = [directory / f"node{number}" for number in range(VALIDATORS)]

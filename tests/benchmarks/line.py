@@ -1,6 +1,6 @@
 """Measures a network whose authorities are joined by a slow, long line: `make bench BENCH="--line 200ms,2mbit"`.
 
-This commit, an earlier release and CometBFT each get a fresh relay (`tests.nodes.line_support`) with two validators on
+This commit, an earlier release and CometBFT each get a fresh relay (`SlowLink`) with two validators on
 each side, and the same two loads:
 
 - **Latency**: small statements over HTTP, five a second from each side, from when each was due until it is final.
@@ -36,9 +36,9 @@ from tests.benchmarks.machine import percentiles
 from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.raw_http import Answer
 from tests.large_declarations import large_lodging
-from tests.nodes.line_support import Line
 from tests.nodes.network import Client, Processes, Signer, accepted, sources_in, until, wait_ready
 from tests.nodes.releases_support import install_old_names, network_made_by
+from tests.nodes.slow_link_support import SlowLink
 
 RELEASE = "3ab2e4ef"
 SMALL_PER_S = 5
@@ -193,13 +193,13 @@ def make_runnable(program: Path) -> None:
         install_old_names(program)
 
 
-async def _idle_bytes_per_s(line: Line) -> float:
+async def _idle_bytes_per_s(line: SlowLink) -> float:
     before = sum(line.carried)
     await asyncio.sleep(IDLE_S)
     return (sum(line.carried) - before) / IDLE_S
 
 
-async def _latency(spec: LineSpec, line: Line, near: Any, far: Any) -> dict[str, Any]:
+async def _latency(spec: LineSpec, line: SlowLink, near: Any, far: Any) -> dict[str, Any]:
     """Measure the idle line, then run the two coroutines that send small statements from each side."""
     idle = await _idle_bytes_per_s(line)
     before, began_s = sum(line.carried), time.monotonic()
@@ -258,7 +258,7 @@ async def _lost(ledger: Ledger) -> int:
 
 
 async def measure_release(program: Path | None, directory: Path, spec: LineSpec, seconds: int) -> dict[str, Any]:
-    with Line(spec.round_trip_ms, spec.bits_per_s) as line:
+    with SlowLink(spec.round_trip_ms, spec.bits_per_s) as line:
         async with running(program, directory, line.connect) as ledger:
             near = await ledger.leaders_side()
             far = next(side for side in ledger.gateways if side != near)
@@ -272,7 +272,7 @@ async def measure_release(program: Path | None, directory: Path, spec: LineSpec,
 
 async def measure_cometbft(directory: Path, spec: LineSpec, seconds: int) -> dict[str, Any]:
     """Its proposer rotates, so the two sides are alike, and `elections` has no meaning."""
-    with Line(spec.round_trip_ms, spec.bits_per_s) as line:
+    with SlowLink(spec.round_trip_ms, spec.bits_per_s) as line:
         async with cometbft.Peers(directory, line) as peers:
             sides = (peers.addresses[0], peers.addresses[-1])
             report = await _latency(

@@ -48,11 +48,11 @@ class Corridor:
         self._number += 1
         return self._number % 10_000_000
 
-    def new_trip(self, turn: int = 0, country: str = "kz") -> Trip:
+    def new_trip(self, incident: int = 0, country: str = "kz") -> Trip:
         """A trip of a new truck of one side, which is not enrolled yet. A truck can be on one trip only."""
         serial = self.serial()
         model = next(each for each in self.running.scenario.trucks.values() if each.id.startswith(f"{country}/"))
-        trip = Trip(self.running.traffic, model, self._number, turn)
+        trip = Trip(self.running.traffic, model, self._number, incident)
         trip.truck = replace(model, id=f"{country}/truck/t-{serial}", vehicle=f"fleet/BKT-{serial}")
         return trip
 
@@ -61,9 +61,9 @@ class Corridor:
         enrolment = {"key": key.public.cose_key, "roles": ["truck"]}
         await trip.traffic.say(trip.home.registrar, trip.home.name, "registry.enrol", trip.truck.id, enrolment)
 
-    def trip(self, turn: int = 0, country: str = "kz", truck: str = "") -> Trip:
+    def trip(self, incident: int = 0, country: str = "kz", truck: str = "") -> Trip:
         """A trip whose story the test tells: of a new truck, or of one that the scenario has."""
-        trip = self.new_trip(turn, country)
+        trip = self.new_trip(incident, country)
         if truck:
             trip.truck = self.running.scenario.trucks[truck]
         else:

@@ -8,7 +8,7 @@ import zipfile
 
 import pytest
 
-from comity.nodes._doctor import line, machine
+from comity.nodes._doctor import link, machine
 from comity.nodes._doctor.support_bundle import filtered_log
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.rehearsal_network import init_network
@@ -121,8 +121,8 @@ def test_a_journal_prefix_before_a_log_line_is_ignored():
         ((0.2,), {"rate": "warning"}),
     ],
 )
-def test_a_line_is_judged_by_what_the_network_needs(measured, expected):
-    findings = line.judge("peer", line.LineMeasurement(*measured), b"ours")
+def test_a_link_is_judged_by_what_the_network_needs(measured, expected):
+    findings = link.judge("peer", link.LinkMeasurement(*measured), b"ours")
     assert {each.check: each.verdict for each in findings if each.verdict != "ok"} == expected
 
 

@@ -37,7 +37,7 @@ from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.peer_messages import PeerMessageRouter
 from comity.nodes.transport._link import Lane, Link
-from tests.simulation.line import LineSpeed
+from tests.simulation.border_link import LinkSpeed
 from tests.simulation.links import SimulatedTransport
 from tests.simulation.simulation import simulate
 from tests.simulation.world import MS, S, Violation
@@ -179,14 +179,14 @@ def full_disk_taken_for_written() -> list[Patch]:
 def answers_before_it_writes() -> list[Patch]:
     """Answered before it is written."""
 
-    turn = RaftOrdering._turn
+    handle_ready = RaftOrdering._handle_ready
 
     async def wrong(self: RaftOrdering, ready: Any) -> None:
         self._dispatch(ready.messages_after_persist)
         object.__setattr__(ready, "messages_after_persist", ())
-        await turn(self, ready)
+        await handle_ready(self, ready)
 
-    return [(RaftOrdering, "_turn", wrong)]
+    return [(RaftOrdering, "_handle_ready", wrong)]
 
 
 @_bug(20, "commit rule")
@@ -359,12 +359,14 @@ def a_leader_answers_reads_unasked() -> list[Patch]:
     return [(ReadIndexQueue, "begin", wrong)]
 
 
-# --- the line -------------------------------------------------------------------------------------------------------
+# --- the link -------------------------------------------------------------------------------------------------------
 
-LINE = LineSpeed(200 * MS, 2_000_000)
+BORDER_LINK = LinkSpeed(200 * MS, 2_000_000)
 
 
-@_bug(5, "a slow line never costs the leader", season="slow_line", shape=PAIR, line=LINE, trouble_us=15 * S)
+@_bug(
+    5, "a slow link never costs the leader", season="slow_link", shape=PAIR, border_link=BORDER_LINK, trouble_us=15 * S
+)
 def sends_without_flow_control() -> list[Patch]:
     """Heartbeats wait behind blocks, which are sent as fast as they come."""
 
@@ -377,7 +379,7 @@ def sends_without_flow_control() -> list[Patch]:
     ]
 
 
-@_bug(40, "commit rule", shape="kz-kgd:1 cn-gacc:1", line=LINE, season="full_disks", trouble_us=12 * S)
+@_bug(40, "commit rule", shape="kz-kgd:1 cn-gacc:1", border_link=BORDER_LINK, season="full_disks", trouble_us=12 * S)
 def follower_assumes_the_leaders_disk() -> list[Patch]:
     """A follower takes an append for proof that the leader has synced it."""
 
@@ -390,7 +392,7 @@ def follower_assumes_the_leaders_disk() -> list[Patch]:
     return [(StoredReports, "committed_index", wrong)]
 
 
-@_bug(20, "reads see what was acknowledged", shape=UNEVEN, line=LINE, season="standstill")
+@_bug(20, "reads see what was acknowledged", shape=UNEVEN, border_link=BORDER_LINK, season="standstill")
 def reads_ignore_what_followers_executed() -> list[Patch]:
     """A read does not wait for entries that followers may have executed."""
 

@@ -57,8 +57,8 @@ class Season:
     changes: tuple[str, ...] = ()
     # Whether an authority loses all its machines in the middle of it.
     burns: bool = False
-    # Whether a slow line joins the parties, and whether load on it is the only trouble, which must not cost the leader.
-    on_line: bool = False
+    # Whether a slow link joins the parties, and whether load on it is the only trouble, which must not cost the leader.
+    on_link: bool = False
     steady: bool = False
 
 
@@ -149,12 +149,12 @@ SEASONS = {
     ),
     # Much of what is sent never arrives.
     "losses": Season(("cut_link", "crash", "pause"), Weather(drop=0.15), 1500 * MS, {}),
-    # Nothing fails, but the line is slow and declarations come by the megabyte.
-    "slow_line": Season(
-        ("burst",), Weather(), 4 * S, {"tick_ms": 50, "election_timeout_ticks": 20}, on_line=True, steady=True
+    # Nothing fails, but the link is slow and declarations come by the megabyte.
+    "slow_link": Season(
+        ("burst",), Weather(), 4 * S, {"tick_ms": 50, "election_timeout_ticks": 20}, on_link=True, steady=True
     ),
     # Leaders send entries that their own disks do not take, to followers that may execute before they are told to.
-    "full_disks": Season(("disk_full",) * 3 + ("crash_at", "hand_over"), Weather(), 800 * MS, {}, on_line=True),
+    "full_disks": Season(("disk_full",) * 3 + ("crash_at", "hand_over"), Weather(), 800 * MS, {}, on_link=True),
 }
 # So long, and looking so often, a fault waits for a change of the membership to be joint.
 JOINT_WITHIN_US = 2 * S

@@ -3,7 +3,7 @@
 Each validator has a stream to every other, as in `nodes.transport.peers`: messages are serialised and parsed. A stream
 breaks when its other end dies or after a few seconds of partition, loses the messages in flight, and reconnects after a
 pause. Unlike over TCP, envelopes may also be dropped, duplicated and reordered, which Raft and anti-entropy must
-tolerate anyway. With a `Line`, streams between parties first cross it, and then meet the same faults.
+tolerate anyway. With a `BorderLink`, streams between parties first cross it, and then meet the same faults.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from comity.nodes.transport._link import LinkStatus
 from comity.nodes.transport._streams import PeerStatus
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from comity.nodes.transport.peers import FETCH_IDLE_S, SILENCE_S, MembershipExchange, ServeFetch
-from tests.simulation.line import Crossing, Line
+from tests.simulation.border_link import BorderLink, Crossing
 from tests.simulation.world import MS, NodeLoop, S, World
 
 # How long a partition lasts before the ends of a stream notice.
@@ -67,7 +67,7 @@ class Links:
         self.streams: dict[tuple[str, str], int] = {}
         self._arrived_us: dict[tuple[str, str], int] = {}
         self._numbers = 0
-        self.line: Line | None = None
+        self.border_link: BorderLink | None = None
         self.crossings: dict[tuple[str, str], Crossing] = {}
         # What is watched: sender, receiver, envelope. And what a liar turns an envelope into before it leaves.
         self.on_sent: Callable[[str, str, peer_pb2.Envelope], None] = lambda *_: None
@@ -151,9 +151,9 @@ class Links:
             return
         self._numbers += 1
         number = self.streams[stream] = self._numbers
-        if self.line is not None and end.party != theirs.party:
+        if self.border_link is not None and end.party != theirs.party:
             self.crossings[stream] = Crossing(
-                self.line,
+                self.border_link,
                 (end.party, theirs.party),
                 lambda: self.streams.get(stream) == number,
                 lambda data: self._disturb(stream, self.world.now_us, data),
@@ -338,7 +338,7 @@ class SimulatedTransport:
 
     def links(self) -> dict[str, LinkStatus]:
         network, found = self.network_links, {}
-        for name in self.connected() if network.line is not None else ():
+        for name in self.connected() if network.border_link is not None else ():
             crossing, other = network.crossings.get((self.name, name)), network.ends.get(name)
             if crossing is None:
                 found[name] = LinkStatus(self.party, True, False, 0.001, 1024 * 1024)

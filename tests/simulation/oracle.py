@@ -359,7 +359,7 @@ class Oracle:
             if leader is None:
                 self._leaders[term] = name
                 if self.leader_must_stay and self.committed:
-                    self.fail("a slow line never costs the leader", f"{name} is elected in term {term}")
+                    self.fail("a slow link never costs the leader", f"{name} is elected in term {term}")
                 self.world.note(f"{name} leads term {term}")
                 self.event("lead", name, term=term)
                 for index, by in sorted(self._committed_by.items()):

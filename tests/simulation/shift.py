@@ -89,7 +89,7 @@ def _empty(t: Teller, **more: Any) -> Statement:
     return t.say(SYSTEM, "escort.plan", {**payload, **more})
 
 
-def _to_the_line(t: Teller) -> Iterator[Statement]:
+def _to_the_border(t: Teller) -> Iterator[Statement]:
     yield t.say(SYSTEM, "escort.start")
     yield t.say(t.truck, "escort.reach_border")
     yield t.say(GATE, "escort.reach_border")
@@ -112,12 +112,12 @@ def _on_the_road(t: Teller) -> Iterator[Statement]:
     )
     yield t.say(GATE, "escort.load", {"containers": [t.box], "mass_g": 16_000_000, "container_types": ["22G1"]})
     yield t.say(GATE, "escort.seal", {**OPEN, **PHOTO})
-    yield from _to_the_line(t)
+    yield from _to_the_border(t)
 
 
 def drives_home_empty(t: Teller) -> Iterator[Statement]:
     yield _empty(t)
-    yield from _to_the_line(t)
+    yield from _to_the_border(t)
     yield t.say(KZ, "escort.control", {"control": "scan", "result": "satisfactory"})
     yield t.say(GATE, "escort.offer", {**NOTHING_ON_IT, **PHOTO, **SEEN_EMPTY})
     yield t.say(FAR_GATE, "escort.accept", {**NOTHING_ON_IT, **SEEN_EMPTY})
@@ -142,7 +142,7 @@ def meets_a_closed_road(t: Teller) -> Iterator[Statement]:
 
 def is_sent_back(t: Teller) -> Iterator[Statement]:
     yield _empty(t, limit_to_destination_s=3_600)
-    yield from _to_the_line(t)
+    yield from _to_the_border(t)
     yield t.say(GATE, "escort.offer", {**NOTHING_ON_IT, **PHOTO, **SEEN_EMPTY})
     yield t.say(FAR_GATE, "escort.accept", {**NOTHING_ON_IT, **SEEN_EMPTY})
     yield t.say(CN, "escort.send_back", {**WHY, "unsealed": "it is empty"})

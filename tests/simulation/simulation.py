@@ -27,11 +27,11 @@ from typing import Any
 
 import structlog
 
+from tests.simulation.border_link import BorderLink, LinkSpeed
 from tests.simulation.bulk import BulkSender
 from tests.simulation.clients import Client, Errand
 from tests.simulation.corridor import Corridor, corridor
 from tests.simulation.faults import KINDS, SEASONS, Faults
-from tests.simulation.line import Line, LineSpeed
 from tests.simulation.links import Links, Weather
 from tests.simulation.loss import Loss
 from tests.simulation.memo import forget, remembering
@@ -66,9 +66,9 @@ SEASONAL = 0.25
 SILENT = 0.3
 # The part in which the membership changes.
 CHANGING = 0.4
-# With `lines`: the part in which a slow line joins the parties, and the part of those that have a season of the line.
-SLOW_LINES = 0.35
-LINE_SEASONS = 0.3
+# With `slow_links`: the share of runs with a slow link, and the share of those that have a season made for it.
+SLOW_LINKS = 0.35
+LINK_SEASONS = 0.3
 # A megabyte of declarations. An authority sends about this many in a run, since each costs real time.
 BURST = 40
 
@@ -106,16 +106,16 @@ class Simulation:
         silent: bool | None = None,
         changing: bool | None = None,
         at_work: bool = False,
-        lines: bool = False,
-        line: LineSpeed | None = None,
+        slow_links: bool = False,
+        border_link: LinkSpeed | None = None,
     ) -> None:
-        """`line` puts that line between the parties; with `lines`, the seed decides whether there is one."""
-        line, season = _draw_line(seed, line, season, lines=lines)
+        """`border_link` joins the parties by that link; with `slow_links`, the seed decides whether there is one."""
+        border_link, season = _draw_link(seed, border_link, season, slow_links=slow_links)
         self.world = World(seed)
         rng = self.world.rng
         self.corridor: Corridor = corridor(shape or rng.choice(SHAPES))
         self.links = Links(self.world)
-        self.links.line = None if line is None else Line(self.world, line)
+        self.links.border_link = None if border_link is None else BorderLink(self.world, border_link)
         tick_ms, timeout_ticks = rng.choice(((50, 20), (50, 10), (100, 10)))
         changes: dict[str, Any] = {
             "tick_ms": tick_ms,
@@ -127,7 +127,7 @@ class Simulation:
             "block_max_statements": rng.choice((2, 400)),
         }
         if season is None and rng.random() < SEASONAL:
-            season = rng.choice(sorted(name for name, each in SEASONS.items() if not each.on_line))
+            season = rng.choice(sorted(name for name, each in SEASONS.items() if not each.on_link))
         self.season_name, self.season = season, SEASONS[season] if season is not None else None
         # Whether nobody wants anything any more once the trouble is over: what is there must be settled all the same.
         self.silent = silent if silent is not None else rng.random() < SILENT
@@ -176,7 +176,7 @@ class Simulation:
             for client in self.clients:
                 client.reads = self.season.reads
             self.links.weather = self.links.climate = self.season.climate
-        if line is not None and not self.steady:
+        if border_link is not None and not self.steady:
             kinds = (*kinds, *("burst",) * (1 + len(kinds) // 10))
         self.faults = Faults(self.world, self.links, self.nodes, pace_us=pace_us, kinds=kinds)
         self.faults.burst = self._burst
@@ -184,8 +184,8 @@ class Simulation:
         self.faults.in_force = self.oracle.in_force_at
         self.faults.may_lose = self.operators.may_lose if self.operators is not None else self._may_lose
         self.trouble_us = trouble_us if trouble_us is not None else rng.choice((3, 5, 10)) * S
-        if line is not None and trouble_us is None:
-            self.trouble_us += 10 * line.round_trip_us  # the first election alone takes about as long
+        if border_link is not None and trouble_us is None:
+            self.trouble_us += 10 * border_link.round_trip_us  # the first election alone takes about as long
         from tests.simulation.liars import SHAPES as LIARS_SHAPES
         from tests.simulation.liars import tell_lies
 
@@ -224,9 +224,9 @@ class Simulation:
         """Raises Violation."""
         world = self.world
         world.note(f"seed {world.seed} {self.corridor.shape}")
-        if self.links.line is not None:
-            world.note(f"{self.links.line.speed}")
-            world.faults["slow line"] += 1
+        if self.links.border_link is not None:
+            world.note(f"{self.links.border_link.speed}")
+            world.faults["slow link"] += 1
         self.oracle.leader_must_stay = self.steady
         for node in self.nodes.values():
             world.after(world.rng.randrange(200 * MS), node.start)
@@ -341,16 +341,18 @@ class Simulation:
         return "; ".join(parts)
 
 
-def _draw_line(
-    seed: int, line: LineSpeed | None, season: str | None, *, lines: bool
-) -> tuple[LineSpeed | None, str | None]:
-    """Return the line and the season. These draws are apart from the others, so runs without a line stay the same."""
+def _draw_link(
+    seed: int, border_link: LinkSpeed | None, season: str | None, *, slow_links: bool
+) -> tuple[LinkSpeed | None, str | None]:
+    """Return the link and the season. These draws are apart from the others, so runs without a link stay the same."""
     rng = random.Random(f"line {seed}")
-    if line is None and ((season is not None and SEASONS[season].on_line) or (lines and rng.random() < SLOW_LINES)):
-        line = LineSpeed.draw(rng)
-        if season is None and rng.random() < LINE_SEASONS:
-            season = rng.choice(sorted(name for name, each in SEASONS.items() if each.on_line))
-    return line, season
+    if border_link is None and (
+        (season is not None and SEASONS[season].on_link) or (slow_links and rng.random() < SLOW_LINKS)
+    ):
+        border_link = LinkSpeed.draw(rng)
+        if season is None and rng.random() < LINK_SEASONS:
+            season = rng.choice(sorted(name for name, each in SEASONS.items() if each.on_link))
+    return border_link, season
 
 
 def _sound(node: Node) -> bool:

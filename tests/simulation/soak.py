@@ -61,7 +61,12 @@ class Choice:
     season: str | None = None
 
     def options(self) -> dict[str, Any]:
-        return {"trouble_us": SHORT_US if self.short else None, "season": self.season, "at_work": True, "lines": True}
+        return {
+            "trouble_us": SHORT_US if self.short else None,
+            "season": self.season,
+            "at_work": True,
+            "slow_links": True,
+        }
 
     def __str__(self) -> str:
         return f"{' SHORT=1' if self.short else ''}{f' SEASON={self.season}' if self.season else ''}"

@@ -31,7 +31,7 @@ def watching(oracle: Oracle) -> Iterator[None]:
         return oracle.nodes[store.disk.node] if isinstance(store, SimulatedStore) else None
 
     write, execute, put_cosigned = RaftStore.write, BlockProcessor.execute, Chain.put_cosigned
-    install, turn = RaftStore.install, RaftOrdering._turn
+    install, handle_ready = RaftStore.install, RaftOrdering._handle_ready
 
     @wraps(write)
     def watched_write(self: RaftStore, hard_state: Any, entries: Any, **more: Any) -> None:
@@ -41,10 +41,10 @@ def watching(oracle: Oracle) -> Iterator[None]:
             oracle.writing(node, platter, hard_state, entries)
         write(self, hard_state, entries, **more)
 
-    @wraps(turn)
-    async def watched_turn(self: RaftOrdering, ready: Any) -> None:
+    @wraps(handle_ready)
+    async def watched_handle_ready(self: RaftOrdering, ready: Any) -> None:
         oracle.turning(oracle.nodes[self._name], ready.entries)
-        await turn(self, ready)
+        await handle_ready(self, ready)
 
     @wraps(install)
     def watched_install(self: RaftStore, metadata: SnapshotMetadata) -> None:
@@ -71,7 +71,7 @@ def watching(oracle: Oracle) -> Iterator[None]:
     patches: list[tuple[type, str, Callable[..., Any]]] = [
         (RaftStore, "write", watched_write),
         (RaftStore, "install", watched_install),
-        (RaftOrdering, "_turn", watched_turn),
+        (RaftOrdering, "_handle_ready", watched_handle_ready),
         (BlockProcessor, "execute", watched_execute),
         (Chain, "put_cosigned", watched_put),
     ]

@@ -86,7 +86,7 @@ class Summary(NamedTuple):
     version_in_force: int = 0
 
 
-def with_consequences(event: RecordEvent, before: Summary) -> tuple[list[RecordEvent], Summary]:
+def with_derived_events(event: RecordEvent, before: Summary) -> tuple[list[RecordEvent], Summary]:
     """Return the event and those that follow from it, and the record's new summary."""
     state = event.state
     if state is None:

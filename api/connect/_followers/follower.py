@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from comity.api.connect._followers.events import RecordEvent, Summary, with_consequences
+from comity.api.connect._followers.events import RecordEvent, Summary, with_derived_events
 from comity.api.connect._store import Store
 from comity.ledger.statement import Statement
 
@@ -49,7 +49,7 @@ class Batch:
 
     def add(self, event: RecordEvent) -> None:
         before = self.summary(event.key)
-        events, after = with_consequences(event, before)
+        events, after = with_derived_events(event, before)
         if after != before:
             self.changes[_SUMMARY + event.key] = json.dumps(after).encode()
         for each in events:

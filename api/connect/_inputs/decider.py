@@ -18,7 +18,7 @@ from comity.api.connect._followers.records import Intent, Records
 from comity.api.connect._inputs.documents import read_documents
 from comity.api.connect._inputs.inbox import DEAD, DONE, Inbox, InboxMessage
 from comity.api.connect._inputs.planning import Plan, Planner
-from comity.api.connect._inputs.retry_order import Turns
+from comity.api.connect._inputs.retry_order import RetryOrder
 from comity.api.connect._inputs.signing import SignedIntent, Signer
 from comity.api.connect._inputs.timing import OWN_FAULTS, is_early
 from comity.api.connect._ledger import Ledger
@@ -94,7 +94,7 @@ class Decider:
         self._catch_up = catch_up
         # For each record: our statement that the validators have taken and the follower has yet to see, and until when.
         self._in_flight: dict[str, tuple[Intent, float]] = {}
-        self._turns = Turns()
+        self._retry_order = RetryOrder()
 
     def close(self) -> None:
         """Nothing stays open."""
@@ -127,14 +127,14 @@ class Decider:
         try:
             plan = self._judge.plan(source, message.name, self._inbox.body(message), message.digest)
         except BadMessageError:
-            self._check_turn(message, batch)
+            self._check_order(message, batch)
             raise
         intent = plan.next
         if intent is not None:
             self._judge.records.consulted.add(intent.key)
         if plan.done:
             self._forget_final(plan.done)
-        self._check_turn(message, batch)
+        self._check_order(message, batch)
         signed = None if intent is None else self._judge.sign(intent)
         if intent is None or signed is None:
             self._finish(message, plan.done)
@@ -150,12 +150,12 @@ class Decider:
             raise _refusal(error, intent) from error
         batch[intent.key] = _OutgoingStatement(message, intent, signed)
 
-    def _check_turn(self, message: InboxMessage, batch: Collection[str]) -> None:
+    def _check_order(self, message: InboxMessage, batch: Collection[str]) -> None:
         """Raise NotTakenError if the plan rests on a record that is about to change: it may then come out otherwise."""
         for key in sorted(self._judge.records.consulted):
             if key in batch or key in self._in_flight:
                 raise NotTakenError(f"waits until the last statement about {key} is final", key)
-            if self._turns.is_behind(message.seq, key):
+            if self._retry_order.is_behind(message.seq, key):
                 raise NotTakenError(f"waits for an earlier message about {key}", key)
 
     def _forget_final(self, ctis: Collection[bytes]) -> None:
@@ -165,12 +165,12 @@ class Decider:
             if records.cti(self._in_flight[key][0]) in ctis:
                 del self._in_flight[key]
 
-    def _end_turn(self, message: InboxMessage) -> None:
-        for key in self._turns.leave(message.seq):
+    def _wake_successors(self, message: InboxMessage) -> None:
+        for key in self._retry_order.leave(message.seq):
             self._inbox.wake(key)
 
     def _finish(self, message: InboxMessage, done: list[bytes]) -> None:
-        self._end_turn(message)
+        self._wake_successors(message)
         if done:
             self._inbox.add_ctis(message, done)
         self._inbox.settle(message, DONE)
@@ -196,9 +196,9 @@ class Decider:
 
     def _put_aside(self, message: InboxMessage, error: Exception, keys: Collection[str]) -> None:
         if isinstance(error, NotTakenError):
-            self._turns.keep(message.seq, keys)
+            self._retry_order.keep(message.seq, keys)
         else:
-            self._end_turn(message)
+            self._wake_successors(message)
         if isinstance(error, NotYetError) and error.may_wait(message.attempts, message.received_s, self._patience_s):
             self._inbox.park(message, backoff_s(message.attempts, _LONGEST_RETRY_S), str(error), error.awaited)
             return

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection
 
 
-class Turns:
-    """The messages that wait through no fault of their own, by record. Answers that are merely early are not here.
+class RetryOrder:
+    """Holds back a message while an earlier one about its record awaits a retry.
 
-    It need not be stored: after a start, every message is tried again in order.
+    An answer that arrived too early holds nothing back. Nothing is stored: after a restart, every message is tried
+    again in order.
     """
 
     def __init__(self) -> None:

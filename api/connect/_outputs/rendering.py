@@ -37,7 +37,7 @@ def _time(event: RecordEvent) -> datetime.datetime:
 
 
 class Renderer:
-    """Raises BadMessageError, NotYetError, and the client's errors."""
+    """Converts an event to an output's message. Raises BadMessageError, NotYetError, and the client's errors."""
 
     def __init__(self, output: Output, ledger: Ledger, opener: ContentOpener, tables: CodeTables) -> None:
         self._output = output

@@ -65,10 +65,10 @@ async def describe(gateway: Gateway, caller: Principal, found: Sequence[Found]) 
         return lambda working: work_of(key.partition("/")[0], record, working)
 
     works = await evaluate_on_state(gateway.pool, [work(key, record) for key, record, _ in found])
-    return [_description(each, work, caller) for each, work in zip(found, works, strict=True)]
+    return [_list_row(each, work, caller) for each, work in zip(found, works, strict=True)]
 
 
-def _description(found: Found, work: Work, caller: Principal) -> dict[str, Any]:
+def _list_row(found: Found, work: Work, caller: Principal) -> dict[str, Any]:
     key, record, view = found
     contract, _, subject = key.partition("/")
     summary = LISTINGS[contract].summary(record)

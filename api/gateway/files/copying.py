@@ -86,11 +86,11 @@ class RateLimiter:
         self._clock = clock
         self._sleep = sleep
         self._free_at_s = clock()
-        self._turn = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     async def acquire(self, size_bytes: int) -> None:
         """Wait until earlier transfers are paid for, and reserve `size_bytes`."""
-        async with self._turn:
+        async with self._lock:
             while (wait_s := self._free_at_s - self._clock()) > 0:
                 await self._sleep(wait_s)
             self._free_at_s = max(self._free_at_s, self._clock()) + size_bytes / self._bytes_per_s

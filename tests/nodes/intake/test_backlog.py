@@ -1,4 +1,4 @@
-"""Which statements may overtake which on a slow line, and when senders are pushed back."""
+"""Which statements may overtake which on a slow link, and when senders are pushed back."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import secrets
 
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import Statement, sign_statement
-from comity.nodes.intake._backlog import Backlog, LineAdmission
+from comity.nodes.intake._backlog import Backlog, LinkAdmission
 
 KEY = PrivateKey.generate(EDDSA)
 
@@ -42,12 +42,12 @@ def test_without_room_a_small_statement_overtakes_only_what_it_cannot_depend_on(
     assert backlog.take(400, 10**6, 0) == [later]
 
 
-def test_small_statements_also_wait_when_the_line_is_far_behind() -> None:
+def test_small_statements_also_wait_when_the_link_is_far_behind() -> None:
     assert backlog_of(statement("gate", "m1")).take(400, 10**6, -100_000) == []
 
 
 def test_too_many_or_overdue_large_statements_are_refused_and_small_ones_are_not() -> None:
-    admission = LineAdmission(patience_s=3)
+    admission = LinkAdmission(patience_s=3)
     raws = [secrets.token_bytes(25_000) for _ in range(41)]
     for raw in raws:
         assert not admission.excess(len(raw), 100_000, 0)

@@ -1,4 +1,4 @@
-"""On real processes, over a line that only one side may dial: the doctor before and after the start, and a restore."""
+"""On real processes, over a link that only one side may dial: the doctor before and after the start, and a restore."""
 
 import json
 import re
@@ -22,7 +22,7 @@ from tests.docs.documented_commands_support import (
 )
 from tests.installed import ROOT
 from tests.nodes.cli_support import run
-from tests.nodes.line_support import Line
+from tests.nodes.slow_link_support import SlowLink
 
 __all__ = ["processes"]  # a fixture
 pytestmark = pytest.mark.processes
@@ -40,8 +40,8 @@ def network(tmp_path):
         validators_per_authority=1,
         base_port=free_base_port(),
     )
-    with Line(ROUND_TRIP_MS, 4_000_000) as line:
-        line.connect(network, dialling=["kz-kgd"])
+    with SlowLink(ROUND_TRIP_MS, 4_000_000) as link:
+        link.connect(network, dialling=["kz-kgd"])
         with network.validators[1].config.open("a") as config:
             config.write("\n[line]\ndial = false\n")
         yield network

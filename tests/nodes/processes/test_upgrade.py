@@ -30,7 +30,6 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.validator import Validator
-from tests.nodes.line_support import Line
 from tests.nodes.network import (
     AUTHORITIES,
     ORIGIN,
@@ -43,6 +42,7 @@ from tests.nodes.network import (
     wait_ready,
 )
 from tests.nodes.releases_support import install_old_names, network_made_by
+from tests.nodes.slow_link_support import SlowLink
 from tests.unpacking import take_out
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -100,11 +100,11 @@ def second_release(tmp_path: Path) -> Release:
 
 
 @asynccontextmanager
-async def network_of(program: Path, directory: Path, line: Line | None = None) -> AsyncIterator[Processes]:
+async def network_of(program: Path, directory: Path, link: SlowLink | None = None) -> AsyncIterator[Processes]:
     """A network made and run by another release; killed at the end."""
     processes = Processes(await asyncio.to_thread(network_made_by, program, directory))
-    if line is not None:
-        line.connect(processes.network)
+    if link is not None:
+        link.connect(processes.network)
     processes.start(program=program)
     try:
         await wait_ready(processes.network, processes.running)
@@ -258,8 +258,8 @@ async def check_gateway(client: AsyncClient, statement: Statement) -> None:
     assert result.state == "final"
 
 
-async def upgraded_and_one_put_back(before: Release, directory: Path, line: Line | None = None) -> None:
-    async with network_of(before.program, directory, line) as processes:
+async def upgraded_and_one_put_back(before: Release, directory: Path, link: SlowLink | None = None) -> None:
+    async with network_of(before.program, directory, link) as processes:
         names = [validator.name for validator in processes.network.validators]
         async with Client(processes.network, names[0]) as client:
             # Whatever leads now goes last, so that the present release follows an old leader as well as leading old
@@ -299,11 +299,11 @@ async def upgraded_and_one_put_back(before: Release, directory: Path, line: Line
 
 
 @pytest.mark.processes
-async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way_over_a_slow_line(
+async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way_over_a_slow_link(
     second_release: Release, tmp_path: Path
 ) -> None:
-    with Line(round_trip_ms=200, bits_per_s=2_000_000) as line:
-        await upgraded_and_one_put_back(second_release, tmp_path / "net", line)
+    with SlowLink(round_trip_ms=200, bits_per_s=2_000_000) as link:
+        await upgraded_and_one_put_back(second_release, tmp_path / "net", link)
 
 
 @pytest.mark.processes

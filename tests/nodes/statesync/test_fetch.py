@@ -433,14 +433,14 @@ async def test_a_sender_pauses_as_long_as_it_read_and_waiting_counts_as_a_pause(
     loop = SimpleNamespace(time=lambda: sum(passed_s), run_in_executor=read_for_a_second)
     by_hand = SimpleNamespace(get_running_loop=lambda: loop, sleep=sleep)
     monkeypatch.setattr("comity.nodes.statesync.serve.asyncio", by_hand)
-    monkeypatch.setattr("comity.nodes.statesync.serve.TURN_BYTES", 1)
+    monkeypatch.setattr("comity.nodes.statesync.serve.READ_BATCH_BYTES", 1)
     async for _ in Peers(world).fetch("cn-gacc-1", peer_pb2.FetchRequest()):
         passed_s += [receiver_s]
     assert set(rests_s) == {rest_s}
 
 
-def test_a_sender_reads_small_pieces_in_one_turn_and_never_much_more_than_its_limit():
-    piece = Piece(bundle=peer_pb2.BundlePiece(data=bytes(catch_up_serving.TURN_BYTES // 4)))
+def test_a_sender_reads_small_pieces_in_one_batch_and_never_much_more_than_its_limit():
+    piece = Piece(bundle=peer_pb2.BundlePiece(data=bytes(catch_up_serving.READ_BATCH_BYTES // 4)))
     pieces = iter([piece] * 9)
     assert [len(catch_up_serving._read_some(pieces)) for _ in range(4)] == [4, 4, 1, 0]
 

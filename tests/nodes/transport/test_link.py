@@ -103,7 +103,7 @@ def test_an_acknowledgement_that_goes_back_or_too_far_breaks_the_link(acknowledg
 
 
 def run(window: SendWindow, start_s: float, seconds: float, base_s: float, bytes_per_s: int) -> float:
-    """Keep a window full on a line, and return the last round trip."""
+    """Keep a window full on a link, and return the last round trip."""
     now_s = start_s
     while now_s < start_s + seconds:
         round_trip_s = max(base_s, window.size_bytes / bytes_per_s)
@@ -114,7 +114,7 @@ def run(window: SendWindow, start_s: float, seconds: float, base_s: float, bytes
     return round_trip_s
 
 
-def test_the_window_fills_the_line_with_a_short_queue_and_follows_changes_of_rate_and_route() -> None:
+def test_the_window_fills_the_link_with_a_short_queue_and_follows_changes_of_rate_and_route() -> None:
     window = SendWindow(0)
     assert 0.2 < run(window, 0, 10, 0.2, 1_250_000) < 0.35
     assert 0.2 < run(window, 10, 15, 0.2, 125_000) < 0.35
@@ -132,7 +132,7 @@ def test_a_window_that_is_not_used_shrinks_back() -> None:
     assert window.size_bytes == INITIAL_WINDOW_BYTES
 
 
-def test_on_one_site_a_busy_peer_does_not_shrink_the_window_but_a_slow_line_does() -> None:
+def test_on_one_site_a_busy_peer_does_not_shrink_the_window_but_a_slow_link_does() -> None:
     sizes = []
     for bytes_per_s in (10_000_000, 100_000):
         window = SendWindow(0)

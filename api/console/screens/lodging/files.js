@@ -83,7 +83,7 @@ function DraftOf({ ucr, country }) {
   return html`<${Loaded} result=${result}>${shown}<//>`;
 }
 
-export function Draft({ params: [ucr = "", chosen = ""] }) {
+export function NationalDraft({ params: [ucr = "", chosen = ""] }) {
   const shown = ({ record }) => {
     const countries = [...new Set([countryOf(record.partner), ...Object.keys(FORMATS)])].filter(
       (each) => each in FORMATS,

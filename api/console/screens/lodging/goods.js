@@ -140,7 +140,7 @@ export function GoodsTable({ form, refusal }) {
     <${Row} key=${at} form=${form} at=${at} refusal=${refusal} onRemove=${goods.length > 1 && (() => form.set("content", withoutItem(content, at)))} />
   `;
   const titles = ["goods.hs", "field.description", "goods.net", "field.packages", "field.value"];
-  const turn = (icon, label, to) =>
+  const pageButton = (icon, label, to) =>
     html`<${Button} small variant="quiet" icon=${icon} aria-label=${t(label)} disabled=${to < 0 || to >= pages} onClick=${() => setPage(to)} />`;
   return html`
     <div class="goods" id=${form.idOf("goods")} tabindex="-1">
@@ -151,7 +151,7 @@ export function GoodsTable({ form, refusal }) {
         ${error && html`<${Button} small variant="danger" data-faulty onClick=${showFaulty}>${error}<//>`}
         <span class="spacer"></span>
         <span>${t("goods.totals", { n: decimal(goods.length), mass: mass(netMassOf(goods)), value: money({ amount: totalValueOf(goods, currency), currency }) })}</span>
-        ${pages > 1 && html`${turn("chevron-left", "table.previous", page - 1)}<span>${page + 1} / ${pages}</span>${turn("chevron-right", "list.next", page + 1)}`}
+        ${pages > 1 && html`${pageButton("chevron-left", "table.previous", page - 1)}<span>${page + 1} / ${pages}</span>${pageButton("chevron-right", "list.next", page + 1)}`}
       </div>
     </div>
   `;

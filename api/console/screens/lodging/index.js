@@ -1,6 +1,6 @@
 // The screens of a declarant, and the lists of declarations.
 
-import { Attach, Draft } from "./files.js";
+import { Attach, NationalDraft } from "./files.js";
 import { Amend, Copy, Lodge } from "./form.js";
 import { Declarations, preloadDeclarations } from "./list.js";
 
@@ -12,7 +12,7 @@ export const screens = {
   copy: Copy,
   amend: Amend,
   attach: Attach,
-  draft: Draft,
+  draft: NationalDraft,
 };
 export const preloaders = { declarations: preloadDeclarations };
 

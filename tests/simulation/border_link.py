@@ -1,4 +1,4 @@
-"""A slow, long line between the parties: one queue in each direction, which all their connections share.
+"""A slow, long link between the parties: one queue in each direction, which all their connections share.
 
 Streams that cross it run the production framing and flow control (`nodes.transport._link`). The queue is unbounded, as
 it appears to be behind TCP: whatever is sent waits for all that was sent before it. A lost packet stalls its connection
@@ -22,7 +22,7 @@ PACKET_BYTES, PACKET_OVERHEAD_BYTES = 1448, 52
 
 
 @dataclass(frozen=True)
-class LineSpeed:
+class LinkSpeed:
     round_trip_us: int
     bits_per_s: int
     # The share of packets that are lost, and by how much the delay varies in each direction.
@@ -30,13 +30,13 @@ class LineSpeed:
     jitter_us: int = 0
 
     @classmethod
-    def draw(cls, rng: random.Random) -> LineSpeed:
+    def draw(cls, rng: random.Random) -> LinkSpeed:
         round_trip_us = rng.choice((20, 60, 200, 200, 400, 1000)) * MS
         return cls(round_trip_us, rng.choice((1, 2, 2, 10)) * 1_000_000, jitter_us=rng.choice((0, round_trip_us // 15)))
 
 
-class Line:
-    def __init__(self, world: World, speed: LineSpeed) -> None:
+class BorderLink:
+    def __init__(self, world: World, speed: LinkSpeed) -> None:
         self.world = world
         self.speed = speed
         self._free_us: Counter[tuple[str, str]] = Counter()
@@ -59,13 +59,17 @@ class Line:
 
 
 class Crossing:
-    """One stream over the line, with a `Link` at each end. Envelopes go one way, and acknowledgements come back."""
+    """One stream over the link, with a `Link` at each end. Envelopes go one way, and acknowledgements come back."""
 
     def __init__(
-        self, line: Line, direction: tuple[str, str], is_open: Callable[[], bool], deliver: Callable[[bytes], None]
+        self,
+        border_link: BorderLink,
+        direction: tuple[str, str],
+        is_open: Callable[[], bool],
+        deliver: Callable[[bytes], None],
     ) -> None:
-        self._line = line
-        self._world = line.world
+        self._border_link = border_link
+        self._world = border_link.world
         self._is_open = is_open
         self._deliver = deliver
         self.sender, receiver = Link(self._now_s()), Link(self._now_s())
@@ -98,7 +102,9 @@ class Crossing:
 
     def _flush(self, end: int) -> None:
         while (frame := self._ends[end].next_frame(self._now_s())) is not None:
-            arrival_us = max(self._line.transmit(self._directions[end], frame.ByteSize()), self._last_arrival_us[end])
+            arrival_us = max(
+                self._border_link.transmit(self._directions[end], frame.ByteSize()), self._last_arrival_us[end]
+            )
             self._last_arrival_us[end] = arrival_us
             self._world.at(arrival_us, lambda frame=frame: self._arrive(1 - end, frame))
 

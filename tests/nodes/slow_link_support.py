@@ -1,10 +1,10 @@
-"""A slow, long line on loopback: TCP relays that delay, limit the rate, and fail as real lines do.
+"""A slow, long link on loopback: TCP relays that delay, limit the rate, and fail as real links do.
 
 All connections share one queue in each direction. Like any relay, it acknowledges TCP itself, so a connection that it
 drops looks healthy to both ends. It runs in a thread of its own.
 
-    with Line(round_trip_ms=200, bits_per_s=2_000_000) as line:
-        line.connect(network)  # before the validators start
+    with SlowLink(round_trip_ms=200, bits_per_s=2_000_000) as link:
+        link.connect(network)  # before the validators start
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from comity.nodes.provisioning.rehearsal_network import Network
 
 HOST = "127.0.0.1"
 READ_BYTES = 8192
-# What one connection may have on the line, like the send buffer of a socket.
+# What one connection may have on the link, like the send buffer of a socket.
 BUFFER_BYTES = 512 * 1024
 PACKET_BYTES, PACKET_OVERHEAD_BYTES = 1448, 52
 _Result = TypeVar("_Result")
@@ -43,13 +43,13 @@ class _Pipe:
     drained: asyncio.Event = field(default_factory=asyncio.Event)
 
 
-class Line:
-    """A line between sides 0 and 1. `round_trip_ms`, `bits_per_s` (None: no limit) and `down` may change any time."""
+class SlowLink:
+    """A link between sides 0 and 1. `round_trip_ms`, `bits_per_s` (None: no limit) and `down` may change any time."""
 
     def __init__(self, round_trip_ms: float = 0, bits_per_s: int | None = None) -> None:
         self.round_trip_ms = round_trip_ms
         self.bits_per_s = bits_per_s
-        # While the line is down, nothing crosses it, and what was open stays silent afterwards.
+        # While the link is down, nothing crosses it, and what was open stays silent afterwards.
         self.down = False
         # The bytes that each side has sent, with TCP and IP headers.
         self.carried = [0, 0]
@@ -58,9 +58,9 @@ class Line:
         self._servers: list[asyncio.Server] = []
         self._closed_ports: list[socket.socket] = []
         self._loop = asyncio.new_event_loop()
-        self._thread = threading.Thread(target=self._loop.run_forever, name="line", daemon=True)
+        self._thread = threading.Thread(target=self._loop.run_forever, name="link", daemon=True)
 
-    def __enter__(self) -> Line:
+    def __enter__(self) -> SlowLink:
         self._thread.start()
         return self
 
@@ -89,7 +89,7 @@ class Line:
         return Address(HOST, port.getsockname()[1])
 
     def connect(self, network: Network, dialling: Collection[str] | None = None) -> None:
-        """Rewrite the validators' `[[peers]]` so that they reach the other authority over this line.
+        """Rewrite the validators' `[[peers]]` so that they reach the other authority over this link.
 
         The first authority is side 0. Only the authorities in `dialling` can open connections; by default, both.
         """

@@ -1,4 +1,4 @@
-"""A healthy simulated network on a slow line, driven step by step, for figures in virtual time."""
+"""A healthy simulated network on a slow link, driven step by step, for figures in virtual time."""
 
 from __future__ import annotations
 
@@ -6,16 +6,16 @@ import contextlib
 import dataclasses
 from collections.abc import Callable, Iterator
 
-from comity.nodes.config import LineSettings, Tuning
+from comity.nodes.config import LinkSettings, Tuning
+from tests.simulation.border_link import BorderLink, LinkSpeed
 from tests.simulation.clients import Errand
-from tests.simulation.line import Line, LineSpeed
 from tests.simulation.node import Node
 from tests.simulation.simulation import Simulation, _clear_up, quiet
 from tests.simulation.watching import watching
 from tests.simulation.world import MS, S
 
 KZ, CN = "kz-kgd", "cn-gacc"
-USUAL = LineSpeed(200 * MS, 2_000_000)
+USUAL = LinkSpeed(200 * MS, 2_000_000)
 
 
 class TwoSites:
@@ -25,8 +25,8 @@ class TwoSites:
         self.simulation = simulation
         self.world = simulation.world
         self.nodes = simulation.nodes
-        assert simulation.links.line is not None
-        self.line: Line = simulation.links.line
+        assert simulation.links.border_link is not None
+        self.border_link: BorderLink = simulation.links.border_link
         self.clients = {client.authority: client for client in simulation.clients}
 
     def run(self, duration_us: int) -> None:
@@ -54,7 +54,7 @@ class TwoSites:
         """Submit a small statement, and return how long it took until it was final on that side."""
         errand = self.clients[authority].fresh()
         self.clients[authority].send([errand])
-        return self.wait(lambda: self.is_final(errand, authority)) / self.line.speed.round_trip_us
+        return self.wait(lambda: self.is_final(errand, authority)) / self.border_link.speed.round_trip_us
 
     def accepted_bytes(self, authority: str) -> int:
         errands = self.simulation.bulk[authority].errands
@@ -69,10 +69,10 @@ class TwoSites:
 
 
 @contextlib.contextmanager
-def two_sites(speed: LineSpeed = USUAL, seed: int = 0, **tuning: int) -> Iterator[TwoSites]:
+def two_sites(speed: LinkSpeed = USUAL, seed: int = 0, **tuning: int) -> Iterator[TwoSites]:
     """Start a network that prefers a leader in Kazakhstan, and wait until it has one."""
     with quiet():
-        simulation = Simulation(seed, shape=f"{KZ}:2 {CN}:2", season="slow_line", line=speed)
+        simulation = Simulation(seed, shape=f"{KZ}:2 {CN}:2", season="slow_link", border_link=speed)
         try:
             with watching(simulation.oracle):
                 yield _started(simulation, Tuning(signature_threads=2, **tuning))
@@ -86,7 +86,7 @@ def two_sites(speed: LineSpeed = USUAL, seed: int = 0, **tuning: int) -> Iterato
 def _started(simulation: Simulation, tuning: Tuning) -> TwoSites:
     sites = TwoSites(simulation)
     for node in sites.nodes.values():
-        node.config = dataclasses.replace(node.config, tuning=tuning, line=LineSettings(leader=KZ))
+        node.config = dataclasses.replace(node.config, tuning=tuning, line=LinkSettings(leader=KZ))
         node.start()
     sites.wait(lambda: (leader := sites.leader()) is not None and leader.authority == KZ)
     sites.use(f"{KZ}-1")

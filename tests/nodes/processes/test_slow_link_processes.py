@@ -1,6 +1,6 @@
-"""Real validators and gateways over a line of 200 ms and 2 Mbit/s, on which only Kazakhstan may dial.
+"""Real validators and gateways over a link of 200 ms and 2 Mbit/s, on which only Kazakhstan may dial.
 
-Elections and round trips are counted in `tests/simulation/test_line.py`, where a busy machine cannot cause any.
+Elections and round trips are counted in `tests/simulation/test_border_link.py`, where a busy machine cannot cause any.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import sign_statement
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.provisioning.document_exchange import enable_copying
-from tests.benchmarks.line import Ledger
+from tests.benchmarks.link import Ledger
 from tests.contracts import large
-from tests.nodes.line_support import Line
 from tests.nodes.network import ORIGIN, Client, Processes, Signer, accepted, all_final, gateway_of, make_network, until
+from tests.nodes.slow_link_support import SlowLink
 
 KZ, CN = "kz-kgd", "cn-gacc"
 
@@ -69,10 +69,10 @@ async def enrol(processes, side, name, key, role):
     await all_final(processes.network, f"{side}-1", [id_])
 
 
-async def set_up_copying(processes, line):
-    """Kazakhstan's gateway fetches and pushes files over the line. China's dials nobody."""
+async def set_up_copying(processes, link):
+    """Kazakhstan's gateway fetches and pushes files over the link. China's dials nobody."""
     gateways = {each.authority: each for each in processes.network.gateways}
-    url = f"http://{line.relay(gateways[CN].http_address)}"
+    url = f"http://{link.relay(gateways[CN].http_address)}"
     for side, sources in ((KZ, [{"authority": CN, "url": url, "push": True}]), (CN, [])):
         enable_copying(gateways[side].config, sources)
         copying = load_gateway_config(gateways[side].config).copying
@@ -125,10 +125,10 @@ async def check_what_operators_see(processes: Processes, url: str) -> None:
 
 
 @pytest.mark.processes
-async def test_a_network_works_over_a_slow_one_way_line_that_drops_its_connections(tmp_path: Path) -> None:
+async def test_a_network_works_over_a_slow_one_way_link_that_drops_its_connections(tmp_path: Path) -> None:
     processes = make_network(tmp_path / "net")
-    with Line(200, 2_000_000) as line:
-        line.connect(processes.network, dialling=[KZ])
+    with SlowLink(200, 2_000_000) as link:
+        link.connect(processes.network, dialling=[KZ])
         for validator in processes.network.validators:
             validator.config.write_text(validator.config.read_text() + f'\n[line]\nleader = "{CN}"\n')
         processes.start()
@@ -140,11 +140,11 @@ async def test_a_network_works_over_a_slow_one_way_line_that_drops_its_connectio
 
             await until(china_leads)
             await lodge_forty(processes)
-            await set_up_copying(processes, line)
+            await set_up_copying(processes, link)
             async with gateway_of(processes, KZ) as kz_url, gateway_of(processes, CN) as cn_url:
                 await large_declarations_cross_both_ways(processes, {KZ: kz_url, CN: cn_url})
                 await check_what_operators_see(processes, cn_url)
-            for fault in (line.reset, line.drop_silently):
+            for fault in (link.reset, link.drop_silently):
                 fault()
                 await final_from_both_sides(processes)
             assert set(processes.stop().values()) == {0}

@@ -1,4 +1,4 @@
-"""Real gRPC streams over a slow, long or one-way line."""
+"""Real gRPC streams over a slow, long or one-way link."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.nodes.config import LineSettings, load_validator_config
+from comity.nodes.config import LinkSettings, load_validator_config
 from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, VersionRange, own_announcement
 from comity.nodes.provisioning.rehearsal_network import init_network
@@ -19,15 +19,15 @@ from comity.nodes.transport import peers
 from comity.nodes.transport._streams import DEAD_S
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from comity.nodes.transport.peers import PeerTransport
-from tests.nodes.line_support import Line
 from tests.nodes.network import AUTHORITIES, ORIGIN, until
+from tests.nodes.slow_link_support import SlowLink
 
 KZ, CN = "kz-kgd-1", "cn-gacc-1"
 PIECES = [random.Random(number).randbytes(20_000) for number in range(30)]
 
 
 class Pair:
-    """One validator's transport on each side of a line."""
+    """One validator's transport on each side of a link."""
 
     def __init__(self) -> None:
         self.ends: dict[str, PeerTransport] = {}
@@ -70,17 +70,17 @@ def query() -> peer_pb2.Envelope:
 
 @contextlib.asynccontextmanager
 async def pair(
-    folder: Path, line: Line, dialling=None, *, cn_dials: bool = True, cn_speaks: VersionRange = SUPPORTED_VERSIONS
+    folder: Path, link: SlowLink, dialling=None, *, cn_dials: bool = True, cn_speaks: VersionRange = SUPPORTED_VERSIONS
 ) -> AsyncIterator[Pair]:
     network = init_network(folder / "net", origin=ORIGIN, authorities=AUTHORITIES)
     made = Pair()
-    with line:
-        line.connect(network, dialling)
+    with link:
+        link.connect(network, dialling)
         for name in (KZ, CN):
             config = load_validator_config(network.directory / "validators" / name / "validator.toml")
             others = tuple(peer for peer in config.peers if peer.name in (KZ, CN))
             made.ends[name] = PeerTransport(
-                dataclasses.replace(config, peers=others, line=LineSettings(dial=cn_dials or name == KZ)),
+                dataclasses.replace(config, peers=others, line=LinkSettings(dial=cn_dials or name == KZ)),
                 bytes(32),
                 lambda _, envelope, name=name: made.heard[name].append(envelope),
                 announcement=own_announcement(cn_speaks if name == CN else SUPPORTED_VERSIONS),
@@ -101,7 +101,7 @@ async def _always() -> bool:
 
 
 async def test_validators_connect_at_a_round_trip_of_one_second_and_report_it(tmp_path: Path) -> None:
-    async with pair(tmp_path, Line(1000)) as made:
+    async with pair(tmp_path, SlowLink(1000)) as made:
         await made.exchange()
 
         async def measured() -> bool:
@@ -113,7 +113,7 @@ async def test_validators_connect_at_a_round_trip_of_one_second_and_report_it(tm
 
 
 async def test_urgent_messages_overtake_a_large_block(tmp_path: Path) -> None:
-    async with pair(tmp_path, Line(50, 4_000_000)) as made:
+    async with pair(tmp_path, SlowLink(50, 4_000_000)) as made:
         large = peer_pb2.Envelope(proposals=peer_pb2.Proposals(statements=PIECES))
         made.ends[KZ].send(CN, large)
         await asyncio.sleep(0)
@@ -130,7 +130,7 @@ async def test_urgent_messages_overtake_a_large_block(tmp_path: Path) -> None:
 async def test_one_direction_of_dialling_carries_messages_and_snapshots_both_ways(
     tmp_path: Path, cn_dials: bool
 ) -> None:
-    async with pair(tmp_path, Line(), ["kz-kgd"] if cn_dials else None, cn_dials=cn_dials) as made:
+    async with pair(tmp_path, SlowLink(), ["kz-kgd"] if cn_dials else None, cn_dials=cn_dials) as made:
         await made.exchange()
         assert (made.status(KZ).direction, made.status(CN).direction) == ("outgoing", "incoming")
         for name, other in ((KZ, CN), (CN, KZ)):
@@ -143,8 +143,8 @@ async def test_one_direction_of_dialling_carries_messages_and_snapshots_both_way
 async def test_a_snapshot_in_the_tunnel_is_released_when_it_is_abandoned_or_the_connection_breaks(
     tmp_path: Path,
 ) -> None:
-    line = Line(20)
-    async with pair(tmp_path, line, ["kz-kgd"]) as made:
+    link = SlowLink(20)
+    async with pair(tmp_path, link, ["kz-kgd"]) as made:
 
         async def released() -> bool:
             return made.serving == 0
@@ -156,7 +156,7 @@ async def test_a_snapshot_in_the_tunnel_is_released_when_it_is_abandoned_or_the_
         await until(released)
         pieces = made.ends[CN].fetch(KZ, peer_pb2.FetchRequest())
         await anext(pieces)
-        line.reset()
+        link.reset()
         with pytest.raises(PeerFailed):
             _ = [piece async for piece in pieces]
         await until(released)
@@ -165,24 +165,24 @@ async def test_a_snapshot_in_the_tunnel_is_released_when_it_is_abandoned_or_the_
 
 async def test_a_silently_dropped_connection_is_noticed_by_both_ends_and_replaced(tmp_path: Path) -> None:
     assert DEAD_S < 10
-    line = Line(20)
-    async with pair(tmp_path, line, ["kz-kgd"]) as made:
+    link = SlowLink(20)
+    async with pair(tmp_path, link, ["kz-kgd"]) as made:
         await made.exchange()
-        line.down = True
+        link.down = True
 
         async def noticed() -> bool:
             return set(made.disconnections) == {KZ, CN}
 
         # gRPC alone takes more than a minute.
         await until(noticed, timeout_s=40)
-        line.down = False
-        line.reset()
+        link.down = False
+        link.reset()
         await made.exchange()
 
 
 async def test_an_earlier_release_that_cannot_dial_us_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(peers, "SILENCE_S", 0.1)
-    async with pair(tmp_path, Line(), ["kz-kgd"], cn_speaks=VersionRange(1, 5)) as made:
+    async with pair(tmp_path, SlowLink(), ["kz-kgd"], cn_speaks=VersionRange(1, 5)) as made:
 
         async def named() -> bool:
             return "we reach it, but it does not connect to us" in made.ends[KZ].unreachable().get(CN, "")

@@ -1,4 +1,4 @@
-"""Two countries on a slow line, in virtual time: the figures do not depend on the machine.
+"""Two countries on a slow link, in virtual time: the figures do not depend on the machine.
 
 In every test the oracle also checks all invariants, and fails if there is an election.
 """
@@ -9,8 +9,8 @@ from statistics import median
 
 import pytest
 
-from tests.simulation.line import LineSpeed
-from tests.simulation.line_support import CN, KZ, USUAL, two_sites
+from tests.simulation.border_link import LinkSpeed
+from tests.simulation.border_link_support import CN, KZ, USUAL, two_sites
 from tests.simulation.simulation import simulate
 from tests.simulation.world import MS, S
 
@@ -19,33 +19,33 @@ from tests.simulation.world import MS, S
 def test_final_takes_one_round_trip_from_the_leaders_side_and_two_from_the_other(
     round_trip_ms: int, near: float, far: float
 ) -> None:
-    with two_sites(LineSpeed(round_trip_ms * MS, 2_000_000)) as sites:
+    with two_sites(LinkSpeed(round_trip_ms * MS, 2_000_000)) as sites:
         for number in (1, 2):
             for authority, limit in ((KZ, near), (CN, far)):
                 sites.use(f"{authority}-{number}")
                 assert median(sites.round_trips_to_final(authority) for _ in range(3)) <= limit
 
 
-def test_an_idle_network_uses_little_of_the_line() -> None:
+def test_an_idle_network_uses_little_of_the_link() -> None:
     with two_sites() as sites:
-        before = sites.line.carried.total()
+        before = sites.border_link.carried.total()
         sites.run(5 * S)
-        assert sites.line.carried.total() - before < 5 * 8000
+        assert sites.border_link.carried.total() - before < 5 * 8000
 
 
-@pytest.mark.parametrize("speed", [USUAL, LineSpeed(1000 * MS, 1_000_000)], ids=["usual", "worst"])
-def test_forty_large_declarations_cross_the_line_once_in_each_direction_that_they_must(speed: LineSpeed) -> None:
+@pytest.mark.parametrize("speed", [USUAL, LinkSpeed(1000 * MS, 1_000_000)], ids=["usual", "worst"])
+def test_forty_large_declarations_cross_the_link_once_in_each_direction_that_they_must(speed: LinkSpeed) -> None:
     with two_sites(speed) as sites:
         for authority in (KZ, CN):
-            before = sites.line.carried.copy()
+            before = sites.border_link.carried.copy()
             sites.lodge(authority, 40)
-            carried, payload = sites.line.carried - before, sites.accepted_bytes(authority)
+            carried, payload = sites.border_link.carried - before, sites.accepted_bytes(authority)
             assert payload > 1_000_000
             assert carried[KZ, CN] < payload
             assert carried[CN, KZ] < (payload if authority == CN else payload / 5)
 
 
-def test_under_overload_senders_are_pushed_back_the_line_is_full_and_small_statements_pass() -> None:
+def test_under_overload_senders_are_pushed_back_the_link_is_full_and_small_statements_pass() -> None:
     with two_sites() as sites:
         for authority in (KZ, CN):
             sites.simulation.bulk[authority].burst(100)
@@ -68,10 +68,10 @@ def test_a_lagging_validator_catches_up_at_home(declarations: int) -> None:
         away = sites.nodes[f"{CN}-2"]
         away.crash(keep_unsynced=True)
         sites.lodge(KZ, declarations)
-        before, size = sites.line.carried[KZ, CN], sites.leader().validator.chain.size
+        before, size = sites.border_link.carried[KZ, CN], sites.leader().validator.chain.size
         away.start()
         sites.wait(lambda: away.validator is not None and away.validator.chain.size == size)
-        assert sites.line.carried[KZ, CN] - before < sites.accepted_bytes(KZ) / 20
+        assert sites.border_link.carried[KZ, CN] - before < sites.accepted_bytes(KZ) / 20
 
 
 @pytest.mark.parametrize("fault", ["dies", "keeps_entries", "alters_entries"])
@@ -97,7 +97,7 @@ def test_a_validator_whose_colleague_fails_it_gets_the_entries_from_the_leader(f
 
 @pytest.mark.parametrize(("round_trip_ms", "loss"), [(200, 0.01), (200, 0.05), (300, 0.05)])
 def test_lost_packets_and_jitter_only_delay_statements(round_trip_ms: int, loss: float) -> None:
-    with two_sites(LineSpeed(round_trip_ms * MS, 2_000_000, loss, 15 * MS)) as sites:
+    with two_sites(LinkSpeed(round_trip_ms * MS, 2_000_000, loss, 15 * MS)) as sites:
         assert median(sites.round_trips_to_final(KZ) for _ in range(15)) < 2
         assert median(sites.round_trips_to_final(CN) for _ in range(15)) < 3.2
         sites.lodge(KZ, 10)
@@ -114,7 +114,7 @@ def test_resetting_all_connections_loses_no_statement() -> None:
         sites.wait(lambda: sites.is_final(errand, CN), 8 * S)
 
 
-def test_statements_are_final_soon_after_the_line_returns_from_ten_minutes_down() -> None:
+def test_statements_are_final_soon_after_the_link_returns_from_ten_minutes_down() -> None:
     with two_sites() as sites:
         links = sites.simulation.links
         sites.simulation.oracle.leader_must_stay = False
@@ -132,8 +132,8 @@ def test_the_leadership_returns_to_the_preferred_side() -> None:
         sites.wait(lambda: (leader := sites.leader()) is not None and leader.authority == KZ, 35 * S)
 
 
-def test_faults_on_a_slow_line_break_no_invariant_and_reach_the_new_paths() -> None:
-    results = [simulate(seed, line=USUAL, shape=f"{KZ}:2 {CN}:2", trouble_us=6 * S) for seed in range(3)]
+def test_faults_on_a_slow_link_break_no_invariant_and_reach_the_new_paths() -> None:
+    results = [simulate(seed, border_link=USUAL, shape=f"{KZ}:2 {CN}:2", trouble_us=6 * S) for seed in range(3)]
     assert [result.violation for result in results] == [None] * 3
     for path in ("commit found by a follower", "entries passed on at home"):
         assert sum(result.faults.get(path, 0) for result in results) > 0

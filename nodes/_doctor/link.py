@@ -1,6 +1,6 @@
-"""Measures the line to another validator: round trip, clock difference, and the rate in each direction.
+"""Measures the link to another validator: round trip, clock difference, and the rate in each direction.
 
-The rate is found with transfers that double in size until one takes noticeably longer than a round trip. A slow line is
+The rate is found with transfers that double in size until one takes noticeably longer than a round trip. A slow link is
 therefore occupied for well under a second at a time, and a running network keeps its leader.
 """
 
@@ -29,7 +29,7 @@ CLOCK_LIMIT_S = 5.0  # a validator refuses a block that is further ahead of its 
 
 
 @dataclass(frozen=True, slots=True)
-class LineMeasurement:
+class LinkMeasurement:
     """The result of probing one peer. A release without the probe service yields only the round trip."""
 
     round_trip_s: float
@@ -44,15 +44,15 @@ async def connect(channel: grpc.aio.Channel) -> None:
     await _echo(probe_pb2_grpc.ProbeStub(channel))
 
 
-async def measure(channel: grpc.aio.Channel) -> LineMeasurement:
+async def measure(channel: grpc.aio.Channel) -> LinkMeasurement:
     """Probe the peer at the other end of a channel. Raises AioRpcError."""
     await connect(channel)
     stub = probe_pb2_grpc.ProbeStub(channel)
     samples = [await _echo(stub) for _ in range(ROUND_TRIP_SAMPLES)]
     round_trip_s, ended_s, reply = min(samples, key=lambda sample: sample[0])
     if reply is None:
-        return LineMeasurement(round_trip_s)
-    return LineMeasurement(
+        return LinkMeasurement(round_trip_s)
+    return LinkMeasurement(
         round_trip_s,
         reply.network,
         clock_ahead_s=reply.time_ms / 1000 - (ended_s - round_trip_s / 2),
@@ -87,19 +87,19 @@ async def _rate(stub: probe_pb2_grpc.ProbeStub, round_trip_s: float, *, upwards:
         size *= 2
 
 
-def judge(peer: str, line: LineMeasurement, network: bytes) -> Iterator[Finding]:
-    if line.network not in (None, network):
+def judge(peer: str, measured: LinkMeasurement, network: bytes) -> Iterator[Finding]:
+    if measured.network not in (None, network):
         yield failed("network", peer, "it has another genesis record", "Compare genesis.cbor with its operator.")
-    yield _judge_round_trip(peer, line.round_trip_s)
-    if line.clock_ahead_s is None or line.up_bits_per_s is None or line.down_bits_per_s is None:
+    yield _judge_round_trip(peer, measured.round_trip_s)
+    if measured.clock_ahead_s is None or measured.up_bits_per_s is None or measured.down_bits_per_s is None:
         yield warning("rate", peer, "its release cannot measure rate and clock", "Repeat this after its upgrade.")
         return
-    detail = f"{line.up_bits_per_s / 1e6:.1f} Mbit/s to it, {line.down_bits_per_s / 1e6:.1f} Mbit/s from it"
-    if min(line.up_bits_per_s, line.down_bits_per_s) < RATE_WARNING_BITS_PER_S:
+    detail = f"{measured.up_bits_per_s / 1e6:.1f} Mbit/s to it, {measured.down_bits_per_s / 1e6:.1f} Mbit/s from it"
+    if min(measured.up_bits_per_s, measured.down_bits_per_s) < RATE_WARNING_BITS_PER_S:
         yield warning("rate", peer, detail, "Statements will be late at peak hours. Ask for 2 Mbit/s each way.")
     else:
         yield ok("rate", peer, detail)
-    yield judge_clock(peer, line.clock_ahead_s)
+    yield judge_clock(peer, measured.clock_ahead_s)
 
 
 def _judge_round_trip(peer: str, round_trip_s: float) -> Finding:

@@ -1,4 +1,4 @@
-"""What the core does for a long, slow line: commits that followers find, probes without blocks, and windows."""
+"""What the core does for a long, slow link: commits that followers find, probes without blocks, and windows."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Adapts ordering to the measured line: time-outs, windows, early commits, and how large the next block may be.
+"""Adapts ordering to the measured link: time-outs, windows, early commits, and how large the next block may be.
 
-On one site nothing here has any effect. See docs/design.md#the-line.
+On one site nothing here has any effect. See docs/design.md#the-link.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ _APPEND_WINDOWS = 8
 _UNLIMITED = 2**40
 
 
-class LineAdapter:
-    """The current conditions of the line, as ordering needs them. Call `update` on every tick."""
+class LinkAdapter:
+    """The current conditions of the link, as ordering needs them. Call `update` on every tick."""
 
     def __init__(self, name: str, node: RawNode, links: Links, election_timeout_s: float) -> None:
         self._name = name
