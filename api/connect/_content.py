@@ -5,17 +5,18 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from hashlib import sha256
 from typing import Any
 
 from comity.api._payload_json import payload_from_json
-from comity.api.attachments.envelope import EnvelopePrivateKey, find_box, open_envelope, parse_envelope
-from comity.api.attachments.sealing import unseal_content, unseal_figures
+from comity.api.attachments._opening import open_sealed
+from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.client.errors import NotCopied, NotFound, ProblemError
 from comity.api.client.http import Client
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.formats.lodging import differences
-from comity.contracts.declaration.goods_list import LISTED, unfold
+from comity.contracts.declaration.goods_list import LISTED
 from comity.contracts.declaration.private_fields import ENVELOPE
 from comity.ledger import cbor
 from comity.ledger.errors import LedgerError
@@ -62,22 +63,16 @@ class ContentOpener:
         return self._cache[key]
 
     def _open(self, ucr: str, signed: Mapping[str, Any], statement: str | None, figures: bool) -> OpenedContent:
-        content = signed
+        content, fetch = signed, cache(lambda digest: self._file(digest, statement))
         try:
-            goods = self._file(signed[LISTED]["sha256"], statement) if LISTED in signed else None
-            content = signed if figures else unfold(ucr, signed, goods)
+            content = open_sealed(ucr, signed, fetch)  # the goods are delivered even if the envelope is gone
             if ENVELOPE not in signed:
                 return OpenedContent(content, "open")
             if not self._keys and figures:
                 return OpenedContent(content, "sealed", "the connector has no envelope key")
             if not self._keys:
                 return self._by_gateway(ucr, content, statement)
-            envelope = parse_envelope(self._file(signed[ENVELOPE], statement))
-            if envelope.subject != ucr:
-                raise BadMessageError(f"expected an envelope about {ucr}, got one about {envelope.subject}")
-            openings = open_envelope(envelope, find_box(envelope.boxes, self._keys)[1])
-            opened = unseal_figures(signed, openings) if figures else unseal_content(ucr, signed, openings, goods)
-            return OpenedContent(opened, "opened")
+            return OpenedContent(open_sealed(ucr, signed, fetch, self._keys, figures=figures), "opened")
         except NotCopied as error:
             raise NotYetError(f"the gateway has not copied the sealed content yet: {error.detail}") from error
         except ProblemError as error:

@@ -11,15 +11,16 @@ import json
 import time
 from array import array
 from collections.abc import Iterator, Mapping, Sequence
+from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
 
-from comity.api.attachments.envelope import EnvelopePrivateKey, find_box, open_envelope, parse_envelope
-from comity.api.attachments.sealing import unseal_content
+from comity.api.attachments._opening import open_sealed
+from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.tables import _rows
 from comity.api.tables._database import TablesDatabase
 from comity.api.tables._schema import TABLES, Row
-from comity.contracts.declaration.goods_list import LISTED, unfold
+from comity.contracts.declaration.goods_list import LISTED
 from comity.contracts.declaration.private_fields import ENVELOPE
 from comity.contracts.declaration.record import Declaration
 from comity.ledger import cbor
@@ -31,6 +32,10 @@ if TYPE_CHECKING:
 
 class FileErased(Exception):
     """The file was deleted, and will not come back."""
+
+
+class _FileMissing(Exception):
+    """The file has not arrived yet."""
 
 
 class FileSource(Protocol):
@@ -124,7 +129,8 @@ def complete_contents(
     again after `retry_s`. Return the number of versions that still lack a file, or have one that cannot be read.
     """
     writer = _ContentWriter(database, files, keys)
-    key_set = hashlib.sha256(b"".join(sorted(key.public for key in keys))).hexdigest() if keys else ""
+    # The prefix makes tables of release 0.3.0, which did not check an envelope's subject, open every envelope again.
+    key_set = "2:" + hashlib.sha256(b"".join(sorted(key.public for key in keys))).hexdigest() if keys else ""
     if key_set != database.setting("keys", ""):
         with database.transaction():
             database.set(keys="changing")  # equals no set of keys, so an interrupted change is repeated
@@ -159,18 +165,15 @@ class _ContentWriter:
 
     def _rewrite_one(self, rowid: int, signed: Any, facts: Row, had: list[int]) -> None:
         ucr = str(facts["ucr"])
-        content, goods_list, pending, unreadable = signed, None, False, False
+        content, pending, unreadable, fetch = signed, False, False, cache(self._fetch)
         sealed_fields = "sealed" if ENVELOPE in signed else "none"
         try:
-            if LISTED in signed:
-                goods_list = self._files.fetch(signed[LISTED]["sha256"])
-                pending = goods_list is None
-                content = signed if pending else unfold(ucr, signed, goods_list)
-            if self._keys and ENVELOPE in signed and not pending:
-                envelope = self._files.fetch(signed[ENVELOPE])
-                pending = envelope is None
-                if envelope is not None:
-                    content, sealed_fields = self._opened(ucr, signed, envelope, goods_list), "opened"
+            if LISTED in signed:  # the goods are listed even if the envelope cannot be opened
+                content = open_sealed(ucr, signed, fetch)
+            if self._keys and ENVELOPE in signed:
+                content, sealed_fields = open_sealed(ucr, signed, fetch, self._keys), "opened"
+        except _FileMissing:
+            pending = True
         except FileErased:
             sealed_fields = "erased" if ENVELOPE in signed else "none"
         except LedgerError:
@@ -192,7 +195,8 @@ class _ContentWriter:
             if any(had):
                 database.set(needs_scrub=1, removals=database.setting("removals", 0) + 1)
 
-    def _opened(self, ucr: str, signed: Mapping[str, Any], data: bytes, goods_list: bytes | None) -> dict[str, Any]:
-        """Open the sealed fields. They are checked against the commitments on the ledger. Raises LedgerError."""
-        envelope = parse_envelope(data)
-        return unseal_content(ucr, signed, open_envelope(envelope, find_box(envelope.boxes, self._keys)[1]), goods_list)
+    def _fetch(self, sha256: bytes) -> bytes:
+        data = self._files.fetch(sha256)
+        if data is None:
+            raise _FileMissing
+        return data

@@ -21,6 +21,7 @@ from typing import Any, TypeVar
 import structlog
 from prometheus_client import Counter
 
+from comity.api.attachments._opening import decrypt_openings
 from comity.api.attachments.documents import (
     MAX_HEAD_BYTES,
     Description,
@@ -29,7 +30,6 @@ from comity.api.attachments.documents import (
     open_document,
     parse_document_header,
 )
-from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, AttachmentKind
 from comity.api.attachments.sealing import unseal_content, unseal_figures
 from comity.api.gateway._access.access import AccessControl, Principal
@@ -321,11 +321,8 @@ class SealedDataOpener:
         self, caller: Principal, record: Declaration, sha256: bytes, purpose: str
     ) -> tuple[Opening, ...]:
         await self._check_may_open(caller, record)
-        envelope = await self._run(parse_envelope, await self._read(sha256, ENVELOPE, record.ucr))
-        if envelope.subject != record.ucr:
-            raise Problem("attachment_does_not_open", f"the envelope is not about {record.ucr}")
-        _, key = await self._run(find_box, envelope.boxes, self._keys)
-        openings = await self._run(open_envelope, envelope, key)
+        data = await self._read(sha256, ENVELOPE, record.ucr)
+        openings = await self._run(decrypt_openings, record.ucr, sha256, data, self._keys)
         await self._record(caller, record.ucr, ENVELOPE.name, sha256, purpose)
         return openings
 

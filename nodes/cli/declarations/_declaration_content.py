@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from comity.contracts.declaration.goods_list import LISTED, unfold
+from comity.api.attachments._opening import Fetch
 from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement, parse_statement
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
-
-# Returns the attachment that has this SHA-256.
-Fetch = Callable[[bytes], bytes]
 
 
 def content_statement(client: Client, ucr: str, record: Mapping[str, Any]) -> Statement:
@@ -31,12 +28,3 @@ def content_statement(client: Client, ucr: str, record: Mapping[str, Any]) -> St
 
 def gateway_fetch(client: Client, statement: Statement) -> Fetch:
     return lambda sha256: client.attachment(sha256.hex(), statement_id=statement.id_hex)
-
-
-def goods_list_of(content: Mapping[str, Any], fetch: Fetch) -> bytes | None:
-    return fetch(content[LISTED]["sha256"]) if LISTED in content else None
-
-
-def with_items(ucr: str, content: Any, fetch: Fetch) -> dict[str, Any]:
-    """Return a signed content with its goods items in place. Sealed fields stay sealed."""
-    return unfold(ucr, content, goods_list_of(content, fetch))

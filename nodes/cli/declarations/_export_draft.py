@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.api.attachments.envelope import EnvelopePrivateKey, find_box, open_envelope, parse_envelope
+from comity.api.attachments._opening import open_sealed
+from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.kinds import ENVELOPE, GOODS
-from comity.api.attachments.sealing import unseal_content
 from comity.api.formats.errors import FormatError
 from comity.api.formats.exporting import export_draft, present_content
 from comity.api.formats.interface import WriteOptions
@@ -22,13 +22,7 @@ from comity.contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HAS
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.proof_check import check_proof
-from comity.nodes.cli.declarations._declaration_content import (
-    Fetch,
-    content_statement,
-    gateway_fetch,
-    goods_list_of,
-    with_items,
-)
+from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -54,7 +48,7 @@ def content_from_gateway(
     if policy is not None and not check_proof(policy, proof, statement.raw).holds:
         raise Untrue("statement_not_proven", f"the content of {ucr} is not final under the policy")
     signed: Any = statement.payload["content"]
-    content = _opened(ucr, signed, keys, gateway_fetch(client, statement))
+    content = open_sealed(ucr, signed, gateway_fetch(client, statement), keys)
     if keys or ENVELOPE_HASH not in signed:
         return content
     try:
@@ -85,17 +79,7 @@ def content_from_archive(
             stop(f"the {what} {sha256.hex()} is needed: give its file with --attachment", EXIT_UNAVAILABLE)
         return files[sha256]
 
-    return _opened(ucr, signed, keys, fetch)
-
-
-def _opened(ucr: str, signed: Mapping[str, Any], keys: Sequence[EnvelopePrivateKey], fetch: Fetch) -> dict[str, Any]:
-    if not keys or ENVELOPE_HASH not in signed:
-        return with_items(ucr, signed, fetch)
-    envelope = parse_envelope(fetch(signed[ENVELOPE_HASH]))
-    if envelope.subject != ucr:
-        raise Untrue("envelope_of_another", f"expected an envelope about {ucr}, got {envelope.subject!r}")
-    _, key = find_box(envelope.boxes, keys)
-    return unseal_content(ucr, signed, open_envelope(envelope, key), goods_list_of(signed, fetch))
+    return open_sealed(ucr, signed, fetch, keys)
 
 
 def write_draft(

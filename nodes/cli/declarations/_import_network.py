@@ -62,8 +62,9 @@ class Gateway:
 
         Its sealed fields are opened with `openings` if those are its own, or else by the gateway if it will.
         """
+        from comity.api.attachments._opening import open_sealed
         from comity.api.client.http import NotFound
-        from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch, with_items
+        from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch
 
         with self._client() as client:
             for ucr in subjects:
@@ -72,7 +73,8 @@ class Gateway:
                 except NotFound:
                     continue
                 statement = content_statement(client, ucr, record)
-                content = with_items(ucr, statement.payload["content"], gateway_fetch(client, statement))
+                signed: Any = statement.payload["content"]
+                content = open_sealed(ucr, signed, gateway_fetch(client, statement))
                 return LodgedDeclaration(ucr, _opened(client, ucr, content, openings))
         return None
 

@@ -9,19 +9,17 @@ from typing import Any
 
 import click
 
-from comity.api.attachments.envelope import EnvelopePrivateKey, find_box, open_envelope, parse_envelope
-from comity.api.attachments.sealing import unseal_content, unseal_figures
+from comity.api.attachments._opening import open_sealed
+from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.client.errors import UntrueAnswer
 from comity.api.client.http import Client, ProblemError
 from comity.api.inbound.comparison import ImportSide, comparison_report, has_sealed_values
-from comity.contracts.declaration.commitments import Opening
 from comity.contracts.declaration.goods_list import LISTED
-from comity.contracts.declaration.private_fields import ENVELOPE
-from comity.ledger.errors import LedgerError, Untrue
+from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
-from comity.nodes.cli.declarations._declaration_content import content_statement
+from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch
 from comity.nodes.cli.declarations._inbound_recorder import typed_ucr
 from comity.nodes.cli.keys import read_pem
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
@@ -93,41 +91,30 @@ class _LocalComparison:
         except LedgerError as error:
             raise UntrueAnswer(str(error)) from error
         content: Any = signed.payload["content"]
-        statement, reason = signed.id_hex, ""
+        reason = ""
         if has_sealed_values(content) or LISTED in content:
             try:
-                listed = content.get(LISTED)
-                goods_list = listed and self._client.attachment(listed["sha256"].hex(), statement_id=statement)
-                content = unseal_content(self._ucr, content, self._openings(content, statement), goods_list)
+                content = open_sealed(self._ucr, content, gateway_fetch(self._client, signed), self._keys)
             except (LedgerError, ProblemError) as error:
                 reason = str(error)
         imports = [self._import(each) for each in view.get("imports", ())]
         return comparison_report(self._ucr, view["version"], content, imports, reason)
 
     def _import(self, view: Mapping[str, Any]) -> ImportSide:
-        statement = view["figures_statement"]
-        figures, reason = None if statement is None else self._signed_figures(statement), ""
-        if figures is not None and has_sealed_values(figures):
+        statement_id = view["figures_statement"]
+        if statement_id is None:
+            return ImportSide(view["number"], view["state"], None, "")
+        signed = parse_statement(self._client.statement(statement_id).raw)
+        figures: Any = signed.payload.get("figures")
+        reason = ""
+        if signed.sub != self._ucr or not isinstance(figures, dict):
+            raise UntrueAnswer(f"statement {statement_id}: expected import figures of {self._ucr}")
+        if has_sealed_values(figures):
             try:
-                figures = unseal_figures(figures, self._openings(figures, statement))
+                figures = open_sealed(self._ucr, figures, gateway_fetch(self._client, signed), self._keys, figures=True)
             except (LedgerError, ProblemError) as error:
                 reason = str(error)
         return ImportSide(view["number"], view["state"], figures, reason)
-
-    def _signed_figures(self, statement_id: str) -> dict[str, Any]:
-        statement = parse_statement(self._client.statement(statement_id).raw)
-        declared: Any = statement.payload.get("figures")
-        if statement.sub != self._ucr or not isinstance(declared, dict):
-            raise UntrueAnswer(f"statement {statement_id}: expected import figures of {self._ucr}")
-        return declared
-
-    def _openings(self, declared: Mapping[str, Any], statement_id: str) -> tuple[Opening, ...]:
-        if ENVELOPE not in declared:
-            return ()
-        envelope = parse_envelope(self._client.attachment(declared[ENVELOPE].hex(), statement_id=statement_id))
-        if envelope.subject != self._ucr:
-            raise Untrue("envelope_of_another", f"expected an envelope about {self._ucr}, got {envelope.subject!r}")
-        return open_envelope(envelope, find_box(envelope.boxes, self._keys)[1])
 
 
 def _print(report: Mapping[str, Any]) -> None:

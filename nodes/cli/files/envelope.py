@@ -6,7 +6,6 @@ offline, with the light install.
 
 from __future__ import annotations
 
-import hashlib
 import json
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -290,7 +289,7 @@ def envelope_open(
     Exit status: 0 the fields match, 1 the envelope is for another statement or key, or its fields differ from those
     signed.
     """
-    from comity.api.attachments.envelope import open_envelope, parse_envelope
+    from comity.api.attachments._opening import decrypt_openings
     from comity.api.attachments.kinds import ENVELOPE, GOODS
     from comity.api.attachments.sealing import unseal_content
     from comity.contracts.declaration.commitments import encode_openings
@@ -298,11 +297,8 @@ def envelope_open(
     key, statement = _private_key(key_path), _statement(statement_path)
     data = read_small_file(file, ENVELOPE.max_bytes)
     try:
-        content = _content_that_refers_to(statement, data)
-        closed = parse_envelope(data)
-        if closed.subject != statement.sub:  # another declaration's envelope, copied together with its commitments
-            raise Untrue("envelope_of_another", f"expected an envelope about {statement.sub}, got {closed.subject!r}")
-        openings = open_envelope(closed, key)
+        content = _content_with_envelope(statement)
+        openings = decrypt_openings(statement.sub, content["envelope_sha256"], data, [key])
         goods_list = None if list_path is None else read_small_file(list_path, GOODS.max_bytes)
         revealed = unseal_content(statement.sub, content, openings, goods_list)
     except LedgerError as error:
@@ -341,35 +337,25 @@ def envelope_show(
 
 def _open_locally(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> dict[str, Any]:
     """Fetch a declaration's content statement, goods list and envelope, and open the envelope locally with `keys`."""
-    from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
-    from comity.api.attachments.sealing import unseal_content
+    from comity.api.attachments._opening import open_sealed
 
     record = client.declaration(ucr)["record"]
-    files = {each["kind"]: each for each in client.documents(ucr) if each["kind"] != "document"}
-    named_in = next((each["statement"] for each in files.values()), None)
+    named_in = next((each["statement"] for each in client.documents(ucr) if each["kind"] != "document"), None)
     if named_in is None:
         return client.open_content(ucr)  # nothing is sealed, so the gateway needs no key
-    data = {kind: client.attachment(each["sha256"], statement_id=named_in) for kind, each in files.items()}
-    openings: tuple[Opening, ...] = ()
-    if "envelope" in data:
-        closed = parse_envelope(data["envelope"])
-        if closed.subject != ucr:
-            raise Untrue("envelope_of_another", f"expected an envelope about {ucr}, got {closed.subject!r}")
-        openings = open_envelope(closed, find_box(closed.boxes, keys)[1])
-    signed: Any = parse_statement(client.statement(named_in).raw).payload.get("content")
-    content = unseal_content(ucr, signed, openings, data.get("goods"))
+    statement = parse_statement(client.statement(named_in).raw)
+    signed: Any = statement.payload.get("content")
+    if statement.sub != ucr or not isinstance(signed, dict):
+        raise Untrue("content_refused", f"expected a statement with a content of {ucr}, got {statement.kind}")
+    content = open_sealed(ucr, signed, lambda sha256: client.attachment(sha256.hex(), statement_id=named_in), keys)
     return {"subject": ucr, "version": record["version"], "statement": named_in, "content": json_view(content)}
 
 
-def _content_that_refers_to(statement: Statement, data: bytes) -> dict[str, Any]:
+def _content_with_envelope(statement: Statement) -> dict[str, Any]:
     payload = statement.payload
     content: Any = payload.get("content") if isinstance(payload, dict) else None
     if not isinstance(content, dict) or not isinstance(content.get("envelope_sha256"), bytes):
         raise Untrue("envelope_not_expected", f"{statement.kind} about {statement.sub} refers to no envelope")
-    got = hashlib.sha256(data).digest()
-    if got != content["envelope_sha256"]:
-        expected = content["envelope_sha256"].hex()
-        raise Untrue("envelope_of_another", f"expected the envelope with hash {expected}, got {got.hex()}")
     return content
 
 

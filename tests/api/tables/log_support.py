@@ -69,16 +69,24 @@ def played(name="border-day"):
 
 
 @cache
-def lodged(items=2):
-    """Return a log with one declaration whose private fields are sealed, and its files by hash."""
-    scenario = load_scenario(shipped_scenario("border-day"))
-    playing = Playing(scenario)
+def sealed_for(subject, items):
+    """Return a content whose private fields are sealed for `subject`, and its files by hash."""
     content = {name: value for name, value in wheat().items() if name not in ("attachments", "documents")}
     item = {"hs": "020130", "description": "=1+1 говядина", "mass_g": 1000, "packages": 1}
     content |= {"consignee": SECRET_NAME, "goods": [dict(item) for _ in range(items)]}
-    sealed = seal_content(UCR, content, every_private_field(content), {name: key.public for name, key in KEYS.items()})
-    declarant = next(each.id for each in scenario.participants.values() if "declarant" in each.roles)
-    payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": sealed.content}
-    assert playing.say("declaration.lodge", declarant, UCR, payload) == "accepted"
+    keys = {name: key.public for name, key in KEYS.items()}
+    sealed = seal_content(subject, content, every_private_field(content), keys)
     files = [sealed.envelope.encode(), *([sealed.goods.encode()] if sealed.goods else [])]
-    return entries_of(playing), {sha256(data).digest(): data for data in files}
+    return sealed.content, {sha256(data).digest(): data for data in files}
+
+
+@cache
+def lodged(items=2, sealed_subject=UCR):
+    """Return a log with one declaration whose private fields are sealed, and its files by hash."""
+    scenario = load_scenario(shipped_scenario("border-day"))
+    playing = Playing(scenario)
+    content, files = sealed_for(sealed_subject, items)
+    declarant = next(each.id for each in scenario.participants.values() if "declarant" in each.roles)
+    payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": content}
+    assert playing.say("declaration.lodge", declarant, UCR, payload) == "accepted"
+    return entries_of(playing), files
