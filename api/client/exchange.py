@@ -49,6 +49,7 @@ from comity.api.client.responses import (
     statement_record_of,
 )
 from comity.api.problems import CONTENT_TYPE
+from comity.api.runtime._backoff import FULL_JITTER, Backoff
 
 __all__ = [
     "ClientError",
@@ -157,7 +158,7 @@ def is_temporary_error(error: ClientError) -> bool:
 
 def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation[Reply]:
     """Send a request until it succeeds. Raise on a permanent error, or when the retries are used up."""
-    bound_s = RETRY_FIRST_S
+    backoff = Backoff(RETRY_FIRST_S, RETRY_MAX_S, rng, FULL_JITTER)
     paused_s = 0.0
     for attempt in range(1, retry.attempts + 1):
         reply = yield request
@@ -178,11 +179,10 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
             failure = Unreachable(f"no answer to {request.method} {request.path}: {cause}")
             failure.__cause__ = cause
         # Honour Retry-After, and add jitter so that refused clients do not all return together.
-        pause_s = asked_s + rng.uniform(0, bound_s)
+        pause_s = asked_s + backoff.next_s()
         if attempt == retry.attempts or paused_s + pause_s > retry.total_pause_s:
             raise failure
         paused_s += pause_s
-        bound_s = min(bound_s * 2, RETRY_MAX_S)
         yield Pause(pause_s)
     raise Unreachable("the request was not sent: Retry.attempts must be at least 1")
 

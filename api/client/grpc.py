@@ -28,6 +28,7 @@ from comity.api.client.responses import parse_statement_with_id
 from comity.api.problems import PROBLEMS, type_of
 from comity.api.proto import gateway_pb2 as wire
 from comity.api.proto import gateway_pb2_grpc as service
+from comity.api.runtime._backoff import Backoff
 from comity.api.runtime.proxies import WITHOUT_PROXY, is_loopback
 from comity.ledger.binding import GENESIS_SHA256_BYTES
 from comity.ledger.merkle import leaf_hash
@@ -239,8 +240,7 @@ class DeviceClient:
                     raise
             failures = 1 if time.monotonic() - began_s > BACKOFF_MAX_S else failures + 1
             self._current = (self._current + 1) % len(self._stubs)
-            bound_s = min(BACKOFF_MAX_S, BACKOFF_FIRST_S * 2.0 ** min(failures, 10))
-            await asyncio.sleep(self._rng.uniform(bound_s / 2, bound_s))
+            await asyncio.sleep(Backoff(BACKOFF_FIRST_S, BACKOFF_MAX_S, self._rng).delay_s(failures))
 
     async def _stream(self) -> None:
         """Run one stream, starting by resending all pending statements in order."""
@@ -385,8 +385,7 @@ class DeviceClient:
                 if error.code() in _PERMANENT_CODES:
                     raise _rpc_error(error) from error
             failures += 1
-            bound_s = min(BACKOFF_MAX_S, BACKOFF_FIRST_S * 2.0 ** min(failures, 10))
-            await asyncio.sleep(self._rng.uniform(bound_s / 2, bound_s))
+            await asyncio.sleep(Backoff(BACKOFF_FIRST_S, BACKOFF_MAX_S, self._rng).delay_s(failures))
 
 
 def _receipt(status: wire.StatementStatus) -> Receipt:

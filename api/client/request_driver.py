@@ -26,6 +26,7 @@ from comity.api.client.exchange import (
     Retry,
     StatementRecord,
 )
+from comity.api.runtime._backoff import FULL_JITTER, Backoff
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import check_genesis_sha256
@@ -300,5 +301,4 @@ class RequestDriver:
         if not exchange.is_temporary_error(error) or failures >= self.retry.attempts:
             raise error
         asked_s = error.retry_after_s if isinstance(error, ProblemError) and error.retry_after_s else 0.0
-        bound_s = min(exchange.RETRY_MAX_S, exchange.RETRY_FIRST_S * 2.0**failures)
-        return asked_s + self._rng.uniform(0, bound_s)
+        return asked_s + Backoff(exchange.RETRY_FIRST_S, exchange.RETRY_MAX_S, self._rng, FULL_JITTER).delay_s(failures)

@@ -14,6 +14,7 @@ from contextlib import contextmanager
 
 from comity.api.client.errors import ClientError, NotAuthenticated, Overloaded, ProblemError, Unavailable, Unreachable
 from comity.api.formats.errors import MissingExtraError
+from comity.api.runtime._backoff import Backoff
 from comity.ledger.errors import Untrue
 from comity.ledger.keys.token import KeyUnavailable
 
@@ -83,4 +84,4 @@ def origin_of(error: BaseException) -> str:
 
 def backoff_s(attempts: int, longest_s: float) -> float:
     """Return the pause after this many failures in a row."""
-    return min(0.25 * 2.0 ** min(attempts, 20), longest_s)
+    return Backoff(0.25, longest_s).delay_s(attempts)

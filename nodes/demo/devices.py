@@ -18,6 +18,7 @@ from typing import Final
 
 from comity.api.client.exchange import ClientError, RejectedStatement
 from comity.api.client.onboard import OnboardDevice, SendResult
+from comity.api.runtime._backoff import Backoff
 from comity.contracts.telemetry import Fix
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import Encodable
@@ -210,29 +211,29 @@ class Device:
         del self._senders[name]
 
     async def _send_all(self, subject: str) -> None:
-        pause_s = RETRY_FIRST_S
+        backoff = Backoff(RETRY_FIRST_S, RETRY_MAX_S)
         while subject in self._onboard.subjects():
             sent = await self._onboard.send_about_async(subject, self._link)
-            pause_s = RETRY_FIRST_S if sent.final or sent.refused else pause_s
+            if sent.final or sent.refused:
+                backoff.reset()
             if sent.last_error is not None:
-                pause_s = await self._pause(sent.last_error, pause_s)
+                await self._pause(sent.last_error, backoff.next_s())
 
     async def _send_batches(self) -> None:
-        pause_s = RETRY_FIRST_S
+        backoff = Backoff(RETRY_FIRST_S, RETRY_MAX_S)
         while self._onboard.batches_waiting:
             sent: SendResult = await self._onboard.send_batches_async(self._link)
             if sent.last_error is not None:
-                pause_s = await self._pause(sent.last_error, pause_s)
+                await self._pause(sent.last_error, backoff.next_s())
 
-    async def _pause(self, error: ClientError, pause_s: float) -> float:
-        """Sleep before a retry, and return the next backoff bound.
+    async def _pause(self, error: ClientError, pause_s: float) -> None:
+        """Sleep before a retry.
 
         Jitter is added to the gateway's requested delay, so that devices that were cut off together do not return
         together.
         """
         asked_s = error.reason.retry_after_s if isinstance(error, DeliveryDeferred) else pause_s
         await asyncio.sleep(min(RETRY_MAX_S, asked_s) + self._rng.uniform(0.0, pause_s))
-        return min(RETRY_MAX_S, pause_s * 2)
 
     # ---- the link
 

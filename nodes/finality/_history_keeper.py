@@ -18,6 +18,7 @@ from pathlib import Path
 
 import structlog
 
+from comity.api.runtime._backoff import Backoff
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.keys.token import KeyUnavailable
@@ -33,6 +34,7 @@ from comity.nodes.membership.roster import Roster
 
 FILE_NAME = "key-history"
 MAX_RETRY_S = 30.0
+_RETRY_OFFSET_S = 0.5  # taken off each delay, so that the first retry is immediate
 _PEER_POLL_S = 0.02
 _PEER_POLLS = 100
 _FAILURES = (LedgerError, UnreadableRecord, AttestationRefused, KeyUnavailable, OSError)
@@ -83,7 +85,8 @@ class HistoryKeeper:
         self._early_notes: dict[str, bytes] = {}
         self._round: asyncio.Task[None] | None = None
         self._goal: object = None
-        self._retry_s = self._not_before_s = 0.0
+        self._not_before_s = 0.0
+        self._backoff = Backoff(_RETRY_OFFSET_S, MAX_RETRY_S + _RETRY_OFFSET_S, factor=1.5)
         try:
             if files.exists(self._path):
                 self._adopt(files.read(self._path), store=False)
@@ -122,10 +125,10 @@ class HistoryKeeper:
             return
         now_s = self._clock.monotonic_s()
         if self._goal != (draft.version, unsigned):
-            self._goal, self._retry_s, self._not_before_s = (draft.version, unsigned), 0.0, now_s
+            self._goal, self._not_before_s = (draft.version, unsigned), now_s
+            self._backoff.reset()
         if now_s >= self._not_before_s:
-            self._not_before_s = now_s + self._retry_s
-            self._retry_s = min(MAX_RETRY_S, self._retry_s * 1.5 + 0.25)
+            self._not_before_s = now_s + (self._backoff.next_s() - _RETRY_OFFSET_S)
             self._round = asyncio.create_task(self.renew(), name="key history")
 
     def close(self) -> None:

@@ -21,6 +21,7 @@ from pathlib import Path
 
 import structlog
 
+from comity.api.runtime._backoff import Backoff
 from comity.ledger.tlog.policy import Policy
 from comity.nodes.data_files import DataFiles
 from comity.nodes.finality.cosigning import Divergence
@@ -60,7 +61,7 @@ class DivergenceMonitor:
         self._polled_s: float | None = None
         self._running_s = 0.0
         # After a halt in doubt: when to resume, in running time, and the length of the next pause.
-        self._resume_s, self._pause_s = 0.0, PAUSE_FIRST_S
+        self._resume_s, self._backoff = 0.0, Backoff(PAUSE_FIRST_S, PAUSE_LAST_S)
         # Notes that could not be written, by path. They are retried here, because a repeated report is ignored.
         self._unsaved: dict[Path, bytes] = {}
         # Validators that both authorities have outvoted.
@@ -117,8 +118,7 @@ class DivergenceMonitor:
                 self.odd[signer] = size
                 self._log.error("outvoted", signer=signer, size=size, final_size=final_size)
             elif running_s - since_s > PATIENCE_S:
-                self._resume_s = running_s + self._pause_s
-                self._pause_s = min(2 * self._pause_s, PAUSE_LAST_S)
+                self._resume_s = running_s + self._backoff.next_s()
                 return (
                     f"{signer} signed another root than ours at size {size}, and its authority has not signed ours; "
                     f"evidence is in {self._directory}; this validator continues without help if other validators of "

@@ -16,6 +16,7 @@ import urllib.request
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from comity.api.runtime._backoff import Backoff
 from comity.api.runtime.proxies import open_url
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed
@@ -90,19 +91,19 @@ class WitnessClient:
         self._send = send
         # The size that the witness last cosigned, as far as we know. It corrects us with status 409.
         self.known_size = 0
-        self._backoff_s = 0.0
+        self._backoff = Backoff(FIRST_BACKOFF_S, MAX_BACKOFF_S)
         self._not_before_s = 0.0
 
     def is_due(self, monotonic_s: float) -> bool:
         return monotonic_s >= self._not_before_s
 
     def succeeded(self) -> None:
-        self._backoff_s = self._not_before_s = 0.0
+        self._backoff.reset()
+        self._not_before_s = 0.0
 
     def failed(self, monotonic_s: float) -> None:
         """Record a failure, and double the delay before the next request."""
-        self._backoff_s = min(max(2 * self._backoff_s, FIRST_BACKOFF_S), MAX_BACKOFF_S)
-        self._not_before_s = monotonic_s + self._backoff_s
+        self._not_before_s = monotonic_s + self._backoff.next_s()
 
     def ask(self, draft: CosignatureDraft) -> tuple[NoteSignature, ...]:
         """Request cosignatures of a draft, and return the unverified lines. Raises WitnessRequestFailed."""

@@ -10,10 +10,11 @@ meanwhile. The status and the log name it, so that its operator can act.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import structlog
 
+from comity.api.runtime._backoff import Backoff
 from comity.nodes.clock import Clock
 
 # A leaky bucket: the allowed burst of offences, and how many are forgiven per second.
@@ -33,7 +34,7 @@ class _OffenceRecord:
     at_s: float = 0.0
     total: int = 0
     until_s: float = 0.0
-    next_s: float = CUT_OFF_FIRST_S
+    backoff: Backoff = field(default_factory=lambda: Backoff(CUT_OFF_FIRST_S, CUT_OFF_LAST_S))
     what: str = ""
 
 
@@ -51,14 +52,14 @@ class MisbehaviourTracker:
         record = self._records.setdefault(peer, _OffenceRecord(at_s=now_s))
         idle_s = now_s - record.at_s
         if idle_s > BACKOFF_RESET_S:
-            record.next_s = CUT_OFF_FIRST_S
+            record.backoff.reset()
         record.offences = max(0.0, record.offences - idle_s * FORGIVEN_PER_S) + 1
         record.at_s, record.what = now_s, what
         record.total += 1
         if record.offences > OFFENCES_MAX and now_s >= record.until_s:
-            record.until_s = now_s + record.next_s
-            self._log.error("peer_cut_off", peer=peer, for_s=record.next_s, offences=record.total, last=what)
-            record.next_s = min(record.next_s * 2, CUT_OFF_LAST_S)
+            for_s = record.backoff.next_s()
+            record.until_s = now_s + for_s
+            self._log.error("peer_cut_off", peer=peer, for_s=for_s, offences=record.total, last=what)
             record.offences = OFFENCES_MAX / 2
 
     def why(self, peer: str) -> str | None:

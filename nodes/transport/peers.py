@@ -26,6 +26,7 @@ import grpc
 import structlog
 
 from comity.api.gateway.supervisor import task_is_cancelled
+from comity.api.runtime._backoff import Backoff
 from comity.api.runtime.connection_errors import ReachabilityTracker, detail_of
 from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
@@ -312,7 +313,7 @@ class PeerTransport:
 
     async def _keep_connected(self, outgoing: Peer) -> None:
         peer = outgoing.entry
-        backoff = BACKOFF_FIRST_S
+        backoff = Backoff(BACKOFF_FIRST_S, BACKOFF_LAST_S, self._jitter, (0.5, 1.5))
         while True:
             started = self._clock.monotonic_s()
             try:
@@ -331,12 +332,11 @@ class PeerTransport:
                 if task_is_cancelled():
                     return
             if self._clock.monotonic_s() - started > BACKOFF_LAST_S:
-                backoff = BACKOFF_FIRST_S
+                backoff.reset()
             outgoing.returned.clear()
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(backoff * (0.5 + self._jitter.random())):
+                async with asyncio.timeout(backoff.next_s()):
                     await outgoing.returned.wait()
-            backoff = min(backoff * 2, BACKOFF_LAST_S)
 
     def _failed(self, peer: PeerEntry, error: Exception) -> None:
         """Record that a stream to a peer could not be opened or has broken."""

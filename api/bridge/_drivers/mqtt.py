@@ -30,6 +30,7 @@ from comity.api.bridge._drivers.mqtt_connection import (
     connect,
 )
 from comity.api.bridge._health import DEVICE_FAULT, SESSION_LOST, DeviceHealth
+from comity.api.runtime._backoff import Backoff
 
 __all__ = [
     "CONNECT_TIMEOUT_S",
@@ -140,24 +141,23 @@ class MqttListener:
     # ---- in the connecting thread
 
     def _stay_connected(self) -> None:
-        delay_s = RETRY_DELAY_S
+        backoff = Backoff(RETRY_DELAY_S, RECONNECT_MAX_S)
         while not self._stopping.is_set():
             try:
                 connection = connect(self._broker, keep_session=self._keep_session, on_message=self._on_message)
             except BrokerRefused as error:
                 self._report_fault(str(error))
-                self._stopping.wait(delay_s)
-                delay_s = min(RECONNECT_MAX_S, delay_s * 2)
+                self._stopping.wait(backoff.next_s())
                 continue
             with closing(connection):
                 self._connection = connection
                 if not self._stopping.is_set():
                     self._listen(connection)
                 self._connection, self.connected = None, False
-            delay_s = RETRY_DELAY_S
+            backoff.reset()
             if not self._stopping.is_set():
                 self._report_loss(connection)
-                self._stopping.wait(delay_s)
+                self._stopping.wait(RETRY_DELAY_S)
 
     def _listen(self, connection: BrokerConnection) -> None:
         """Subscribe, and return when the connection has ended."""

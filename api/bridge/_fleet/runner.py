@@ -9,6 +9,7 @@ import asyncio
 import random
 import sqlite3
 import time
+from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from itertools import pairwise
@@ -20,6 +21,7 @@ from comity.api.bridge.counters import BridgeCounters
 from comity.api.client.exchange import ClientError
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
+from comity.api.runtime._backoff import Backoff
 from comity.contracts.escort.record import SENT_BACK
 from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.outcome import Outcome
@@ -53,7 +55,8 @@ class OutboxSender:
         self._links = links
         self._counts = counts
         self._tasks: dict[str, asyncio.Task[None]] = {}
-        self._pause_s: dict[str, float] = {}
+        rng = random.Random()
+        self._backoffs: dict[str, Backoff] = defaultdict(lambda: Backoff(PAUSE_FIRST_S, PAUSE_MAX_S, rng))
         self._next_s: dict[str, float] = {}
         self._all_wait_until_s = 0.0
         # Trucks that have something to send. Cached, because asking a device reads its folder.
@@ -90,13 +93,11 @@ class OutboxSender:
                 self._with_work.add(name)
         now_s = time.monotonic()
         if sent is None or sent.last_error is not None:
-            pause_s = min(PAUSE_MAX_S, self._pause_s.get(name, PAUSE_FIRST_S / 2) * 2)
-            self._pause_s[name] = pause_s
-            self._next_s[name] = now_s + pause_s * random.uniform(0.5, 1.0)
+            self._next_s[name] = now_s + self._backoffs[name].next_s()
             if sent is not None and isinstance(sent.last_error, ROUND_ENDING_ERRORS):
                 self._all_wait_until_s = now_s + PAUSE_FIRST_S
         else:
-            self._pause_s.pop(name, None)
+            self._backoffs.pop(name, None)
             self._next_s[name] = now_s
         if sent is None:
             return

@@ -46,6 +46,7 @@ from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
+from comity.api.runtime._backoff import Backoff
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import parse_statement
@@ -308,7 +309,7 @@ class AttachmentCopier:
 
     async def _watch(self, source: _SourceGateway) -> None:
         """Keep `source.is_up` true while the source answers and accepts the copier's token."""
-        pause_s = _PROBE_DOWN_S[0]
+        backoff = Backoff(*_PROBE_DOWN_S)
         while True:
             try:
                 await self._check_identity()
@@ -318,10 +319,9 @@ class AttachmentCopier:
                 self._mark_down(source, error)
             else:
                 if await self._serve(source):
-                    pause_s = _PROBE_DOWN_S[0]
+                    backoff.reset()
                     continue
-            await asyncio.sleep(pause_s)
-            pause_s = min(2 * pause_s, _PROBE_DOWN_S[1])
+            await asyncio.sleep(backoff.next_s())
 
     async def _serve(self, source: _SourceGateway) -> bool:
         """Let the workers use a source until the next probe is due. Return False if it failed before that."""

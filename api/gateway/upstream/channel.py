@@ -20,6 +20,7 @@ from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.upstream.submit_results import Answer
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
+from comity.api.runtime import _backoff
 from comity.api.runtime.proxies import WITHOUT_PROXY
 
 MESSAGE_MAX_BYTES = 32 * 1024 * 1024
@@ -42,21 +43,13 @@ Callback = Callable[[Answer], None]
 _JITTER = random.Random()
 
 
-class Backoff:
-    """Exponential back-off with jitter, so that clients do not all reconnect at the same moment."""
+class Backoff(_backoff.Backoff):
+    """The delays between a gateway's attempts to reach a validator."""
 
-    __slots__ = ("_bound_s",)
+    __slots__ = ()
 
     def __init__(self) -> None:
-        self._bound_s = BACKOFF_FIRST_S
-
-    def next_s(self) -> float:
-        bound_s = self._bound_s
-        self._bound_s = min(BACKOFF_MAX_S, bound_s * 2)
-        return _JITTER.uniform(bound_s / 2, bound_s)
-
-    def reset(self) -> None:
-        self._bound_s = BACKOFF_FIRST_S
+        super().__init__(BACKOFF_FIRST_S, BACKOFF_MAX_S, _JITTER)
 
 
 @dataclass(slots=True, eq=False)

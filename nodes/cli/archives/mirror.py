@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, NoReturn
 
 import click
 
+from comity.api.runtime._backoff import Backoff
 from comity.ledger.atomic_files import replace_file
 from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyLocation
@@ -173,8 +174,8 @@ class _Mirror:
                     stop(f"{self._gateway}: {error}{unknown_ca_hint(error)}", EXIT_UNAVAILABLE)
                 if not failures:
                     click.echo(f"{self._gateway}: {error}{unknown_ca_hint(error)}; retrying", err=True)
+                stop_request.wait(Backoff(every_s, MAX_PAUSE_S).delay_s(failures))
                 failures += 1
-                stop_request.wait(min(MAX_PAUSE_S, every_s * 2 ** min(failures - 1, 16)))
             except _Stopped:
                 return
 
