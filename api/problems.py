@@ -13,6 +13,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from comity.api._messages import Message, message_json
+
 TYPE_PREFIX = "urn:comity:problem:"
 CONTENT_TYPE = "application/problem+json"
 
@@ -286,6 +288,8 @@ class Problem(Exception):
         document: dict[str, Any] = {"type": type_of(self.code), "title": row.title, "status": row.status}
         if self.detail:
             document["detail"] = self.detail
+        if isinstance(self.detail, Message):
+            document["detail_message"] = message_json(self.detail)
         if instance is not None:
             document["instance"] = instance
         if self.outcome_code is not None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import dataclasses
 from typing import Any
 
+from comity.api._messages import Message
 from comity.api.formats.model import Address, Declaration, Item, Party, Producer, Valuation
 from comity.api.formats.report import Report, ValueDisposition
 
@@ -25,7 +26,7 @@ def combine(first: Declaration, report: Report, listed: Declaration, list_report
     else:
         if first.items:
             report.warn(
-                f"the {len(listed.items)} items of {list_name} replace the {len(first.items)} of the first file"
+                Message("import.items_replaced", count=len(listed.items), file=list_name, replaced=len(first.items))
             )
         _keep_totals(first)
         report.discard(["items"], f"replaced by the items of {list_name}")
@@ -48,8 +49,8 @@ def _keep_totals(first: Declaration) -> None:
 
 def _merge_item(item: Item, other: Item, path: str, overruled: list[str], list_report: Report) -> None:
     if item.hs6 and other.hs6 and item.hs6 != other.hs6:
-        message = f"expected {item.hs6}, as at this position in the first file, got {other.hs6}"
-        list_report.problem(f"{message}: put the items into the same order", f"{path}.hs")
+        message = Message("import.other_item", expected=item.hs6, got=other.hs6)
+        list_report.problem(Message("import.item_order", difference=message), f"{path}.hs")
         return
     skip = ("hs",) if item.hs6 else ()
     if skip and other.hs not in ("", item.hs, *item.tariff_codes.values()):

@@ -16,6 +16,7 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
+from comity.api._messages import Message, message_of
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile
 from comity.api.formats.report import Report
@@ -68,19 +69,19 @@ class ListedParticipant:
     id: str
     payload: dict[str, Any] = field(default_factory=dict)
     kid: bytes = b""
-    problems: dict[str, str] = field(default_factory=dict)
+    problems: dict[str, Message] = field(default_factory=dict)
 
 
 def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",)) -> list[ListedParticipant]:
     """Read every row. `roles` applies to rows that name none. Raises FormatError if the file has no such table."""
     if len(data) > MAX_LIST_BYTES:
-        raise FormatError("too_large", f"expected at most {MAX_LIST_BYTES} bytes, got {len(data)}")
+        raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_LIST_BYTES, got=len(data)))
     sheets = _sheets(InputFile(data), _MAPPING, Report())
     rows = [row for sheet in sheets if not sheet.hidden for row in _rows(sheet)]
     if not rows:
-        raise FormatError("malformed", "expected a heading with the columns id and key, and rows below it")
+        raise FormatError("malformed", Message("enrol_list.no_heading"))
     if len(rows) > MAX_LISTED_PARTICIPANTS:
-        raise FormatError("too_many", f"expected at most {MAX_LISTED_PARTICIPANTS} rows, got {len(rows)}")
+        raise FormatError("too_many", Message("enrol_list.too_many_rows", limit=MAX_LISTED_PARTICIPANTS, got=len(rows)))
     listed = [_participant(number, cells, roles) for number, cells in rows]
     _mark_repeats(listed)
     return listed
@@ -117,22 +118,22 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
         key = parse_public_key(texts.get("key", ""))
         payload["key"], listed.kid = key.cose_key, key.kid
     except ValueError as error:
-        listed.problems["key"] = str(error)
+        listed.problems["key"] = message_of(error)
     try:
         if "valid_until" in texts:
             payload["valid_until_ms"] = _end_of_day_ms(texts["valid_until"])
     except ValueError:
-        listed.problems["valid_until"] = f"expected a date such as 2027-12-31, got {texts['valid_until']!r:.40}"
+        listed.problems["valid_until"] = Message("enrol_list.bad_date", got=f"{texts['valid_until']!r:.40}")
     checks = (partial(validate_subject, KIND, listed.id), partial(validate_payload, KIND, {"key": b"?"} | payload))
     for check in checks:
         try:
             check()
         except PayloadError as error:
             name = error.path.partition("[")[0]
-            listed.problems[_COLUMN_OF_FIELD.get(name, name)] = str(error).removeprefix(f"{error.path}: ")
+            listed.problems[_COLUMN_OF_FIELD.get(name, name)] = message_of(str(error).removeprefix(f"{error.path}: "))
     for name, cell in cells.items():
         if cell.is_broken:
-            listed.problems[name] = f"expected a value, got the formula or error {cell.text!r:.40}"
+            listed.problems[name] = Message("enrol_list.formula", text=f"{cell.text!r:.40}")
     return listed
 
 
@@ -151,14 +152,14 @@ def _end_of_day_ms(text: str) -> int:
 def parse_public_key(text: str) -> PublicKey:
     """Parse a COSE_Key or a SubjectPublicKeyInfo, as hex, base64 or PEM. Raises ValueError."""
     if "PRIVATE" in text:
-        raise ValueError("this is a private key: replace it, and list only the public one")
+        raise ValueError(Message("enrol_list.private_key"))
     compact = _PEM_LINES.sub("", text)
     for decode in (bytes.fromhex, lambda each: base64.b64decode(f"{each}{'=' * (-len(each) % 4)}", b"-_", True)):
         for parse in (PublicKey.from_canonical_cose_key, _from_key_info):
             with suppress(ValueError, LedgerError, UnsupportedAlgorithm):
                 return parse(decode(compact))
-    got = f"{len(compact)} other characters" if compact else "nothing"
-    raise ValueError(f"expected a public key (a .pub file in hex or base64, or PEM), got {got}")
+    got = Message("enrol_list.other_characters", count=len(compact)) if compact else Message("text.nothing")
+    raise ValueError(Message("enrol_list.bad_key", got=got))
 
 
 def _from_key_info(der: bytes) -> PublicKey:
@@ -173,6 +174,6 @@ def _from_key_info(der: bytes) -> PublicKey:
 def _mark_repeats(listed: Sequence[ListedParticipant]) -> None:
     first_rows: dict[str | bytes, int] = {}
     for each in listed:
-        for column, value in (("id", each.id), ("key", each.kid)):
+        for column, value, code in (("id", each.id, "enrol_list.same_id"), ("key", each.kid, "enrol_list.same_key")):
             if value and first_rows.setdefault(value, each.row) != each.row:
-                each.problems.setdefault(column, f"the same {column} as in row {first_rows[value]}")
+                each.problems.setdefault(column, Message(code, row=first_rows[value]))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from comity.api._messages import Message, message_of
 from comity.api.formats.report import Problem
 from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity.contracts.declaration.goods_list import check_full_content, fold_if_large
@@ -26,8 +27,8 @@ def declaration_problems(kind: str, subject: str, payload: Mapping[str, Any]) ->
     except PayloadError as error:
         errors.append(error)
     except LedgerError as error:
-        return [Problem(f"{error.args[0]}; split the goods into several declarations", _GOODS)]
-    return [Problem(str(error).removeprefix(f"{error.path}: "), error.path) for error in errors]
+        return [Problem(Message("import.split_goods", detail=error.args[0]), _GOODS)]
+    return [Problem(message_of(str(error).removeprefix(f"{error.path}: ")), error.path) for error in errors]
 
 
 def _map_errors(schema: Schema, path: str, values: Mapping[str, Any]) -> Iterator[PayloadError]:

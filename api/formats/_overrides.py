@@ -14,6 +14,7 @@ from collections.abc import Callable, Mapping
 from decimal import Decimal
 from typing import Any
 
+from comity.api._messages import Message, message_of
 from comity.api.formats import model
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import Declaration, Item, Money, Party, Vehicle
@@ -31,7 +32,9 @@ def apply_overrides(declaration: Declaration, overrides: Mapping[str, str], repo
         try:
             replaced += _set(declaration, name.split("."), " ".join(text.split()), "", only_if_empty=False)
         except ValueError as error:
-            raise FormatError("bad_option", str(error), where=f"cannot set {name:.80}") from error
+            raise FormatError(
+                "bad_option", message_of(error), where=Message("import.cannot_set", name=f"{name:.80}")
+            ) from error
         report.note(f"{name}: given with the import")
     report.discard(replaced, _GIVEN)
 
@@ -41,14 +44,14 @@ def _set(holder: Any, steps: list[str], text: str, path: str, *, only_if_empty: 
     step = _STEP.fullmatch(steps[0])
     fields = _FIELD_TYPES[type(holder)]
     if step is None or step[1] not in fields:
-        raise ValueError(f"expected one of {', '.join(fields)}, got {steps[0]!r:.60}")
+        raise ValueError(Message("import.one_of", choices=", ".join(fields), got=f"{steps[0]!r:.60}"))
     name, index, rest = step[1], step[2], steps[1:]
     value, kind, path = getattr(holder, name), fields[name], f"{path}.{name}".lstrip(".")
     if index is not None:
         if not isinstance(value, list) or not rest or not all(map(dataclasses.is_dataclass, value)):
-            raise ValueError(f"expected a name such as items[0].origin; set {path} as a whole")
+            raise ValueError(Message("import.set_item_field", path=path))
         if index != "*" and int(index) >= len(value):
-            raise ValueError(f"expected a position from 0 to {len(value) - 1}, got {index}")
+            raise ValueError(Message("import.position", last=len(value) - 1, got=index))
         positions = range(len(value)) if index == "*" else [int(index)]
         return [
             each for n in positions for each in _set(value[n], rest, text, f"{path}[{n}]", only_if_empty=index == "*")
@@ -82,12 +85,12 @@ def _set_entry(entries: dict[str, str], key: str, text: str, path: str, *, only_
     return [f"{path}.{key}"]
 
 
-def _advice(path: str, kind: Any) -> str:
+def _advice(path: str, kind: Any) -> Message:
     if kind in _PARSERS:
-        return f"{path} is set as a whole"
+        return Message("import.set_whole", path=path)
     if dataclasses.is_dataclass(kind) and not typing.cast(Any, kind).__dataclass_params__.frozen:
-        return f"expected one of its fields: {', '.join(f'{path}.{name}' for name in _FIELD_TYPES[kind])}"
-    return f"{path} cannot be set in this way; use --fields"
+        return Message("import.set_field", names=", ".join(f"{path}.{name}" for name in _FIELD_TYPES[kind]))
+    return Message("import.not_settable", path=path)
 
 
 def _field_types(cls: Any) -> dict[str, Any]:
@@ -100,20 +103,20 @@ def _field_types(cls: Any) -> dict[str, Any]:
 
 def _decimal(text: str) -> Decimal:
     if not _NUMBER.fullmatch(text):
-        raise ValueError(f"expected a number such as 24500.5, got {text!r:.60}")
+        raise ValueError(Message("import.given_number", got=f"{text!r:.60}"))
     return Decimal(text)
 
 
 def _integer(text: str) -> int:
     if "." in text:
-        raise ValueError(f"expected a whole number, got {text!r:.60}")
+        raise ValueError(Message("import.whole_number", got=f"{text!r:.60}"))
     return int(_decimal(text))
 
 
 def _money(text: str) -> Money:
     amount, _, currency = text.partition(" ")
     if not currency:
-        raise ValueError(f"expected an amount and a currency, such as '7200.50 USD', got {text!r:.60}")
+        raise ValueError(Message("import.given_amount", got=f"{text!r:.60}"))
     return Money(_decimal(amount), currency.upper())
 
 
@@ -121,7 +124,7 @@ def _date(text: str) -> datetime.date:
     try:
         return datetime.date.fromisoformat(text)
     except ValueError:
-        raise ValueError(f"expected a date such as 2026-11-30, got {text!r:.60}") from None
+        raise ValueError(Message("import.date", got=f"{text!r:.60}")) from None
 
 
 def _list(text: str) -> list[str]:

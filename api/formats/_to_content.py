@@ -9,6 +9,7 @@ from dataclasses import asdict
 from decimal import ROUND_HALF_UP, Context, Decimal
 from typing import Any
 
+from comity.api._messages import Message, located, message_of
 from comity.api.formats.codes import CodeTable, CodeTables
 from comity.api.formats.model import MAX_ITEMS, Charge, Declaration, Document, Item, Money, Party, Valuation, plain
 from comity.api.formats.registry import document_table
@@ -34,13 +35,13 @@ GRAM_DIGITS = 3
 _HS_LENGTHS = (6, 10)
 _EXACT = Context(prec=80, rounding=ROUND_HALF_UP)
 _REQUIRED = {
-    "consignor": ("consignor.name", "the consignor's name"),
-    "consignee": ("consignee.name", "the consignee's name"),
-    "origin": ("dispatch_country", "the country of dispatch"),
-    "destination": ("destination_country", "the country of destination"),
-    "gross_mass_g": ("gross_mass_kg", "the gross mass, of the whole or of every item"),
+    "consignor": ("consignor.name", Message("import.consignor_name")),
+    "consignee": ("consignee.name", Message("import.consignee_name")),
+    "origin": ("dispatch_country", Message("import.dispatch_country")),
+    "destination": ("destination_country", Message("import.destination_country")),
+    "gross_mass_g": ("gross_mass_kg", Message("import.gross_mass")),
 }
-_REQUIRED_OF_ITEM = {"hs": "a tariff code", "description": "a description"}
+_REQUIRED_OF_ITEM = {"hs": Message("import.tariff_code"), "description": Message("import.description")}
 # Content fields whose model field has another name.
 _MODEL_NAMES = {
     **{key: field for key, (field, _) in _REQUIRED.items()},
@@ -75,7 +76,7 @@ class ContentBuilder:
     def build(self, declaration: Declaration) -> Payload:
         goods = [self._item(item, index, declaration) for index, item in enumerate(declaration.items[:MAX_ITEMS])]
         if len(declaration.items) > MAX_ITEMS:
-            self._problem("items", f"expected at most {MAX_ITEMS} items, got {len(declaration.items)}")
+            self._problem("items", Message("import.too_many_items", limit=MAX_ITEMS, got=len(declaration.items)))
         containers = self._containers(declaration.containers, "containers")
         containers += (number for item in goods for number in item.get("containers", ()))
         gross_g = self._grams(declaration.gross_mass_kg, "gross_mass_kg")
@@ -115,7 +116,7 @@ class ContentBuilder:
         self._sources = None  # the user may have replaced values since the content was built
         goods, documents = content.get("goods"), content.get("documents", [])
         if not _is_list_of_maps(goods) or not _is_list_of_maps(documents):
-            self._problem("items", "expected the goods items and the documents as lists of maps")
+            self._problem("items", Message("import.not_lists"))
             return
         self._check_required(content)
         for index, item in enumerate(content["goods"]):
@@ -124,7 +125,7 @@ class ContentBuilder:
         for index, document in enumerate(documents):
             self._check_schema(DOCUMENT, f"documents[{index}]", document)
         if len(documents) > MAX_DOCUMENTS:
-            self._problem("documents", f"expected at most {MAX_DOCUMENTS} documents, got {len(documents)}")
+            self._problem("documents", Message("import.too_many_documents", limit=MAX_DOCUMENTS, got=len(documents)))
         placeholders = {"origin": "AA", "destination": "AA", "gross_mass_g": 1}
         self._check_schema(CONTENT, "", placeholders | content | {"goods": [{"hs": "010121"}], "documents": []})
         if not self._report.problems:
@@ -134,34 +135,34 @@ class ContentBuilder:
         reported = {problem.field for problem in self._report.problems}
         for key, (field, what) in _REQUIRED.items():
             if key not in content and field not in reported:
-                self._problem(field, f"expected {what}, got none")
+                self._problem(field, Message("import.missing", what=what))
         goods = content["goods"]
         if not goods:
-            self._problem("items", "expected at least one goods item, got none")
+            self._problem("items", Message("import.no_items"))
         for key, what in _REQUIRED_OF_ITEM.items():
             lacking = [f"items[{index}].{key}" for index, item in enumerate(goods) if key not in item]
             if len(lacking) == len(goods) > 1:
-                self._problem(f"items[*].{key}", f"expected {what}, got none in any of the {len(goods)} items")
+                self._problem(f"items[*].{key}", Message("import.missing_in_all", what=what, count=len(goods)))
                 continue
             for field in lacking:
                 if field not in reported:
-                    self._problem(field, f"expected {what}, got none")
+                    self._problem(field, Message("import.missing", what=what))
 
     def _check_schema(self, schema: Schema, path: str, value: Payload) -> None:
         try:
             schema.check(path, value)
         except PayloadError as error:
-            self._problem(self.model_name(error.path), str(error).removeprefix(f"{error.path}: "))
+            self._problem(self.model_name(error.path), message_of(str(error).removeprefix(f"{error.path}: ")))
 
     def _check_consistency(self, content: Payload) -> None:
         goods = content["goods"]
         net_g = max(content.get("net_mass_g", 0), sum(item.get("mass_g", 0) for item in goods))
         if net_g > content["gross_mass_g"]:
             net, gross = (plain(Decimal(grams).scaleb(-GRAM_DIGITS)) for grams in (net_g, content["gross_mass_g"]))
-            self._problem("gross_mass_kg", f"expected at least the net mass, {net} kg, got {gross} kg")
+            self._problem("gross_mass_kg", Message("import.gross_below_net", net=net, got=gross))
         elif fault := mass_fault(content) or consistency_fault(content):
             path, _, message = fault[1].removeprefix("content.").partition(": ")
-            self._problem(self.model_name(path), message)
+            self._problem(self.model_name(path), message_of(message))
 
     def model_name(self, path: str) -> str:
         """Return the model's name for a field of the content: `items[0].net_mass_kg` for `goods[0].mass_g`."""
@@ -170,7 +171,7 @@ class ContentBuilder:
             known = parent_field(known)
         return self._model_names[known] + path.removeprefix(known) if known else path
 
-    def _problem(self, field: str, message: str) -> None:
+    def _problem(self, field: str, message: Message) -> None:
         """Report a problem at the element or cell that the field came from, if there is one."""
         if self._sources is None:
             self._sources = {
@@ -241,7 +242,7 @@ class ContentBuilder:
             try:
                 valid.append(normalise_identifier(parse_container, number))
             except IdentifierError as error:
-                self._problem(f"{field}[{index}]", f"{number:.40}: {error}")
+                self._problem(f"{field}[{index}]", located(f"{number:.40}", message_of(error)))
         return list(dict.fromkeys(valid))
 
     def _procedure(self, declaration: Declaration) -> Payload:
@@ -295,7 +296,7 @@ class ContentBuilder:
         for index, document in enumerate(declaration.documents):
             if not document.number:
                 name = " ".join(filter(None, (document.kind, document.national_code, document.name))) or "unnamed"
-                self._report.drop_document(f"{name:.120}", "it has no number")
+                self._report.drop_document(f"{name:.120}", Message("import.no_number"))
                 self._dropped["the document has no number"].add(f"documents[{index}]")
                 continue
             self._model_names[f"documents[{len(documents)}]"] = f"documents[{index}]"

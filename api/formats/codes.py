@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
+from comity.api._messages import Message, message_of
 from comity.api.formats.errors import FormatError
 from comity.ledger.parsing.table import parse_csv_table
 from comity.ledger.parsing.text import UnparsableInput
@@ -34,11 +35,11 @@ class CodeTable:
         for code, standard, *rest in rows:
             only = "".join(rest).lower()
             if only not in ("", "read", "write"):
-                message = f"expected read, write or nothing in the column only of the code {code}, got {only!r:.40}"
-                raise FormatError("bad_table", message, found=f"code table {name}")
+                message = Message("import.table_only", code=code, got=f"{only!r:.40}")
+                raise FormatError("bad_table", message, found=Message("import.code_table", name=name))
             if only != "write" and self._standard.setdefault(code, standard) != standard:
-                message = f"expected one meaning of the code {code}, got {self._standard[code]} and {standard}"
-                raise FormatError("bad_table", message, found=f"code table {name}")
+                message = Message("import.table_two_meanings", code=code, first=self._standard[code], second=standard)
+                raise FormatError("bad_table", message, found=Message("import.code_table", name=name))
             if only != "read":
                 self._national.setdefault(standard, []).append(code)
         # Spreadsheets drop leading zeros when they save a table, and so do some national systems.
@@ -76,12 +77,12 @@ class CodeTables:
     def check(self) -> None:
         """Load every table of the operator's folder. Raise FormatError if one is wrong or replaces nothing."""
         if self._folder is not None and not self._folder.is_dir():
-            raise FormatError("bad_table", f"expected a folder of code tables, got {self._folder}")
+            raise FormatError("bad_table", Message("import.table_folder", got=self._folder))
         known = built_in_tables()
         for path in sorted(self._folder.glob("*.csv")) if self._folder is not None else ():
             if path.stem not in known:
-                message = f"expected one of the names {', '.join(sorted(known))}"
-                raise FormatError("bad_table", message, found=f"code table {path}")
+                message = Message("import.table_name", choices=", ".join(sorted(known)))
+                raise FormatError("bad_table", message, found=Message("import.code_table", name=path))
             self.get(path.stem)
 
 
@@ -112,7 +113,7 @@ def _read_rows(path: Path) -> list[dict[str, str]]:
         with path.open("rb") as file:
             data = file.read(MAX_TABLE_BYTES + 1)
         if len(data) > MAX_TABLE_BYTES:
-            raise UnparsableInput(f"expected at most {MAX_TABLE_BYTES} bytes")
+            raise UnparsableInput(Message("import.too_large", limit=MAX_TABLE_BYTES))
         return [row for _, row in parse_csv_table(data, _COLUMNS, _REQUIRED_COLUMNS) if row["code"] and row["standard"]]
     except (OSError, UnparsableInput) as error:
-        raise FormatError("bad_table", str(error), found=f"code table {path}") from error
+        raise FormatError("bad_table", message_of(error), found=Message("import.code_table", name=path)) from error

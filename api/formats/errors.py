@@ -9,6 +9,8 @@ from __future__ import annotations
 import importlib
 from types import ModuleType
 
+from comity.api._messages import Message, located
+
 
 class FormatError(ValueError):
     """A file is refused. `code` is stable, `found` names the file's format, and `where` the element, line or cell.
@@ -17,7 +19,7 @@ class FormatError(ValueError):
     `too_large`, `too_deep`, `too_many`, `bad_table`, `bad_option`, `missing_extra`.
     """
 
-    def __init__(self, code: str, message: str, *, found: str = "", where: str = "") -> None:
+    def __init__(self, code: str, message: Message, *, found: str = "", where: str = "") -> None:
         super().__init__(message)
         self.code = code
         self.message = message
@@ -25,16 +27,14 @@ class FormatError(ValueError):
         self.where = where
 
     def __str__(self) -> str:
-        return ": ".join(filter(None, (self.found, self.where, self.message)))
+        return str(located(self.found, located(self.where, self.message)))
 
 
 class MissingExtraError(FormatError):
     """A library of the extra `formats` is not installed."""
 
     def __init__(self, library: str) -> None:
-        super().__init__(
-            "missing_extra", f"this format needs {library}: install it with `pip install 'comity[formats]'`"
-        )
+        super().__init__("missing_extra", Message("import.missing_library", library=library))
 
 
 def require(module: str) -> ModuleType:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from comity.api._messages import Message
 from comity.api.formats import registry
 from comity.api.formats.content import from_content
 from comity.api.formats.errors import FormatError
@@ -26,11 +27,19 @@ def _writers() -> dict[str, Callable[[Declaration, WriteOptions], DeclarationDra
 def check_choice(name: str, version: str = "") -> None:
     """Raise FormatError unless this format can be written in this version."""
     if name not in format_names():
-        raise FormatError("bad_option", f"expected one of the formats {', '.join(format_names())}, got {name!r:.40}")
+        raise FormatError(
+            "bad_option", Message("import.format_choice", choices=", ".join(format_names()), got=f"{name!r:.40}")
+        )
     found = registry.formats()[name]
     if version and version not in found.versions:
-        expected = f"version {' or '.join(found.versions)}" if found.versions else "no version"
-        raise FormatError("bad_option", f"expected {expected}, got {version!r:.40}", found=found.title)
+        expected = (
+            Message("import.version", versions=" or ".join(found.versions))
+            if found.versions
+            else Message("import.no_version")
+        )
+        raise FormatError(
+            "bad_option", Message("import.expected", expected=expected, got=f"{version!r:.40}"), found=found.title
+        )
 
 
 def export_draft(name: str, ucr: str, content: Mapping[str, Any], options: WriteOptions) -> DeclarationDraft:

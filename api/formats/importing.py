@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
+from comity.api._messages import Message, message_json, message_of
 from comity.api.formats import registry
 from comity.api.formats._combining import combine
 from comity.api.formats._overrides import apply_overrides
@@ -91,6 +92,7 @@ class ImportResult:
             "ready": self.ready,
             "format": self.format,
             "warnings": list(self.warnings),
+            "warning_messages": [message_json(warning) for warning in self.warnings],
             "kind": self.kind,
             "subject": self.subject or None,
             "payload": wco.as_json(self.payload),
@@ -150,7 +152,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
 
 def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
     if options.overrides or options.goods or options.amendment_reason:
-        message = "takes no overrides, goods lists or amendment reason: use --fields, and the file's FunctionCode"
+        message = Message("import.wco_options")
         raise FormatError("bad_option", message, found="WCO XML")
     given = wco.WcoImportOptions(
         options.home,
@@ -166,7 +168,7 @@ def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
     try:
         imported = wco.import_declaration(file.data, given)
     except XmlRefused as error:
-        raise FormatError(error.code, str(error)) from error
+        raise FormatError(error.code, message_of(error)) from error
     return ImportResult(
         format=WCO,
         kind=imported.kind,
@@ -190,9 +192,9 @@ def _add_goods(declaration: Declaration, report: Report, file: InputFile, option
     try:
         found, listed = registry.read(file, options, list_report)
         if not found.goods_only:
-            raise FormatError("unsupported_format", "expected a goods list, invoice or packing list", found=found.title)
+            raise FormatError("unsupported_format", Message("import.not_goods_list"), found=found.title)
     except FormatError as error:
-        error.found = f"{name}: {error.found}".removesuffix(": ")
+        error.found = Message("text.located", place=name, text=error.found) if error.found else name
         raise
     combine(declaration, report, listed, list_report, name)
 
@@ -208,10 +210,12 @@ def _add_document_hashes(declaration: Declaration, options: ImportOptions, repor
             used.setdefault(name, {})[names[0] if names else name] = None
     for name, documents in used.items():
         if len(documents) > 1:
-            report.problem(f"{name} is the number of {' and '.join(documents)}: use one of these names", "documents")
-    declared = ", ".join(dict.fromkeys(document.number for document in declaration.documents)) or "none"
+            report.problem(Message("import.ambiguous_document", name=name, documents=list(documents)), "documents")
+    declared = ", ".join(dict.fromkeys(document.number for document in declaration.documents))[:400]
     for name in sorted(options.documents.keys() - used.keys()) if not options.with_others else ():
-        report.problem(f"a file is given for document {name}, but the declared ones are: {declared:.400}", "documents")
+        report.problem(
+            Message("import.undeclared_document", name=name, declared=declared or Message("text.none")), "documents"
+        )
     return frozenset(used)
 
 
@@ -219,7 +223,7 @@ def _subjects(declaration: Declaration, options: ImportOptions, report: Report) 
     given = options.ucr or declaration.ucr
     if not given:
         if options.amendment_reason and not declaration.number:
-            report.problem("expected the UCR of the declaration to amend: the file has no customs number", "subject")
+            report.problem(Message("import.no_ucr_to_amend"), "subject")
         basis = "customs number" if declaration.number else "parties, transport, documents and goods"
         report.note(f"the UCR is derived from the {basis}")
         return derived_ucrs(declaration)
@@ -229,7 +233,7 @@ def _subjects(declaration: Declaration, options: ImportOptions, report: Report) 
     try:
         return (require_canonical(parse_ucr, given),)
     except IdentifierError as error:
-        report.problem(str(error), "subject")
+        report.problem(message_of(error), "subject")
         return ("",)
 
 
@@ -246,11 +250,11 @@ def _sides(declaration: Declaration, options: ImportOptions) -> dict[str, Any]:
 def _lay_over(payload: dict[str, Any], fields: Mapping[str, Any], builder: ContentBuilder, report: Report) -> None:
     names: list[str] = []
     if not isinstance(fields.get("content", {}), dict):
-        raise FormatError("bad_option", "expected a map", where="--fields: content")
+        raise FormatError("bad_option", Message("import.not_map"), where="--fields: content")
     try:
         wco.apply_overrides(payload, fields, "", names)
     except LookupError as error:
-        report.problem(str(error.args[0]))
+        report.problem(message_of(error.args[0]))
     for name in names:
         report.note(f"{name}: given with the import")
     replaced = [builder.model_name(name.removeprefix("content.")) for name in names]
@@ -261,18 +265,14 @@ def _check_sides(payload: Mapping[str, Any], report: Report) -> None:
     for side in ("home", "partner"):
         name = payload.get(side, "")
         if not isinstance(name, str) or "/" in name or not is_participant_id(name):
-            report.problem(f"expected the name of an authority, such as kz-kgd, got {name or 'none'!s:.80}", side)
+            report.problem(Message("import.authority", got=f"{name or ''!s:.80}" or Message("text.none")), side)
     if "home" in payload and payload["home"] == payload.get("partner"):
-        report.problem(f"expected another authority than home, got {payload['home']} twice", "partner")
+        report.problem(Message("import.same_authority", name=payload["home"]), "partner")
 
 
 def _check_contract(kind: str, subject: str, payload: dict[str, Any], version: int | None, report: Report) -> None:
     if version is not None and version < NATIONAL_CONTRACT_VERSION:
-        report.problem(
-            f"this network runs version {version} of the contract `declaration`, and national declarations need "
-            f"version {NATIONAL_CONTRACT_VERSION}. Both authorities must approve the upgrade (docs/governance.md); "
-            "until then, import WCO XML"
-        )
+        report.problem(Message("import.old_contract", version=version, needed=NATIONAL_CONTRACT_VERSION))
     if report.problems:
         return
     try:
@@ -281,9 +281,9 @@ def _check_contract(kind: str, subject: str, payload: dict[str, Any], version: i
         folded, goods = fold_if_large(subject, payload["content"], bytes)
         validate_payload(kind, payload | {"content": folded})
     except PayloadError as error:
-        report.problem(str(error).removeprefix(f"{error.path}: "), error.path)
+        report.problem(message_of(str(error).removeprefix(f"{error.path}: ")), error.path)
     except LedgerError as error:
-        report.problem(f"{error.args[0]}; split the goods into several declarations", "items")
+        report.problem(Message("import.split_goods", detail=error.args[0]), "items")
     else:
         if goods is not None:
             report.note(f"the {len(goods.items)} items do not fit a statement, and travel beside it in a goods list")

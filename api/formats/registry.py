@@ -7,6 +7,7 @@ import pkgutil
 from functools import cache
 from pathlib import Path
 
+from comity.api._messages import Message, message_of
 from comity.api.formats.codes import CodeTable, CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions
@@ -16,24 +17,24 @@ from comity.api.formats.wco.xml_reader import XmlRefused, read_document
 from comity.api.formats.xml import looks_like_xml
 
 # Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
-_ATTACH = "attach it to a declaration with --attach"
-_UNSUPPORTED_XML = {
-    "TransitDeclaration": ("EAEU transit declaration R.048", "import the goods declaration R.055 instead"),
-    "ESADout_CU": ("Russian declaration ESADout_CU", "save the declaration as R.055"),
-    "ASYCUDA": ("ASYCUDA World declaration", "save the declaration as R.055"),
-    "Manifest": ("China's cargo manifest", "import the DecMessage instead"),
-    "SPSCertificate": ("UN/CEFACT SPS certificate (ePhyto or veterinary)", _ATTACH),
-    "DEC_RESULT": ("receipt of China's single window", "give it to `comity inbound record`"),
-    "DecImportResponse": ("receipt of China's single window", "give it to `comity inbound record`"),
+_ATTACH = Message("import.attach")
+_UNSUPPORTED_XML: dict[str, tuple[str, Message]] = {
+    "TransitDeclaration": (Message("import.transit_declaration"), Message("import.use_r055")),
+    "ESADout_CU": (Message("import.russian_declaration"), Message("import.save_as_r055")),
+    "ASYCUDA": (Message("import.asycuda_declaration"), Message("import.save_as_r055")),
+    "Manifest": (Message("import.manifest"), Message("import.use_decmessage")),
+    "SPSCertificate": (Message("import.sps_certificate"), _ATTACH),
+    "DEC_RESULT": (Message("import.receipt"), Message("import.record_receipt")),
+    "DecImportResponse": (Message("import.receipt"), Message("import.record_receipt")),
 }
 _UNSUPPORTED_BYTES = {
-    b"%PDF-": ("PDF", f"import the file from which it was printed, or {_ATTACH}"),
-    b"\xff\xd8\xff": ("JPEG image", _ATTACH),
-    b"\x89PNG": ("PNG image", _ATTACH),
-    b"\xd0\xcf\x11\xe0": ("old or encrypted Office file", "save it as .xlsx or CSV, without a password"),
-    b"PK\x03\x04": ("ZIP archive", "unpack it first"),
-    b"Rar!": ("RAR archive", "unpack it first"),
-    b"\x1f\x8b": ("gzip archive", "unpack it first"),
+    b"%PDF-": ("PDF", Message("import.printed_file", advice=_ATTACH)),
+    b"\xff\xd8\xff": (Message("import.image", kind="JPEG"), _ATTACH),
+    b"\x89PNG": (Message("import.image", kind="PNG"), _ATTACH),
+    b"\xd0\xcf\x11\xe0": (Message("import.old_office_file"), Message("import.save_without_password")),
+    b"PK\x03\x04": (Message("import.archive", kind="ZIP"), Message("import.unpack")),
+    b"Rar!": (Message("import.archive", kind="RAR"), Message("import.unpack")),
+    b"\x1f\x8b": (Message("import.archive", kind="gzip"), Message("import.unpack")),
 }
 
 
@@ -63,29 +64,35 @@ def detect(file: InputFile) -> Format:
     for each in formats().values():
         if each.detect(file):
             return each
-    expected = "expected " + ", ".join(("WCO XML", *(each.title for each in formats().values())))
+    expected = Message("import.known_formats", titles=("WCO XML", *(each.title for each in formats().values())))
     known = [_UNSUPPORTED_XML[name] for _, name in file.xml_outline if name in _UNSUPPORTED_XML]
     known += [what for start, what in _UNSUPPORTED_BYTES.items() if file.data.startswith(start)]
     if known:
         found, advice = known[0]
-        raise FormatError("unsupported_format", f"expected a goods declaration or a goods list: {advice}", found=found)
+        raise FormatError("unsupported_format", Message("import.unsupported", advice=advice), found=found)
     if file.xml_outline:
         namespace, name = file.xml_outline[0]
-        found = f"XML with the root {name:.60}" + (f" in {namespace:.120}" if namespace else "")
+        found = (
+            Message("import.xml_root_in", name=name[:60], namespace=namespace[:120])
+            if namespace
+            else Message("import.xml_root", name=name[:60])
+        )
         raise FormatError("unknown_format", expected, found="WCO XML" if is_wco(file) else found)
     if looks_like_xml(file.data):
         try:
             read_document(file.data)  # only to learn what is wrong, which this reader can tell without lxml
         except XmlRefused as error:
-            raise FormatError(error.code, str(error), found="XML") from error
-    raise FormatError("unknown_format", expected, found="unknown format")
+            raise FormatError(error.code, message_of(error), found="XML") from error
+    raise FormatError("unknown_format", expected, found=Message("import.unknown_format"))
 
 
 def read(file: InputFile, options: ReadOptions, report: Report, name: str = "") -> tuple[Format, Declaration]:
     """Read a file in the named format, or in the detected one. Every FormatError names the format."""
     found = detect(file)
     if name and name != found.name:
-        raise FormatError("unsupported_format", f"expected {formats()[name].title}, as requested", found=found.title)
+        raise FormatError(
+            "unsupported_format", Message("import.other_format", title=formats()[name].title), found=found.title
+        )
     try:
         return found, found.read(file, options, report)
     except FormatError as error:
@@ -95,6 +102,6 @@ def read(file: InputFile, options: ReadOptions, report: Report, name: str = "") 
 
 def _check_size(file: InputFile) -> None:
     if len(file.data) > MAX_FILE_BYTES:
-        raise FormatError("too_large", f"the file is too large: expected at most {MAX_FILE_BYTES} bytes")
+        raise FormatError("too_large", Message("import.file_too_large", limit=MAX_FILE_BYTES))
     if not file.data.strip():
-        raise FormatError("malformed", "the file is empty")
+        raise FormatError("malformed", Message("import.empty_file"))

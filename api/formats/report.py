@@ -3,6 +3,7 @@
 A reader registers each non-empty value with `Report.add` (`xml.parse` does so for XML). A value starts as not carried,
 so one that the reader overlooks still appears in the report. Reading a value with `take`, `decimal`, `integer` or
 `date` marks it as mapped; `derive` marks it as used without being copied; `skip` gives a better reason for leaving it.
+Problems and warnings are messages of the catalogue (`api/_messages`), so that the console can translate them.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
+from comity.api._messages import Message, message_json
 from comity.api.formats.codes import CodeTable
 
 MAX_SHOWN_CHARS = 120
@@ -39,7 +41,7 @@ class ValueDisposition(enum.StrEnum):
 class Problem:
     """A reason why the declaration cannot be lodged. `path` and `line` locate it in the file, if it is there."""
 
-    message: str
+    message: Message
     field: str = ""
     path: str = ""
     line: int = 0
@@ -48,7 +50,9 @@ class Problem:
         return ": ".join(filter(None, (self.path, self.field, self.message)))
 
     def as_dict(self) -> dict[str, Any]:
-        return {"field": self.field, "path": self.path, "line": self.line, "message": self.message}
+        return {"field": self.field, "path": self.path, "line": self.line, "message": self.message} | message_json(
+            self.message
+        )
 
 
 class Value:
@@ -80,7 +84,7 @@ class Value:
         """Record why the value is not carried."""
         self._mark(ValueDisposition.NOT_CARRIED, "", why)
 
-    def fault(self, to: str, message: str) -> None:
+    def fault(self, to: str, message: Message) -> None:
         """Record a problem here. Word the message as "expected ..., got ..."."""
         self.fate, self.to, self.why = ValueDisposition.FAULT, to, message
         self.report.problem(message, to, self.path, self.line)
@@ -90,7 +94,7 @@ class Value:
         if not self.take(to):
             return None
         if not _DECIMAL.fullmatch(self.text):
-            self.fault(to, f"expected a number such as 1234.5, got {self.text!r:.60}")
+            self.fault(to, Message("import.number", got=f"{self.text!r:.60}"))
             return None
         return Decimal(self.text)
 
@@ -98,7 +102,7 @@ class Value:
         """Take a non-negative whole number. Return None if the value is empty or wrong."""
         number = self.decimal(to)
         if number is not None and number != number.to_integral_value():
-            self.fault(to, f"expected a whole number, got {self.text!r:.60}")
+            self.fault(to, Message("import.whole_number", got=f"{self.text!r:.60}"))
             return None
         return None if number is None else int(number)
 
@@ -110,7 +114,7 @@ class Value:
         try:
             return datetime.date.fromisoformat("-".join(found.groups()) if found else "")
         except ValueError:
-            self.fault(to, f"expected a date such as 2026-11-30, got {self.text!r:.60}")
+            self.fault(to, Message("import.date", got=f"{self.text!r:.60}"))
             return None
 
     def code(self, to: str, table: CodeTable) -> str:
@@ -119,7 +123,7 @@ class Value:
             return ""
         standard = table.to_standard(self.text)
         if not standard:
-            self.fault(to, f"expected a code from the table {table.name}, got {self.text!r:.60}")
+            self.fault(to, Message("import.code_not_in_table", table=table.name, got=f"{self.text!r:.60}"))
         return standard
 
     def _mark(self, fate: ValueDisposition, to: str, why: str) -> None:
@@ -139,7 +143,7 @@ class Report:
         self.values: list[Value] = []
         # Dicts serve as ordered sets: the same finding is reported once.
         self._problems: dict[Problem, None] = {}
-        self._warnings: dict[str, None] = {}
+        self._warnings: dict[Message, None] = {}
         self._notes: dict[str, None] = {}
 
     @property
@@ -147,7 +151,7 @@ class Report:
         return list(self._problems)
 
     @property
-    def warnings(self) -> list[str]:
+    def warnings(self) -> list[Message]:
         return list(self._warnings)
 
     @property
@@ -161,17 +165,17 @@ class Report:
             self.values.append(value)
         return value
 
-    def problem(self, message: str, field: str = "", path: str = "", line: int = 0) -> None:
+    def problem(self, message: Message, field: str = "", path: str = "", line: int = 0) -> None:
         """Record something that prevents lodging. Required fields that are missing are found later, for all formats."""
         self._problems[Problem(message, field, path, line)] = None
 
-    def warn(self, message: str) -> None:
+    def warn(self, message: Message) -> None:
         """Record something that the user must see first, although the declaration can be lodged."""
         self._warnings[message] = None
 
-    def drop_document(self, name: str, why: str) -> None:
+    def drop_document(self, name: str, why: Message) -> None:
         """Warn that a document or certificate of the file is not carried."""
-        self.warn(f"document dropped: {name}: {why}")
+        self.warn(Message("import.document_dropped", name=name, why=why))
 
     def note(self, message: str) -> None:
         """Record a decision that the reader made for the user."""

@@ -14,6 +14,7 @@ from contextlib import suppress
 from typing import Any
 from xml.parsers import expat
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.report import Report, Value
 from comity.ledger.parsing.text import UnparsableInput, detect_utf
@@ -69,7 +70,7 @@ class Element(Value):
         """Return the only element at a path. A second one is recorded as a problem."""
         found = self.find_all(path)
         if len(found) > 1:
-            found[1].fault("", f"expected one {found[1].name}, got {len(found)}")
+            found[1].fault("", Message("xml.repeated", name=found[1].name, got=len(found)))
         return found[0] if found else self._absent(path)
 
     def attribute(self, name: str) -> Element:
@@ -129,7 +130,9 @@ def parse(data: bytes, report: Report) -> Element:
     except etree.XMLSyntaxError as error:
         message = re.sub(r", line \d+, column \d+.*", "", error.msg or "", flags=re.DOTALL).strip()
         raise FormatError(
-            "malformed", f"expected well-formed XML: {message:.200}", where=f"line {error.lineno}"
+            "malformed",
+            Message("xml.malformed", detail=f"{message:.200}"),
+            where=Message("import.line", line=error.lineno),
         ) from error
     root = builder.roots[0]
     _assign_paths(root)
@@ -172,22 +175,26 @@ def looks_like_xml(data: bytes) -> bool:
 
 def _utf8(data: bytes) -> bytes:
     if len(data) > MAX_XML_BYTES:
-        raise FormatError("too_large", f"expected at most {MAX_XML_BYTES} bytes, got {len(data)}")
+        raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_XML_BYTES, got=len(data)))
     try:
         document = xml_to_utf8(data.lstrip() if detect_utf(data) == "utf-8" else data)
     except UnparsableInput as error:
-        raise FormatError("encoding", error.message, where=f"line {error.line}" if error.line else "") from error
+        raise FormatError(
+            "encoding",
+            Message("import.unreadable_text", detail=error.message),
+            where=Message("import.line", line=error.line) if error.line else "",
+        ) from error
     # The declaration may name another encoding, or follow blank lines. Its line breaks stay, to keep line numbers.
     document = document.decode().lstrip("\ufeff").encode()  # lxml would skip a second byte order mark
     document = _XML_DECLARATION.sub(lambda found: b"\n" * found[0].count(b"\n"), document)
     if not document.strip():
-        raise FormatError("malformed", "the file is empty")
+        raise FormatError("malformed", Message("import.empty_file"))
     if _DOCTYPE.match(document):
-        raise FormatError("doctype", "expected no document type declaration (DOCTYPE), got one")
+        raise FormatError("doctype", Message("xml.doctype"))
     if long_run := _LONG_RUN.search(document):
         line = document.count(b"\n", 0, long_run.start()) + 1
-        message = f"expected at most {MAX_RUN_BYTES} bytes in a tag and the text after it"
-        raise FormatError("too_large", message, where=f"line {line}")
+        message = Message("xml.long_run", limit=MAX_RUN_BYTES)
+        raise FormatError("too_large", message, where=Message("import.line", line=line))
     return document
 
 
@@ -212,11 +219,11 @@ class _TreeBuilder:
         attributes = len(node.attrib)
         self._nodes += 1 + attributes
         if attributes > MAX_ATTRIBUTES:
-            raise _refusal("too_many", f"expected at most {MAX_ATTRIBUTES} attributes of one element", node)
+            raise _refusal("too_many", Message("xml.too_many_attributes", limit=MAX_ATTRIBUTES), node)
         if self._nodes > MAX_NODES:
-            raise _refusal("too_many", f"expected at most {MAX_NODES} elements and attributes", node)
+            raise _refusal("too_many", Message("xml.too_many_nodes", limit=MAX_NODES), node)
         if len(self._open) > MAX_DEPTH:
-            raise _refusal("too_deep", f"expected at most {MAX_DEPTH} levels of elements", node)
+            raise _refusal("too_deep", Message("xml.too_deep", limit=MAX_DEPTH), node)
         self._open.append([])
 
     def _end(self, node: Any) -> None:
@@ -233,29 +240,29 @@ class _TreeBuilder:
     def _element(self, node: Any, tag: str, text: str) -> Element:
         if tag not in self._names:
             if len(tag) > MAX_PATH_CHARS or len(tag.rpartition("}")[2]) > MAX_NAME_CHARS:
-                raise _refusal("too_large", f"expected at most {MAX_NAME_CHARS} characters in a name", node)
+                raise _refusal("too_large", Message("xml.long_name", limit=MAX_NAME_CHARS), node)
             namespace, _, name = tag.removeprefix("{").rpartition("}")
             self._names[tag] = namespace, name
         namespace, name = self._names[tag]
         text = text.strip()
         if len(text) > MAX_TEXT_CHARS:
-            raise _refusal("too_large", f"expected at most {MAX_TEXT_CHARS} characters in {name}", node)
+            raise _refusal("too_large", Message("xml.long_text", limit=MAX_TEXT_CHARS, name=name), node)
         if _MISDECODED.search(text):
-            message = f"{name} was converted from the wrong encoding ({text!r:.40}): save the original as UTF-8"
+            message = Message("xml.wrong_encoding", name=name, text=f"{text!r:.40}")
             raise _refusal("encoding", message, node)
         return Element(self._report, name, node.sourceline or 0, text, namespace)
 
 
-def _refusal(code: str, message: str, node: Any) -> FormatError:
-    return FormatError(code, message, where=f"line {node.sourceline}")
+def _refusal(code: str, message: Message, node: Any) -> FormatError:
+    return FormatError(code, message, where=Message("import.line", line=node.sourceline))
 
 
 def _assign_paths(root: Element) -> None:
     root.path = f"/{root.name}"
     for element in root.walk():
         if len(element.path) > MAX_PATH_CHARS:
-            message = f"expected at most {MAX_PATH_CHARS} characters in the path of an element"
-            raise FormatError("too_deep", message, where=f"line {element.line}")
+            message = Message("xml.long_path", limit=MAX_PATH_CHARS)
+            raise FormatError("too_deep", message, where=Message("import.line", line=element.line))
         for attribute in element.attributes:
             attribute.path = f"{element.path}/@{attribute.name}"
         by_name: dict[str, list[Element]] = {}

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
+from comity.api._messages import Message, message_of
 from comity.api.formats import decmessage, registry
 from comity.api.formats.decmessage.receipts import Receipt, is_receipt, message_references, read_receipts
 from comity.api.formats.errors import FormatError
@@ -68,15 +69,12 @@ def read_input(file: InputFile, options: ReadOptions) -> list[DeclarationFile | 
         if problem.field in _USED_FIELDS or (name.startswith("items[") and member.startswith(_USED_ITEM_FIELDS)):
             raise FormatError("malformed", problem.message, found=found.title, where=problem.path)
     if declaration.direction not in ("", "import"):
-        message = (
-            f"expected an import declaration, got one with direction {declaration.direction}: lodge it with "
-            "`comity import`"
-        )
+        message = Message("import.not_import", direction=declaration.direction)
         raise FormatError("unsupported_format", message, found=found.title)
     try:
         figures = figures_of(declaration)
     except FiguresError as error:
-        raise FormatError("malformed", str(error), found=found.title) from error
+        raise FormatError("malformed", message_of(error), found=found.title) from error
     references = message_references(file) if found is decmessage.FORMAT else frozenset()
     warnings: tuple[str, ...] = ()
     if len(figures["goods"]) < len(declaration.items):

@@ -3,6 +3,7 @@
 No official schema is public. The mapping rests on third parties' samples; docs/decmessage.md lists what to confirm.
 """
 
+from comity.api._messages import Message
 from comity.api.formats.decmessage._form import CHINA, ROOT
 from comity.api.formats.decmessage._reader import read
 from comity.api.formats.decmessage._writer import write
@@ -10,7 +11,7 @@ from comity.api.formats.interface import Format
 
 FORMAT = Format(
     name="cn-decmessage",
-    title="China's single-window DecMessage",
+    title=Message("import.decmessage"),
     detect=lambda file: file.has_element(ROOT),
     read=read,
     write=write,

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterable
 from decimal import Decimal
 
+from comity.api._messages import Message, message_of
 from comity.api.formats import model, xml
 from comity.api.formats.decmessage import _form as form
 from comity.api.formats.decmessage._form import CHINA, national_name
@@ -52,7 +53,7 @@ def only_message(root: Element) -> Element:
     """Return the `DecMessage` at or below the root. Raise FormatError unless there is exactly one."""
     messages = [element for element in root.walk() if element.name == form.ROOT]
     if len(messages) != 1:
-        message = f"expected one {form.ROOT}, got {len(messages)}: save each declaration in its own file"
+        message = Message("import.several_declarations", root=form.ROOT, got=len(messages))
         raise FormatError("malformed", message, where=root.path)
     return messages[0]
 
@@ -132,7 +133,7 @@ class _Reader:
             taken = fields[field] != element.text if field in fields else len(fields) >= MAX_NATIONAL_FIELDS
             if taken or len(element.text) > MAX_DESCRIPTION_CHARS:
                 element.skip("the national fields have no room for it")
-                self._report.warn("some values are only in the original file: the national fields have no more room")
+                self._report.warn(Message("import.national_fields_full"))
             else:
                 fields[field] = element.take(f"{to}.{field}")
 
@@ -159,7 +160,7 @@ class _Reader:
     def _required_code(self, element: Element, to: str, table_name: str) -> str:
         standard = self._tables.get(table_name).to_standard(element.take(to).upper())
         if element.text and not standard:
-            element.fault(to, f"expected a code from the table {table_name}, got {element.text!r:.60}")
+            element.fault(to, Message("import.code_not_in_table", table=table_name, got=f"{element.text!r:.60}"))
         return standard
 
     # The head.
@@ -169,7 +170,7 @@ class _Reader:
         text = flag.derive("direction", "I is an import, E an export").upper()
         declaration.direction = next((name for name, each in form.DIRECTIONS.items() if each.flag == text), "")
         if not declaration.direction:
-            flag.fault("direction", f"expected I (import) or E (export), got {text[:20] or 'nothing'}")
+            flag.fault("direction", Message("import.direction_flag", got=text[:20] or Message("text.nothing")))
             return
         self._direction = form.DIRECTIONS[declaration.direction]
         abroad = self._head.find("TradeCountry")
@@ -187,7 +188,7 @@ class _Reader:
             try:
                 declaration.number = normalise_identifier(parse_cn_number, number.text)
             except IdentifierError as error:
-                number.fault("number", str(error))
+                number.fault("number", message_of(error))
         head.find("SeqNo").skip("the single window's own reference, not the customs number")
         declaration.date = head.find("PDate").date("date")
         declaration.procedure = head.find("TradeMode").take("procedure")
@@ -267,9 +268,9 @@ class _Reader:
         if kind == form.PERCENT:
             return model.Charge(percent=number, currency=currency)
         if kind not in (form.PER_TONNE, form.TOTAL):
-            mark.fault(to, f"expected 1 (percentage), 2 (per tonne) or 3 (total), got {kind[:20] or 'nothing'}")
+            mark.fault(to, Message("import.charge_mark", got=kind[:20] or Message("text.nothing")))
         elif not money.text:
-            money.fault(to, f"expected the currency of {rate.name}, got nothing")
+            money.fault(to, Message("import.no_currency", name=rate.name))
         elif currency and kind == form.TOTAL:
             return model.Charge(amount=number, currency=currency)
         elif currency:
@@ -316,7 +317,7 @@ class _Reader:
         number = element.integer("items")
         number = position + 1 if number is None else number
         if self._positions.setdefault(number, position + 1) != position + 1:
-            element.fault("items", f"expected each item number once, got {number} twice")
+            element.fault("items", Message("import.item_number_twice", got=number))
         element.derive("items", "documents and containers refer to the item by this number")
         if number != position + 1:
             self._report.note("the items are renumbered from 1, in the order of the file")
@@ -328,14 +329,14 @@ class _Reader:
         try:
             code = code_digits(element.text, (6, 8, 10, 13))
         except UnparsableInput as error:
-            element.fault(field, error.message)
+            element.fault(field, message_of(error.message))
             return
         if len(code) == 8:  # older programs have the last two digits in an element of their own
             code += row.find("CodeS").take(field)
         ciq = row.find("CiqCode")
         extension = ciq.take(f"{to}.tariff_extensions.{CHINA}").removeprefix(code[:10])
         if code[10:] and extension and extension != code[10:]:
-            ciq.fault(field, f"expected {code[10:]}, the last digits of CodeTS, got {extension[:20]}")
+            ciq.fault(field, Message("import.ciq_digits", expected=code[10:], got=extension[:20]))
         item.tariff_codes[CHINA] = code[:10]
         if extension or code[10:]:
             item.tariff_extensions[CHINA] = extension or code[10:]
@@ -345,14 +346,11 @@ class _Reader:
             amount, unit = (row.find(name) for name in names)
             field = f"{to}.quantities[{len(item.quantities)}]"
             if unit.text and not self._tables.get("cn-units").to_standard(unit.text):
-                self._report.warn(
-                    f"the unit {unit.text:.20} has no international code in the table cn-units: "
-                    "such quantities are kept for China only, and cannot be compared"
-                )
+                self._report.warn(Message("import.chinese_unit", unit=f"{unit.text:.20}"))
             elif (number := _positive(amount, field)) is None:
                 continue
             elif not unit.text:
-                unit.fault(field, f"expected the unit of {amount.name}, got nothing")
+                unit.fault(field, Message("import.no_unit", name=amount.name))
             else:
                 standard = self._translate_exactly(unit, field, "cn-units", item.national_fields)
                 item.quantities.append(model.Quantity(number, standard, kind))
@@ -370,7 +368,7 @@ class _Reader:
         money = row.find("TradeCurr")
         currency = self._required_code(money, f"{to}.value", "cn-currencies")
         if not money.text:
-            money.fault(f"{to}.value", "expected the currency of the item's price, got nothing")
+            money.fault(f"{to}.value", Message("import.no_price_currency"))
         if currency and total is not None:
             item.value = model.Money(total, currency)
         if currency and price is not None:
@@ -391,7 +389,7 @@ class _Reader:
             found = re.fullmatch(r"(\d{1,4})(?:-(\d{1,4}))?", part, re.ASCII)
             numbers = range(int(found[1]), int(found[2] or found[1]) + 1) if found else range(0)
             if not numbers or not all(number in self._positions for number in numbers):
-                element.fault(to, f"expected numbers of items (GNo) of this declaration, got {element.text!r:.60}")
+                element.fault(to, Message("import.item_numbers", got=f"{element.text!r:.60}"))
                 return []
             positions.update(dict.fromkeys(self._positions[number] for number in numbers))
         return list(positions)
@@ -415,7 +413,9 @@ class _Reader:
         if not code.text or not number.text:
             if code.text or number.text:
                 lacking = number_name if code.text else code_name
-                self._report.drop_document(f"{code.text}{number.text}"[:60], f"{row.path} has no {lacking}")
+                self._report.drop_document(
+                    f"{code.text}{number.text}"[:60], Message("import.element_lacks", path=row.path, name=lacking)
+                )
             return ""
         kind = self._tables.get("cn-documents").to_standard(code.text)
         document = model.Document(kind, national_code=code.text, certificate=_CERTIFICATES.get(kind, "permit"))
@@ -436,14 +436,16 @@ class _Reader:
             self._read_origin_link(row)
         for row in self._message.find_all("EdocRealation"):
             if name := _first(row, "EdocCopId", "EdocID").text:
-                self._report.drop_document(name[:100], "its file is not in the message: attach it with --document")
+                self._report.drop_document(name[:100], Message("import.file_not_in_message"))
             row.skip("describes a file that was uploaded to the single window")
 
     def _read_origin_link(self, row: Element) -> None:
         """Read the link between an item and a line of a certificate of origin."""
         number = row.find("EcoCertNo")
         if not number.text:
-            self._report.drop_document("a certificate of origin", f"{row.path} has no EcoCertNo")
+            self._report.drop_document(
+                Message("import.origin_certificate"), Message("import.element_lacks", path=row.path, name="EcoCertNo")
+            )
             return
         document = model.Document(model.CERTIFICATE_OF_ORIGIN, certificate="origin")
         for position in self._item_positions(row.find("DecGNo"), "documents") or [0]:

@@ -13,6 +13,7 @@ import datetime
 import re
 from dataclasses import dataclass
 
+from comity.api._messages import Message, message_of
 from comity.api.formats import xml
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.decmessage._reader import only_message
@@ -25,7 +26,7 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
 
 ACTIONS = ("none", "failure", "declare", "control", "release_on_guarantee", "release", "clear", "cancel")
 MAX_RECEIPT_BYTES = 1024 * 1024
-_TITLE = "receipt of China's single window"
+_TITLE = Message("import.receipt")
 _TABLE = "cn-receipts"
 _RESPONSE, _RESULT = "DecImportResponse", "DEC_RESULT"
 _MAX_CODE_CHARS = 16
@@ -67,7 +68,7 @@ def read_receipts(file: InputFile, tables: CodeTables) -> list[Receipt]:
     report = Report()
     try:
         if len(file.data) > MAX_RECEIPT_BYTES:
-            raise FormatError("too_large", f"expected at most {MAX_RECEIPT_BYTES} bytes, got {len(file.data)}")
+            raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_RECEIPT_BYTES, got=len(file.data)))
         found = [
             _result(element, tables) if element.name == _RESULT else _response(element)
             for element in xml.parse(file.data, report).walk()
@@ -76,7 +77,7 @@ def read_receipts(file: InputFile, tables: CodeTables) -> list[Receipt]:
         for problem in report.problems:
             raise FormatError("malformed", problem.message, where=problem.path)
         if not found:
-            raise FormatError("unknown_format", f"expected {_RESULT} or {_RESPONSE}, got neither")
+            raise FormatError("unknown_format", Message("import.not_receipt", first=_RESULT, second=_RESPONSE))
     except FormatError as error:
         error.found = error.found or _TITLE
         raise
@@ -95,7 +96,11 @@ def _references(parent: Element, *paths: str) -> frozenset[str]:
 
 def _code(element: Element) -> str:
     if not 0 < len(element.text) <= _MAX_CODE_CHARS:
-        raise FormatError("malformed", f"expected a code, got {element.text[:40] or 'nothing'}", where=element.path)
+        raise FormatError(
+            "malformed",
+            Message("import.receipt_code", got=element.text[:40] or Message("text.nothing")),
+            where=element.path,
+        )
     return element.text
 
 
@@ -110,17 +115,17 @@ def _result(root: Element, tables: CodeTables) -> Receipt:
     code, table = _code(root.find("CHANNEL")), tables.get(_TABLE)
     action = table.to_standard(code)
     if action and action not in ACTIONS:
-        message = f"expected one of {', '.join(ACTIONS)} for the code {code}, got {action!r:.40}"
-        raise FormatError("bad_table", message, found=f"code table {_TABLE}")
+        message = Message("import.receipt_action", choices=", ".join(ACTIONS), code=code, got=f"{action!r:.40}")
+        raise FormatError("bad_table", message, found=Message("import.code_table", name=_TABLE))
     entry = root.find("ENTRY_ID")
     try:
         number = normalise_identifier(parse_cn_number, entry.text) if entry.text else ""
     except IdentifierError as error:
         if action not in ("none", "failure"):
-            raise FormatError("malformed", str(error), where=entry.path) from error
+            raise FormatError("malformed", message_of(error), where=entry.path) from error
         number = ""  # before customs has entered a declaration, some systems put their own reference here
     if not number and action not in ("", "none", "failure"):
-        raise FormatError("malformed", f"expected the customs number with code {code}, got nothing", where=entry.path)
+        raise FormatError("malformed", Message("import.receipt_number", code=code), where=entry.path)
     meaning = table.names.get(code) or action.replace("_", " ")
     time_ms = _time_ms(root.find("NOTICE_DATE"))
     return Receipt(code, action, meaning, root.find("NOTE").text, number, time_ms, _references(root, "CUS_CIQ_NO"))
@@ -136,5 +141,5 @@ def _time_ms(element: Element) -> int:
         zone = datetime.datetime.strptime(found[7], "%z").tzinfo if found[7] else _BEIJING
         return int(datetime.datetime(year, month, day, hour, minute, second, tzinfo=zone).timestamp()) * 1000
     except ValueError as error:
-        message = f"expected a time such as 2026-11-03T09:15:00, got {element.text[:40] or 'nothing'}"
+        message = Message("import.receipt_time", got=element.text[:40] or Message("text.nothing"))
         raise FormatError("malformed", message, where=element.path) from error

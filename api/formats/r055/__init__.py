@@ -1,5 +1,6 @@
 """The EAEU goods declaration R.055, versions 1.0.0 to 1.2.0, bare or in the wrapper of Kazakhstan's system KEDEN."""
 
+from comity.api._messages import Message
 from comity.api.formats.interface import Format
 from comity.api.formats.r055._reader import detect, read
 from comity.api.formats.r055._schema import DOCUMENT_TABLE, WRITTEN_VERSIONS
@@ -7,7 +8,7 @@ from comity.api.formats.r055._writer import write
 
 FORMAT = Format(
     name="eaeu-r055",
-    title="EAEU goods declaration R.055",
+    title=Message("import.r055"),
     detect=detect,
     read=read,
     write=write,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from decimal import Decimal
 
+from comity.api._messages import Message
 from comity.api.formats import xml
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
@@ -84,11 +85,11 @@ def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     document = xml.parse(file.data, report)
     found = [element for element in document.walk() if element.name == "GoodsDeclaration"]
     if len(found) != 1:
-        raise FormatError("malformed", f"expected one GoodsDeclaration, got {len(found)}", where=document.path)
+        raise FormatError("malformed", Message("import.one_declaration", got=len(found)), where=document.path)
     root = found[0]
     version = root.namespace.removeprefix(schema.NAMESPACE_PREFIX)
     if root.namespace and version not in schema.READ_VERSIONS:
-        message = f"expected version {', '.join(schema.READ_VERSIONS)}, got {version:.80}"
+        message = Message("import.format_version", versions=", ".join(schema.READ_VERSIONS), got=f"{version:.80}")
         raise FormatError("unsupported_version", message, where=root.path)
     _explain_unread(document, root)
     return _Reader(root, options, report).read()
@@ -143,10 +144,10 @@ class _Reader:
         kind = self._root.find("DeclarationKindCode")
         self._declaration.direction = schema.DIRECTIONS.get(kind.take("direction").upper(), "")
         if not self._declaration.direction:
-            kind.fault("direction", f"expected ЭК (export) or ИМ (import), got {kind.text or 'none':.40}")
+            kind.fault("direction", Message("import.declaration_kind", got=f"{kind.text:.40}" or Message("text.none")))
         correction = self._root.find("ObjectOrdinal").derive("", "marks a correction")
         if correction:
-            self._report.warn(f"this file is correction {correction:.10} of a declaration, and must list all its items")
+            self._report.warn(Message("import.correction", correction=f"{correction:.10}"))
 
     def _declaring_country(self) -> str:
         declaration = self._declaration
@@ -163,7 +164,7 @@ class _Reader:
             declaration.number = f"{office}/{declaration.date:%d%m%y}/{serial}"
             declaration.offices.append(Office("declaration", declaration.country, office))
         elif not details.is_blank():
-            details.fault("number", "expected CustomsOfficeCode, DocCreationDate and CustomsDocumentId")
+            details.fault("number", Message("import.number_parts"))
 
     def _parties(self) -> None:
         declaration = self._declaration
@@ -217,13 +218,11 @@ class _Reader:
     def _items(self) -> None:
         elements, declaration = self._shipment.find_all("GDGoodsItemDetails"), self._declaration
         if len(elements) > MAX_ITEMS:
-            message = f"expected at most {MAX_ITEMS} items, got {len(elements)}"
+            message = Message("import.too_many_items", limit=MAX_ITEMS, got=len(elements))
             raise FormatError("too_many", message, where=elements[MAX_ITEMS].path)
         count = self._root.find("GoodsQuantity")
         if count.integer("items") not in (None, len(elements)):
-            count.fault(
-                "items", f"expected {count.text} GDGoodsItemDetails, as this element declares, got {len(elements)}"
-            )
+            count.fault("items", Message("import.item_count", expected=count.text, got=len(elements)))
         count.derive("items", "checked against the number of items")
         declaration.items = [self._item(element, index) for index, element in enumerate(elements)]
         for document in declaration.documents:
@@ -266,7 +265,12 @@ class _Reader:
             if not document.is_blank():
                 document.skip("preceding documents concern the home authority only")
                 name = " ".join(filter(None, (document.find(each).text for each in ("DocKindCode", "DocId"))))
-                self._report.drop_document(f"preceding document {name:.80}".strip(), "it stays in the original file")
+                self._report.drop_document(
+                    Message("import.preceding_document", name=name[:80].strip())
+                    if name
+                    else Message("import.unnamed_preceding_document"),
+                    Message("import.stays_in_file"),
+                )
         return item
 
     def _procedure_details(self, details: list[Element]) -> None:
@@ -291,14 +295,16 @@ class _Reader:
             element.find(name) for name in ("DocKindCode", "DocId", "DocName", "DocCreationDate", "DocValidityDate")
         ]
         if parts[0].text in _PERSONAL_DOCUMENTS:
-            why = "personal details stay in the original file"
+            why = Message("import.personal_details")
             element.skip(why)
-            self._report.drop_document(f"kind {parts[0].text}", why)
+            self._report.drop_document(Message("import.document_kind", kind=parts[0].text), why)
             return
         documents = self._declaration.documents
         position = self._document_positions.setdefault(tuple(part.text for part in parts), len(documents))
         if position >= MAX_DOCUMENTS:
-            raise FormatError("too_many", f"expected at most {MAX_DOCUMENTS} different documents", where=element.path)
+            raise FormatError(
+                "too_many", Message("import.too_many_different_documents", limit=MAX_DOCUMENTS), where=element.path
+            )
         to = f"documents[{position}]"
         code = parts[0].take(f"{to}.national_code")
         document = Document(
@@ -322,7 +328,7 @@ class _Reader:
             return amount
         factor = schema.KILOGRAMS.get(self._tables.get(schema.UNIT_TABLE).to_standard(unit.text))
         if factor is None:
-            unit.fault(to, f"expected a unit of mass, such as 166 (kilogram), got {unit.text!r:.40}")
+            unit.fault(to, Message("import.mass_unit", got=f"{unit.text!r:.40}"))
             return None
         return amount * factor
 
@@ -334,9 +340,9 @@ class _Reader:
                 code = measure.attribute("measurementUnitCode")
                 unit = self._tables.get(schema.UNIT_TABLE).to_standard(code.text)
                 if measure.text and not unit:
-                    why = f"the unit {code.text!r:.20} is not in the table {schema.UNIT_TABLE}"
+                    why = Message("import.unknown_unit", unit=f"{code.text!r:.20}", table=schema.UNIT_TABLE)
                     details.skip(why)
-                    self._report.warn(f"quantity dropped: {why}")
+                    self._report.warn(Message("import.quantity_dropped", why=why))
                 elif (amount := measure.decimal(at)) is not None:
                     code.take(f"{at}.unit")
                     details.find("MeasureUnitAbbreviationCode").derive(f"{at}.unit", "repeats the unit")
@@ -417,6 +423,6 @@ def _money(element: Element, to: str) -> Money | None:
         return None
     currency = element.attribute("currencyCode").take(f"{to}.currency").upper()
     if not currency:
-        element.fault(to, "expected the attribute currencyCode, got none")
+        element.fault(to, Message("import.no_currency_code"))
         return None
     return Money(amount, currency)

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Any
 
+from comity.api._messages import Message
 from comity.api.formats import xml
 from comity.api.formats.errors import FormatError
 from comity.api.formats.report import Report
@@ -70,13 +71,13 @@ def read_certificate(data: bytes) -> SpsCertificate:
         {"number": head.find("ID").text},
     )
     if not certificate.fields["number"]:
-        head.find("ID").fault("", "expected the number of the certificate, got none")
+        head.find("ID").fault("", Message("import.no_certificate_number"))
     if not certificate.kind:
         known = ", ".join(KIND_OF_TYPE_CODE)
         certificate.open_fields["kind"] = f"TypeCode: expected one of {known}, got {type_code or 'none':.20}"
     status = head.find("StatusCode")
     if status.text and status.text not in _ISSUED:
-        status.fault("", f"expected an issued certificate (70), got the status {status.text:.20}")
+        status.fault("", Message("import.certificate_status", got=f"{status.text:.20}"))
     _read_head(head, certificate)
     _read_goods(consignment, certificate)
     certificate.problems = [str(problem) for problem in report.problems]
@@ -85,12 +86,12 @@ def read_certificate(data: bytes) -> SpsCertificate:
 
 def _certificate_in(data: bytes, report: Report) -> Element:
     if not xml.looks_like_xml(data):
-        raise FormatError("unknown_format", "expected an SPSCertificate in XML")
+        raise FormatError("unknown_format", Message("import.not_certificate"))
     root = xml.parse(data, report)
     found = [each for each in root.walk() if each.find_all("SPSExchangedDocument")]
     if len(found) != 1:
-        got = f"{len(found)} of them" if found else root.name
-        raise FormatError("unknown_format", f"expected one SPSCertificate, got {got}")
+        got = Message("import.several", count=len(found)) if found else root.name
+        raise FormatError("unknown_format", Message("import.one_certificate", got=got))
     return found[0]
 
 
@@ -120,7 +121,7 @@ def _read_goods(consignment: Element, certificate: SpsCertificate) -> None:
     if len(items) > 1 and _is_summary(items[0]):
         total_g = _net_mass_g(items.pop(0))
     if not 1 <= len(items) <= MAX_GOODS_LINES:
-        consignment.fault("", f"expected 1 to {MAX_GOODS_LINES} of IncludedSPSTradeLineItem, got {len(items)}")
+        consignment.fault("", Message("import.certificate_lines", limit=MAX_GOODS_LINES, got=len(items)))
         return
     lines = certificate.fields["goods"] = [_goods_line(item) for item in items]
     without_mass = [str(number) for number, line in enumerate(lines, 1) if "mass_g" not in line]
@@ -129,7 +130,7 @@ def _read_goods(consignment: Element, certificate: SpsCertificate) -> None:
     else:
         certificate.open_fields["mass_g"] = f"goods line {', '.join(without_mass)} has no NetWeightMeasure"
     if not all("hs" in line for line in lines):
-        certificate.warnings.append("a goods line has no tariff code, so the document covers goods of any code")
+        certificate.warnings.append(Message("import.any_tariff_code"))
 
 
 def _is_summary(item: Element) -> bool:
@@ -161,7 +162,7 @@ def _tariff_code(item: Element) -> str:
             digits = re.sub(r"[ .]", "", code.text)
             if re.fullmatch(r"(?:[0-9]{2})+", digits):
                 return digits[:6]
-            code.fault("", f"expected a tariff code with an even number of digits, got {code.text!r:.40}")
+            code.fault("", Message("import.even_digits", got=f"{code.text!r:.40}"))
     return ""
 
 
@@ -172,6 +173,8 @@ def _net_mass_g(item: Element) -> int | None:
         return None
     unit = measure.attribute("unitCode").text.upper()
     if unit not in _GRAMS:
-        measure.fault("", f"expected a unitCode among {', '.join(_GRAMS)}, got {unit or 'none':.20}")
+        measure.fault(
+            "", Message("import.unit_code", choices=", ".join(_GRAMS), got=f"{unit:.20}" or Message("text.none"))
+        )
         return None
     return max(1, round(amount * _GRAMS[unit]))

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError, require
 
 _STANDARD = "urn:un:unece:uncefact:data:standard"
@@ -31,14 +32,16 @@ def write_certificate(view: _View, countries: Mapping[str, str]) -> bytes:
     Raises FormatError for a kind that the format cannot express.
     """
     if view["kind"] not in _TYPE_CODES:
-        raise FormatError("unsupported_format", f"an SPSCertificate is {' or '.join(_TYPE_CODES)}, not {view['kind']}")
+        raise FormatError(
+            "unsupported_format", Message("import.certificate_kind", kinds=" or ".join(_TYPE_CODES), got=view["kind"])
+        )
     etree = require("lxml.etree")
     root = etree.Element(_tag("rsm:SPSCertificate"), nsmap=_NAMESPACES)
     try:
         _write_head(_add(root, "rsm:SPSExchangedDocument"), view)
         _write_consignment(_add(root, "rsm:SPSConsignment"), view, countries)
     except ValueError as error:
-        raise FormatError("malformed", f"the document has text that XML cannot carry: {error}") from error
+        raise FormatError("malformed", Message("import.text_not_xml", detail=error)) from error
     return bytes(etree.tostring(root, xml_declaration=True, encoding="UTF-8", pretty_print=True))
 
 

@@ -9,6 +9,7 @@ from contextlib import suppress
 from io import StringIO
 from itertools import islice
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
 from comity.api.formats.report import Report
 from comity.api.formats.tabular._grid import Kind, Sheet
@@ -42,7 +43,7 @@ def read_sheet(data: bytes, mapping: ColumnMapping, report: Report) -> Sheet:
     else:
         separator = max(SEPARATORS, key=lambda each: (_score(text, each, mapping), text.count(each, 0, _SAMPLE_CHARS)))
     if text.count("\n") > MAX_ROWS or text.count(separator) > MAX_FIELDS:
-        raise FormatError("too_many", f"expected at most {MAX_ROWS} lines and {MAX_FIELDS} fields")
+        raise FormatError("too_many", Message("sheet.too_many_lines", limit=MAX_ROWS, fields=MAX_FIELDS))
     sheet = Sheet("", report)
     row = 0
     try:
@@ -52,8 +53,8 @@ def read_sheet(data: bytes, mapping: ColumnMapping, report: Report) -> Sheet:
                 if field:
                     sheet.add(row, column, *_classify(field.strip()))
     except csv.Error as error:
-        message = f"expected CSV, but a quotation mark is not closed or a field is too long ({error})"
-        raise FormatError("malformed", message, where=f"row {row + 1}") from error
+        message = Message("sheet.bad_csv", detail=error)
+        raise FormatError("malformed", message, where=Message("import.row", row=row + 1)) from error
     return sheet
 
 
@@ -94,6 +95,6 @@ def _decode(data: bytes, mapping: ColumnMapping, report: Report) -> str:
     as_ascii = max(_score(data[:_SAMPLE_CHARS].decode("ascii", "replace"), each, mapping) for each in SEPARATORS)
     best = [page for page, score in scores.items() if score > as_ascii and score == max(scores.values())]
     if len(best) != 1:
-        raise FormatError("encoding", f"{refusal}; or set `encoding` in the mapping") from refusal
+        raise FormatError("encoding", Message("sheet.encoding", detail=refusal)) from refusal
     report.note(f"the file is not UTF-8: it was read as {best[0]}, in which its headings are recognised")
     return readings[best[0]]

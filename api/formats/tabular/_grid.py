@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass, field
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
 from comity.api.formats.report import Report, Value
 
@@ -59,11 +60,11 @@ class Sheet:
     def add(self, row: int, column: int, text: str, kind: Kind, number_format: str = "") -> None:
         self.characters += len(text)
         if self.characters > MAX_TOTAL_CHARS:
-            raise FormatError("too_large", f"expected at most {MAX_TOTAL_CHARS} characters in all cells together")
+            raise FormatError("too_large", Message("sheet.too_much_text", limit=MAX_TOTAL_CHARS))
         if not text.strip():
             return
         if len(self.report.values) >= MAX_CELLS:
-            raise FormatError("too_many", f"expected at most {MAX_CELLS} cells that are not empty")
+            raise FormatError("too_many", Message("sheet.too_many_cells", limit=MAX_CELLS))
         value = self.report.add(self.place(row, column), row, text)
         self.rows.setdefault(row, {})[column] = Cell(row, column, kind, value, number_format)
 

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell, Sheet, column_letters, column_number
@@ -160,6 +161,6 @@ def _stated_column(table: Table, name: str, stated: str) -> int:
     ]
     if len(found) > 1:
         letters = " or ".join(f'"{column_letters(column)}"' for column in found)
-        message = f"several columns have the heading {stated!r:.60}: write {letters}"
+        message = Message("sheet.same_heading", heading=f"{stated!r:.60}", letters=letters)
         raise FormatError("bad_table", message, found="mapping", where=f"columns.{name}")
     return found[0] if found else column_number(stated) if _LETTERS.fullmatch(stated) else 0

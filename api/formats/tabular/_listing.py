@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Any
 
+from comity.api._messages import Message, located, message_of
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import MAX_ITEMS, Money, Quantity
@@ -84,12 +85,12 @@ class _TableReader:
         self._stated_units: dict[tuple[int, str, object], set[str]] = {}
         self._without_unit: set[str] = set()
         self._labelled_currency = self._find_currency_label()
-        self._findings: dict[str, list[str]] = {}  # a warning, and the cells that it is about
+        self._findings: dict[Message, list[str]] = {}  # a warning, and the cells that it is about
 
     def read(self) -> Listing:
         items = sum(row.role is Role.ITEM for row in self._rows)
         if items > MAX_ITEMS:
-            message = f"expected at most {MAX_ITEMS} items, got {items}: split the list"
+            message = Message("sheet.too_many_items", limit=MAX_ITEMS, got=items)
             raise FormatError("too_many", message, where=self._table.sheet.name)
         lines: list[Line] = []
         for row in self._rows:
@@ -102,11 +103,14 @@ class _TableReader:
         self._warn_of_unknown_total(lines)
         totals = {name: total for name in SUMMED[1:] if (total := self._total(name, lines)) is not None}
         for message, places in self._findings.items():
-            more = f" and {len(places) - 3} more" if len(places) > 3 else ""
-            self._report.warn(f"{', '.join(places[:3])}{more}: {message}")
+            more = len(places) - 3
+            shown = ", ".join(places[:3])
+            self._report.warn(
+                located(Message("import.and_more", first=shown, count=more) if more > 0 else shown, message)
+            )
         return Listing(lines, totals)
 
-    def _warn(self, place: str, message: str) -> None:
+    def _warn(self, place: str, message: Message) -> None:
         self._findings.setdefault(message, []).append(place)
 
     def _warn_of_unknown_total(self, lines: list[Line]) -> None:
@@ -115,16 +119,14 @@ class _TableReader:
             return
         figures = {name: getattr(each, "amount", each) for name, each in lines[-1].values.items() if name in SUMMED}
         if figures and all(2 * figure == self._sums[name].sum for name, figure in figures.items()):
-            message = "this item equals the sum of the others: if it is a total, list the row in skip_rows"
+            message = Message("sheet.item_like_total")
             self._warn(lines[-1].place("description"), message)
 
     def _item(self, row: Row, item: str) -> Line:
         line = Line(row, self._table)
         self._check_width(row)
         if row.number in self._table.sheet.hidden_rows:
-            self._warn(
-                line.place("description"), "the row is hidden, but is read; list it in skip_rows to leave it out"
-            )
+            self._warn(line.place("description"), Message("sheet.hidden_row"))
         readers: dict[str, Callable[[Line, str, str], Any]] = {
             "description": self._text,
             "specification": self._text,
@@ -150,7 +152,7 @@ class _TableReader:
             cell.value.skip(error.message)
         else:
             # A missing unit concerns the whole column, so replacing one item's field does not resolve it.
-            cell.value.fault("" if isinstance(error, _MissingUnit) else to, error.message)
+            cell.value.fault("" if isinstance(error, _MissingUnit) else to, message_of(error.message))
         if isinstance(error, _MissingUnit):
             self._without_unit.add(name)
         if name in self._sums:
@@ -163,8 +165,8 @@ class _TableReader:
         got = sheet.widths.get(row.number, 0)
         last_read = max(max(columns) for columns in self._table.columns.values())
         if expected and (max(sheet.rows[row.number]) > expected or got < last_read):
-            advice = "put values that contain the separator in quotation marks, and check that the file is complete"
-            message = f"expected {expected} fields as in the headings, got {got}: {advice}"
+            advice = Message("sheet.quote_values")
+            message = Message("sheet.field_count", expected=expected, got=got, advice=advice)
             self._report.problem(message, path=f"row {row.number}", line=row.number)
 
     def _text(self, line: Line, name: str, to: str) -> str:
@@ -177,7 +179,7 @@ class _TableReader:
         cell = line.row.cells[name][0]
         code, restored = read_code(cell)
         if restored and cell.number_format.count("0") != len(code):
-            self._warn(cell.value.path, "the tariff code was saved as a number: its leading zero is restored")
+            self._warn(cell.value.path, Message("sheet.leading_zero"))
         cell.value.take(to)
         return code
 
@@ -186,8 +188,8 @@ class _TableReader:
         key = lookup_key(self._mapping.countries.get(lookup_key(text), text)).replace(".", "")
         country = self._tables.get("sheet-countries").to_standard(key)
         if not country and not re.fullmatch("[a-z]{2}", key):
-            advice = "write its two-letter code, or add it to [countries] in the mapping"
-            raise UnparsableInput(f"expected a country, got {text!r:.40}: {advice}")
+            advice = Message("sheet.write_country_code")
+            raise UnparsableInput(Message("sheet.country", got=f"{text!r:.40}", advice=advice))
         return country or key.upper()
 
     def _figure(self, line: Line, name: str, to: str) -> Any:
@@ -201,8 +203,8 @@ class _TableReader:
             self._currencies.add(unit)
         if cell.last_row > cell.row and self._is_shared(cell):
             cell.value.derive(FIELDS[name], "shared by several items")
-            where = "it is not carried" if name == "quantity" else "it counts in the total only"
-            self._warn(cell.value.path, f"several items share this merged cell, so {where}")
+            where = Message("sheet.not_carried") if name == "quantity" else Message("sheet.total_only")
+            self._warn(cell.value.path, Message("sheet.merged_cell", effect=where))
             return None
         cell.value.take(to)
         return _converted(name, number, unit)
@@ -223,7 +225,7 @@ class _TableReader:
         if name == "quantity":
             return number, self._unit(row, cell, written, to)
         if number != number.to_integral_value() or re.search(r"\d", written):
-            raise UnparsableInput(f"expected a whole number of packages, got {cell.text!r:.40}")
+            raise UnparsableInput(Message("sheet.packages", got=f"{cell.text!r:.40}"))
         return number, ""
 
     def _stated(self, cell: Cell, find: Callable[[str], set[str]]) -> set[str]:
@@ -236,18 +238,18 @@ class _TableReader:
 
     def _mass_unit(self, cell: Cell, written: str) -> str:
         if written and not words.as_mass_unit(written):
-            raise UnparsableInput(f"expected a mass such as 1234.5 or 1234.5 kg, got {cell.text!r:.40}")
+            raise UnparsableInput(Message("sheet.mass", got=f"{cell.text!r:.40}"))
         units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
-        return _only(units, self._mapping.mass_unit, "unit of mass", 'mass_unit = "kg"')
+        return _only(units, self._mapping.mass_unit, Message("sheet.mass_unit"), 'mass_unit = "kg"')
 
     def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
         if written and not words.as_currency(written):
-            raise UnparsableInput(f"expected an amount such as 1234.50 or 1234.50 USD, got {cell.text!r:.40}")
+            raise UnparsableInput(Message("sheet.amount", got=f"{cell.text!r:.40}"))
         found = words.currencies_in(written) | self._stated(cell, words.currencies_in)
         if own := row.cell("currency"):
             code = words.as_currency(own.text) or own.text.upper()
             if not re.fullmatch("[A-Z]{3}", code):
-                raise UnparsableInput(f"expected a currency such as USD in {own.value.path}, got {own.text!r:.40}")
+                raise UnparsableInput(Message("sheet.currency", path=own.value.path, got=f"{own.text!r:.40}"))
             own.value.take(to)
             found.add(code)
         if not found and (price := row.cell("unit_price")):
@@ -275,13 +277,13 @@ class _TableReader:
         texts = [text for text in (written, own.text if own else "") if text]
         for text in texts:
             if not self._unit_code(text):
-                advice = 'add it to [units] in the mapping, as "pcs" or as a code of UN/ECE Recommendation 20'
-                raise UnparsableInput(f"expected a known unit of the quantity, got {text!r:.40}: {advice}")
+                advice = Message("sheet.add_unit")
+                raise UnparsableInput(Message("sheet.unknown_unit", got=f"{text!r:.40}", advice=advice))
         if own:
             own.value.take(to)
         in_heading = re.findall(r"[^\W_]+", self._table.heading(cell.column))[1:]
         units = {code for text in texts or in_heading if (code := self._unit_code(text))}
-        return _only(units, self._unit_code(self._mapping.unit), "unit of the quantity", 'unit = "pcs"')
+        return _only(units, self._unit_code(self._mapping.unit), Message("sheet.quantity_unit"), 'unit = "pcs"')
 
     def _unit_code(self, text: str) -> str:
         table, key = self._tables.get("sheet-units"), lookup_key(text)
@@ -301,7 +303,7 @@ class _TableReader:
         cell.value.derive(to, "compared with quantity and value")
         # The price may have been rounded for display, and the value to the currency's smallest unit.
         if abs(price * quantity.amount - value.amount) > quantity.amount * Decimal("0.005") + 1:
-            self._warn(line.place("value"), "the value is not the quantity times the unit price")
+            self._warn(line.place("value"), Message("sheet.value_differs"))
 
     def _total_or_charge(self, row: Row) -> None:
         self._table.sheet.skip_row(row.number, "in a total row" if row.role is Role.TOTAL else "a charge, not an item")
@@ -313,13 +315,13 @@ class _TableReader:
                 number, _ = self._number(row, name, "")
             except UnparsableInput as error:
                 if self._sums[name].is_readable:
-                    self._warn(cell.value.path, f"this total is not checked: {error.message}")
+                    self._warn(cell.value.path, Message("sheet.total_unchecked", why=error.message))
                 continue
             if row.role is Role.TOTAL:
                 self._sums[name].check_total(cell, number)
             else:
                 self._sums[name].add_charge(number)
-                self._warn(cell.value.path, "this amount belongs to no item, and is not part of the declared value")
+                self._warn(cell.value.path, Message("sheet.amount_without_item"))
 
     def _total(self, name: str, lines: list[Line]) -> Any:
         """Return the sum of a column for the whole declaration, or None if it is not known."""
@@ -331,12 +333,10 @@ class _TableReader:
         empty = [line for line in lines if name not in line.row.cells]
         for line in empty:
             if name == "gross_mass" and not column.is_confirmed:
-                message = "expected a gross mass, as other items have one, or a total row that confirms their sum"
+                message = Message("sheet.no_gross_mass")
                 self._report.problem(message, FIELDS[name], line.place(name), line.row.number)
             else:
-                self._warn(
-                    line.place(name), "the cell is empty: check whether the figure above it covers this item too"
-                )
+                self._warn(line.place(name), Message("sheet.empty_cell"))
         if empty and not column.is_confirmed:
             return None
         return _converted(name, column.sum, next(iter(self._currencies), ""))
@@ -357,5 +357,5 @@ def _only(found: set[str], default: str, what: str, setting: str) -> str:
     if default and (not found or default in found):
         return default
     if found:
-        raise UnparsableInput(f"expected one {what}, got {' and '.join(sorted(found))}")
-    raise _MissingUnit(f"expected a {what}, got none: name it in the heading, or set {setting} in a mapping")
+        raise UnparsableInput(Message("sheet.several_units", what=what, got=sorted(found)))
+    raise _MissingUnit(Message("sheet.no_unit", what=what, setting=setting))

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, fields
 from typing import Any
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
 from comity.ledger.parsing._toml_table import TomlTable
 from comity.ledger.parsing.text import CODE_PAGES
@@ -78,7 +79,9 @@ def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
 
 class _MappingTable(TomlTable):
     def refuse(self, key: str, message: str) -> None:
-        raise FormatError("bad_table", message, found="mapping", where=f"{self.field(key):.80}")
+        raise FormatError(
+            "bad_table", Message("sheet.bad_mapping", detail=message), found="mapping", where=f"{self.field(key):.80}"
+        )
 
     def expect(self, holds: bool, key: str, expected: str, got: object) -> None:
         if not holds:

@@ -7,6 +7,7 @@ import unicodedata
 from collections.abc import Iterable
 from decimal import Decimal
 
+from comity.api._messages import Message
 from comity.api.formats.tabular._grid import Cell, Kind
 from comity.ledger.parsing.codes import code_digits, normalise_code
 from comity.ledger.parsing.text import UnparsableInput
@@ -60,19 +61,17 @@ def decimal_mark(cells: Iterable[Cell]) -> str:
 def require_value(cell: Cell) -> None:
     """Refuse a cell that has an error or a formula in the place of its value."""
     if cell.kind is Kind.ERROR:
-        raise UnparsableInput(f"expected a value, got the error {cell.text:.20}: repair the formula")
+        raise UnparsableInput(Message("sheet.cell_error", got=f"{cell.text:.20}"))
     if cell.kind is Kind.FORMULA:
-        advice = "open the file in a spreadsheet program and save it, so that the result is stored"
-        raise UnparsableInput(f"expected a value, got the formula {cell.text!r:.40} without a result: {advice}")
+        advice = Message("sheet.save_results")
+        raise UnparsableInput(Message("sheet.formula", got=f"{cell.text!r:.40}", advice=advice))
 
 
 def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
     """Return a number that is not negative, and the unit written beside it. `mark` decides what `1,234` means."""
     require_value(cell)
     if cell.kind is Kind.DATE:
-        raise UnparsableInput(
-            f"expected a number, got the date {cell.text}: format the cell as a number and type it again"
-        )
+        raise UnparsableInput(Message("sheet.date_for_number", got=cell.text))
     # `3.31E+01` is exact. In `1.2E+07`, a narrow column may have hidden digits.
     if (
         _SCIENTIFIC.fullmatch(cell.text)
@@ -82,18 +81,26 @@ def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
     parts = split_number(cell.text)
     readings = _readings(parts[0]) if parts else {}
     if parts is None or not readings:
-        raise UnparsableInput(f"expected a number that is not negative, such as 1234.5, got {cell.text!r:.40}")
+        raise UnparsableInput(Message("sheet.number", got=f"{cell.text!r:.40}"))
     if cell.kind is Kind.NUMBER:
         mark = "."
     if len(set(readings.values())) > 1 and not mark:
         low, high = sorted(readings.values())
-        advice = 'set decimal = "." or decimal = "," in the mapping'
-        raise UnparsableInput(f"{cell.text!r:.40} is ambiguous: it can mean {high} or {low.normalize():f}; {advice}")
+        advice = Message("sheet.set_decimal")
+        raise UnparsableInput(
+            Message(
+                "sheet.ambiguous_number",
+                text=f"{cell.text!r:.40}",
+                high=high,
+                low=f"{low.normalize():f}",
+                advice=advice,
+            )
+        )
     if mark and mark not in readings:
-        raise UnparsableInput(f"expected the decimal mark {mark!r}, as the mapping says, got {cell.text!r:.40}")
+        raise UnparsableInput(Message("sheet.decimal_mark", mark=repr(mark), got=f"{cell.text!r:.40}"))
     number = readings[mark] if mark else next(iter(readings.values()))
     if number.adjusted() >= MAX_WHOLE_DIGITS:
-        raise UnparsableInput(f"expected a number of at most {MAX_WHOLE_DIGITS} digits, got {cell.text!r:.40}")
+        raise UnparsableInput(Message("sheet.long_number", limit=MAX_WHOLE_DIGITS, got=f"{cell.text!r:.40}"))
     return number, parts[1]
 
 
@@ -101,12 +108,12 @@ def read_code(cell: Cell) -> tuple[str, bool]:
     """Return the digits of a tariff code, and whether a leading zero had to be restored."""
     require_value(cell)
     if cell.kind is Kind.DATE:
-        raise UnparsableInput(f"expected a tariff code, got the date {cell.text}: format the column as text")
+        raise UnparsableInput(Message("sheet.date_for_code", got=cell.text))
     text = re.sub(r"(?<=\d{5})[.,]0+$", "", normalise_code(cell.text))  # data tools write whole numbers as 1001990000.0
     typed_as_text = cell.kind is Kind.TEXT or " " in cell.text
     if not typed_as_text and len(text) + 1 in CODE_LENGTHS and text.isascii() and text.isdigit():
         # A number cannot keep its leading zero. Without such a heading, a digit is missing somewhere else.
         if not 1 <= int(text[1:3]) <= _LAST_HEADINGS.get(text[0], 0):
-            raise UnparsableInput(f"expected a tariff code of 6, 8 or 10 digits, got {len(text)}: {text}")
+            raise UnparsableInput(Message("sheet.code_length", count=len(text), got=text))
         return f"0{text}", True
     return code_digits(text, CODE_LENGTHS), False

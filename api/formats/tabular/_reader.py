@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from comity.api._messages import Message, located, message_of
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import Declaration, Item
@@ -24,7 +25,7 @@ from comity.ledger.parsing.text import UnparsableInput
 
 _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"
-_WRITE_MAPPING = "`comity import --write-mapping` drafts one"
+_WRITE_MAPPING = Message("sheet.write_mapping")
 _OUTSIDE = "outside the goods table"
 _DRAFT_START = """\
 # How to read this kind of spreadsheet. Edit it, then run: comity import FILE --mapping THIS_FILE
@@ -58,10 +59,10 @@ def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
         _account_for_columns(table)
     listings = [each for table in tables if (each := read_listing(table, mapping, options.tables)).lines]
     if not listings:
-        raise FormatError("malformed", "expected items below the headings, got none", where=tables[0].sheet.name)
+        raise FormatError("malformed", Message("sheet.no_items"), where=tables[0].sheet.name)
     for sheet in sheets:
         if sheet.rows and all(table.sheet is not sheet for table in tables):
-            report.warn(f"the {'hidden ' if sheet.hidden else ''}sheet {sheet.name!r} is not read")
+            report.warn(Message("sheet.hidden_unread" if sheet.hidden else "sheet.unread", name=repr(sheet.name)))
     whole = _combined(listings, report)
     _supply_codes(whole.lines, mapping, report)
     totals = {FIELDS[name]: total for name, total in whole.totals.items()}
@@ -72,7 +73,7 @@ def _sheets(file: InputFile, mapping: ColumnMapping, report: Report) -> list[She
     if not file.data.startswith(_ZIP):
         return [_csv.read_sheet(file.data, mapping, report)]
     if _OPEN_DOCUMENT in file.data[:100]:
-        raise FormatError("unsupported_format", "save it as .xlsx or CSV", found="OpenDocument spreadsheet (.ods)")
+        raise FormatError("unsupported_format", Message("sheet.save_as"), found=Message("sheet.ods"))
     require("openpyxl")
     from comity.api.formats.tabular._workbook import read_sheets
 
@@ -84,7 +85,7 @@ def _chosen(sheets: list[Sheet], name: str) -> list[Sheet]:
         return [sheet for sheet in sheets if not sheet.hidden]
     named = [sheet for sheet in sheets if lookup_key(sheet.name) == lookup_key(name)]
     if not named:
-        raise FormatError("malformed", f"expected the sheet {name!r:.60}, got {_names(sheets)}")
+        raise FormatError("malformed", Message("sheet.no_such_sheet", name=f"{name!r:.60}", got=_names(sheets)))
     return named
 
 
@@ -100,18 +101,18 @@ def _tables(sheets: list[Sheet], mapping: ColumnMapping) -> list[Table]:
 def _check_columns(tables: list[Table], sheets: list[Sheet], mapping: ColumnMapping) -> None:
     if not tables:
         first = next((sheet.rows[min(sheet.rows)] for sheet in sheets if sheet.rows), {})
-        got = " | ".join(cell.text for cell in first.values()) or "nothing"
-        expected = f"headings such as Description, HS code and Quantity in the first {MAX_ROWS_TO_HEADING} rows"
-        advice = f"name the columns in a mapping ({_WRITE_MAPPING})"
-        raise FormatError("malformed", f"expected {expected}, got {got:.120}: {advice}")
+        got = " | ".join(cell.text for cell in first.values())[:120] or Message("text.nothing")
+        expected = Message("sheet.usual_headings", rows=MAX_ROWS_TO_HEADING)
+        advice = Message("sheet.name_columns", advice=_WRITE_MAPPING)
+        raise FormatError("malformed", Message("sheet.no_headings", expected=expected, got=got, advice=advice))
     headings = ", ".join(tables[0].label(column) for column in sorted(tables[0].headings))
     for name, stated in mapping.columns.items():
         if stated and not any(name in table.columns for table in tables):
-            message = f"expected a column with the heading {stated!r:.60}, got {headings:.400}"
+            message = Message("sheet.no_such_column", heading=f"{stated!r:.60}", got=f"{headings:.400}")
             raise FormatError("bad_table", message, found="mapping", where=f"columns.{name}")
     if "description" not in tables[0].columns:
-        message = f"expected a column that describes the goods, got {headings:.400}: name it in a mapping"
-        raise FormatError("malformed", f"{message} ({_WRITE_MAPPING})", where=tables[0].sheet.name)
+        message = Message("sheet.no_description", got=f"{headings:.400}", advice=_WRITE_MAPPING)
+        raise FormatError("malformed", message, where=tables[0].sheet.name)
 
 
 def _account_for_columns(table: Table) -> None:
@@ -119,12 +120,14 @@ def _account_for_columns(table: Table) -> None:
     sheet, report = table.sheet, table.sheet.report
     read_as = {column: name for name, columns in table.columns.items() for column in columns}
     for name, columns in table.ambiguous.items():
-        message = f"columns {' and '.join(map(table.label, columns))} could each be the {name.replace('_', ' ')}"
-        advice = f'choose one under [columns] in a mapping, as {name} = "{column_letters(columns[0])}"'
-        raise FormatError("malformed", f"{message}: {advice}", where=sheet.place(table.heading_rows[0], columns[0]))
+        message = Message(
+            "sheet.ambiguous_columns", columns=list(map(table.label, columns)), name=name.replace("_", " ")
+        )
+        advice = Message("sheet.choose_column", name=name, letter=column_letters(columns[0]))
+        raise FormatError("malformed", located(message, advice), where=sheet.place(table.heading_rows[0], columns[0]))
     for column in (table.columns[name][0] for name in SUMMED if name in table.columns):
         if word := multiplier_in(table.heading(column)):
-            message = f"expected figures written in full, but the heading of {table.label(column)} has {word!r}"
+            message = Message("sheet.scaled_figures", column=table.label(column), word=repr(word))
             raise FormatError("malformed", message, where=table.headings[column][0].value.path)
     for row in table.heading_rows:
         sheet.skip_row(row, "heading")
@@ -146,25 +149,25 @@ def _combined(listings: list[Listing], report: Report) -> Listing:
     names = _names(each.lines[0].table.sheet for each in listings)
     descriptions = {tuple(lookup_key(line.text("description")) for line in each.lines) for each in listings}
     if len(descriptions) > 1:
-        raise FormatError("malformed", f"the sheets {names} list different items: choose one with --sheet")
+        raise FormatError("malformed", Message("sheet.different_sheets", names=names))
     for other in others:
         report.note(f"the sheets {names} list the same items, and are combined")
         for index, (line, same) in enumerate(zip(first.lines, other.lines, strict=True)):
             for name, value in same.values.items():
                 if line.values.setdefault(name, value) != value and name not in ("description", "specification"):
-                    message = f"expected the same as in {line.place(name)}: correct one, or choose one with --sheet"
+                    message = Message("sheet.sheets_differ", place=line.place(name))
                     same.row.cells[name][0].value.fault(f"items[{index}].{FIELDS[name]}", message)
                 elif line.values[name] != value:
                     same.row.cells[name][0].value.skip(f"the text of {line.place(name)} is used")
         for name, total in other.totals.items():
             if first.totals.setdefault(name, total) != total:
-                report.problem(f"expected the same total in the sheets {names}", FIELDS[name])
+                report.problem(Message("sheet.totals_differ", names=names), FIELDS[name])
     return first
 
 
 def _supply_codes(lines: list[Line], mapping: ColumnMapping, report: Report) -> None:
     """Give items without a tariff code the one that the mapping has for their article or description."""
-    advice = f"add it to the sheet, or to [codes] in a mapping ({_WRITE_MAPPING})"
+    advice = Message("sheet.add_code", advice=_WRITE_MAPPING)
     if not mapping.codes and not any("tariff_code" in line.values or "tariff_code" in line.row.cells for line in lines):
         # Not a problem yet: a declaration that this list completes may have the codes.
         report.note(f"the sheet has no tariff codes. For each item that needs one, {advice}")
@@ -175,13 +178,13 @@ def _supply_codes(lines: list[Line], mapping: ColumnMapping, report: Report) -> 
         to = f"items[{index}].hs"
         key = next((name for name in ("article", "description") if lookup_key(line.text(name)) in mapping.codes), "")
         if not key:
-            report.problem(f"expected a tariff code: {advice}", to, line.place("tariff_code"), line.row.number)
+            report.problem(Message("sheet.no_code", advice=advice), to, line.place("tariff_code"), line.row.number)
             continue
         try:
             line.values["tariff_code"] = code_digits(mapping.codes[lookup_key(line.text(key))], CODE_LENGTHS)
         except UnparsableInput as error:
             raise FormatError(
-                "bad_table", error.message, found="mapping", where=f"codes.{line.text(key):.60}"
+                "bad_table", message_of(error.message), found="mapping", where=f"codes.{line.text(key):.60}"
             ) from error
         if key == "article":
             line.row.cells[key][0].value.derive(to, "selects the tariff code in the mapping")

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell
@@ -52,7 +53,7 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
         elif texts in headings or _numbers_the_columns(texts):
             sheet.skip_row(number, "heading")
         elif _starts_another_table(list(texts.values()), mapping):
-            message = "expected one table in a sheet, got the headings of another: move it to a sheet of its own"
+            message = Message("sheet.second_table")
             raise FormatError("malformed", message, where=sheet.place(number, min(own)))
         elif role := _role(number, cells, list(texts.values()), previous):
             previous = Row(number, role, cells)
@@ -62,7 +63,7 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
             follows_item = previous is not None and previous.role is Role.ITEM
             for cell in cells.get("description", ()) if follows_item else ():
                 if cell.row == number and not cell.text.endswith(_COLONS):
-                    sheet.report.warn(f"{cell.value.path}: {cell.text!r:.60} has no figures, and is not an item")
+                    sheet.report.warn(Message("sheet.no_figures", path=cell.value.path, text=f"{cell.text!r:.60}"))
 
 
 def _cells(table: Table, number: int, merged: dict[int, Cell]) -> dict[str, list[Cell]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from decimal import Decimal
 
+from comity.api._messages import Message, located
 from comity.api.formats.model import plain
 from comity.api.formats.tabular._grid import Cell
 
@@ -54,11 +55,11 @@ class ColumnSum:
             value.derive(self.to, "a total, which agrees with the items")
         elif self._equal(total, self.sum + earlier_totals):
             value.skip("a total that also adds up the totals above it")
-            message = f"the total {cell.text} also adds up the totals above it; the items' {plain(self.sum)} is used"
-            value.report.warn(f"{value.path}: {message}")
+            message = Message("sheet.total_of_totals", text=cell.text, sum=plain(self.sum))
+            value.report.warn(located(value.path, message))
         else:
-            advice = f"correct it, describe the item if the row is one, or add skip_rows = [{cell.row}] to the mapping"
-            value.fault("", f"expected the total of the items, {plain(self.sum)}, got {plain(total)}: {advice}")
+            advice = Message("sheet.correct_total", row=cell.row)
+            value.fault("", Message("sheet.wrong_total", sum=plain(self.sum), got=plain(total), advice=advice))
 
     def check_total_above(self) -> None:
         """After the last row: check a total that came before the first figure of the column."""

@@ -25,6 +25,7 @@ from openpyxl.worksheet._reader import FORMULA_TAG, ROW_TAG, VALUE_TAG, WorkShee
 from openpyxl.xml.constants import ARC_STYLE, SHEET_MAIN_NS
 from openpyxl.xml.functions import fromstring, iterparse
 
+from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import plain
 from comity.api.formats.report import Report
@@ -39,7 +40,7 @@ MAX_MERGED_RANGES = 50_000
 MAX_ROW_CELLS = 16_384  # as in Excel
 MAX_COMPRESSION_RATIO = 200
 _RATIO_FROM_BYTES = 1024 * 1024
-_TRIM = "copy the goods table into a new workbook"
+_TRIM = Message("sheet.trim")
 # Date formats that Chinese versions of Excel have built in, and openpyxl does not know.
 _CHINESE_DATE_FORMATS = frozenset((*range(27, 37), *range(50, 59)))
 _MERGED_TAG = f"{{{SHEET_MAIN_NS}}}mergeCell"
@@ -51,7 +52,7 @@ def read_sheets(data: bytes, report: Report) -> list[Sheet]:
     """Return every worksheet. Raise FormatError if the workbook is damaged or exceeds a limit."""
     # A central directory is parsed whole, so count its entries first.
     if data.count(b"PK\x01\x02") > MAX_PARTS:
-        raise FormatError("too_many", f"the workbook has too many parts: expected at most {MAX_PARTS}; {_TRIM}")
+        raise FormatError("too_many", Message("sheet.too_many_parts", limit=MAX_PARTS, advice=_TRIM))
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # about styles and extensions, which are not read
@@ -59,7 +60,7 @@ def read_sheets(data: bytes, report: Report) -> list[Sheet]:
     except FormatError:
         raise
     except Exception as error:  # zipfile and openpyxl have no common error type for damaged input
-        message = f"the workbook is damaged: open it and save it again as .xlsx ({str(error) or repr(error):.120})"
+        message = Message("sheet.damaged", detail=f"{str(error) or repr(error):.120}")
         raise FormatError("malformed", message) from error
 
 
@@ -82,24 +83,26 @@ class _LimitedArchive:
         """Return a part of which openpyxl makes an object for every element, which is slow."""
         data = self._checked(name)
         if data.count(b"<") > MAX_INDEX_TAGS:
-            raise FormatError("too_many", f"expected at most {MAX_INDEX_TAGS} XML tags; {_TRIM}", where=name)
+            raise FormatError(
+                "too_many", Message("sheet.too_many_index_tags", limit=MAX_INDEX_TAGS, advice=_TRIM), where=name
+            )
         return data
 
     def _checked(self, name: str) -> bytes:
         info = self._parts[name.lower()]
         if info.flag_bits & 1 or info.compress_type not in (ZIP_STORED, ZIP_DEFLATED):
-            raise FormatError("unsupported_format", "is encrypted or packed unusually: save it without a password")
+            raise FormatError("unsupported_format", Message("sheet.encrypted"))
         self._bytes += info.file_size
         if self._bytes > MAX_UNPACKED_BYTES:
-            raise FormatError("too_large", f"expected at most {MAX_UNPACKED_BYTES} bytes when unpacked; {_TRIM}")
+            raise FormatError("too_large", Message("sheet.too_large_unpacked", limit=MAX_UNPACKED_BYTES, advice=_TRIM))
         if info.file_size > max(_RATIO_FROM_BYTES, info.compress_size * MAX_COMPRESSION_RATIO):
-            message = f"is compressed too highly: expected at most {MAX_COMPRESSION_RATIO} to 1; {_TRIM}"
+            message = Message("sheet.compression", limit=MAX_COMPRESSION_RATIO, advice=_TRIM)
             raise FormatError("too_large", message, where=name)
         with self._archive.open(info) as part:
             data = part.read(info.file_size)  # bounded, even if the stated size is false
         self._tags += data.count(b"<")
         if self._tags > MAX_TAGS:
-            raise FormatError("too_many", f"expected at most {MAX_TAGS} XML tags in the workbook; {_TRIM}")
+            raise FormatError("too_many", Message("sheet.too_many_tags", limit=MAX_TAGS, advice=_TRIM))
         _refuse_doctype(name, data)
         return data
 
@@ -110,7 +113,7 @@ class _RootReached(Exception):
 
 def _refuse_doctype(name: str, data: bytes) -> None:
     def doctype(*_: object) -> None:
-        raise FormatError("doctype", "expected no DOCTYPE or entities, which Excel never writes", where=name)
+        raise FormatError("doctype", Message("sheet.doctype"), where=name)
 
     def root(*_: object) -> None:
         raise _RootReached
@@ -137,14 +140,14 @@ def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
     reader: Any = ExcelReader(BytesIO(data), read_only=True, data_only=True, keep_links=False)
     archive = reader.archive = _LimitedArchive(reader.archive)
     if archive.has("xl/workbook.bin"):
-        raise FormatError("unsupported_format", "save it as .xlsx or CSV", found="binary Excel workbook (.xlsb)")
+        raise FormatError("unsupported_format", Message("sheet.save_as"), found=Message("sheet.xlsb"))
     reader.read_manifest()
     reader.read_workbook()
     found = [(entry, link) for entry, link in reader.parser.find_sheets() if link.Type.endswith("/worksheet")]
     if not found:
-        raise FormatError("unsupported_format", "has no readable sheet: save it as an ordinary .xlsx, not as Strict")
+        raise FormatError("unsupported_format", Message("sheet.strict"))
     if len(found) > MAX_SHEETS:
-        raise FormatError("too_many", f"expected at most {MAX_SHEETS} sheets, got {len(found)}; {_TRIM}")
+        raise FormatError("too_many", Message("sheet.too_many_sheets", limit=MAX_SHEETS, got=len(found), advice=_TRIM))
     sources = [archive.open(link.target) for _, link in found]  # every limit is checked before the slow part
     formats = _number_formats(archive)
     dates = {style for style, code in formats.items() if is_date_format(code)}
@@ -176,7 +179,7 @@ def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
     for _, element in iterparse(parser.source):
         if element.tag == ROW_TAG:
             if len(element) > MAX_ROW_CELLS:
-                raise FormatError("too_many", f"expected at most {MAX_ROW_CELLS} cells in a row", where=sheet.name)
+                raise FormatError("too_many", Message("sheet.long_row", limit=MAX_ROW_CELLS), where=sheet.name)
             for cell in parser.parse_row(element)[1]:
                 if cell["value"] is not None:
                     kind, text = _text(cell["data_type"], cell["value"])
@@ -184,7 +187,9 @@ def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
             element.clear()
         elif element.tag == _MERGED_TAG:
             if (merged := merged + 1) > MAX_MERGED_RANGES:
-                raise FormatError("too_many", f"expected at most {MAX_MERGED_RANGES} merged ranges", where=sheet.name)
+                raise FormatError(
+                    "too_many", Message("sheet.too_many_merged", limit=MAX_MERGED_RANGES), where=sheet.name
+                )
             left, top, right, bottom = range_boundaries(element.get("ref"))
             if first := sheet.rows.get(top or 0, {}).get(left or 0):
                 first.last_row, first.last_column = bottom or 0, right or 0

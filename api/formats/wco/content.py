@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from comity.api._messages import Message, message_of
 from comity.api.formats.wco import field_locations
 from comity.api.formats.wco.import_report import ValueTracker
 from comity.api.formats.wco.mapping import ValueDisposition
@@ -45,7 +46,7 @@ def checked_identifier(
     try:
         return require_canonical(parse, text)
     except IdentifierError as error:
-        leaves.fault(element, to, str(error))
+        leaves.fault(element, to, message_of(error))
         return ""
 
 
@@ -71,19 +72,21 @@ class ContentReader:
         self.used_files: set[str] = set()
         self.escort: dict[str, Any] = {}
         self.notes: list[str] = []
-        self.warnings: dict[str, None] = {}
+        self.warnings: dict[Message, None] = {}
 
     def content(self) -> Payload:
         declaration, leaves = self._declaration, self._leaves
         shipment = leaves.one(declaration, "GoodsShipment")
         if shipment is None:
-            leaves.fault(declaration, "content", "expected a GoodsShipment with the complete content, got none")
+            leaves.fault(declaration, "content", Message("wco.no_shipment"))
             return {}
         items = shipment.named("GovernmentAgencyGoodsItem")
         self._items = len(items)
         if self._items > MAX_LISTED_ITEMS:
             leaves.fault(
-                items[MAX_LISTED_ITEMS], "content.goods", f"expected 1 to {MAX_LISTED_ITEMS} items, got {self._items}"
+                items[MAX_LISTED_ITEMS],
+                "content.goods",
+                Message("wco.item_limit", limit=MAX_LISTED_ITEMS, got=self._items),
             )
             items = items[:MAX_LISTED_ITEMS]
         content: Payload = {
@@ -120,7 +123,7 @@ class ContentReader:
             first, at = said[0]
             for text, other in said[1:]:
                 if text.casefold() != first.casefold():
-                    self._leaves.fault(other, to, f"expected one {name}, got {first} and {text}")
+                    self._leaves.fault(other, to, Message("wco.two_values", name=name, first=first, second=text))
                     return "", at
             if field_locations.ITEM in at.pattern and len(said) < self._items:
                 self.notes.append(
@@ -142,7 +145,7 @@ class ContentReader:
 
         text, party = self._ranked_value(name, ranks, read)
         if party is None:
-            leaves.fault(None, to, f"expected a {name}, got none")
+            leaves.fault(None, to, Message("wco.no_party", name=name))
         elif text and party.name == "Importer":
             self.notes.append(f"{to} is the importer: the document names no other consignee")
         return text
@@ -171,13 +174,13 @@ class ContentReader:
         if text:
             self.notes.append(f"{to} is {text}, the responsible country, because there is no ExportCountry")
             return checked_identifier(leaves, element, text, parse_country, to)
-        leaves.fault(None, to, "expected a country of export, got none")
+        leaves.fault(None, to, Message("wco.no_export_country"))
         return ""
 
     def _destination(self) -> str:
         text, element = self._country("destination", field_locations.DESTINATION, ", because there is no Destination")
         if element is None:
-            self._leaves.fault(None, "content.destination", "expected a country of destination, got none")
+            self._leaves.fault(None, "content.destination", Message("wco.no_destination"))
         elif text and "Address" in element.pattern:
             party = "importer" if "Importer" in element.pattern else "consignee"
             self.notes.append(f"content.destination is {text}, the {party}'s country, because there is no Destination")
@@ -191,7 +194,7 @@ class ContentReader:
         try:
             return mass_g(text, unit)
         except MeasureError as error:
-            self._leaves.fault(element, to, str(error))
+            self._leaves.fault(element, to, message_of(error))
             return None
 
     def _gross_mass_g(self, items: list[Element]) -> int | None:
@@ -206,17 +209,17 @@ class ContentReader:
             return None
         if total is not None and (sum(known) > total or (len(known) == len(items) and sum(known) < total)):
             element = leaves.one(self._declaration, "TotalGrossMassMeasure")
-            leaves.fault(element, to, f"expected the sum of the items, {sum(known)} g, got {total} g")
+            leaves.fault(element, to, Message("wco.mass_sum", expected=sum(known), got=total))
             return None
         if total is None and (not known or len(known) != len(items)):
-            leaves.fault(None, to, f"expected a gross mass of each of {len(items)} items, got {len(known)}")
+            leaves.fault(None, to, Message("wco.gross_masses", count=len(items), got=len(known)))
             return None
         return sum(known) if total is None else total
 
     def _goods(self, items: list[Element]) -> list[Payload]:
         leaves = self._leaves
         if not items:
-            leaves.fault(None, "content.goods", "expected a GovernmentAgencyGoodsItem, got none")
+            leaves.fault(None, "content.goods", Message("wco.no_item"))
         goods = []
         for index, item in enumerate(items):
             to = f"content.goods[{index}]"
@@ -226,11 +229,11 @@ class ContentReader:
                 leaves.one(commodity, "Description"), ValueDisposition.COMMERCIAL, f"{to}.description"
             )
             if not description:
-                leaves.fault(item, f"{to}.description", "expected a description, got none")
+                leaves.fault(item, f"{to}.description", Message("wco.no_description"))
             net = leaves.one(commodity, "GoodsMeasure", "NetNetWeightMeasure")
             net_g = self._mass_g(net, f"{to}.mass_g")
             if net_g is None and (net is None or not net.text.strip()):
-                leaves.fault(item, f"{to}.mass_g", "expected a net mass, got none")
+                leaves.fault(item, f"{to}.mass_g", Message("wco.no_net_mass"))
             code = self._tariff_code(item, commodity, to)
             national = len(code) > HS_DIGITS
             one: Payload = {
@@ -258,11 +261,11 @@ class ContentReader:
             if element is None or not element.text.strip():
                 continue
             if text == "0000":
-                leaves.fault(element, to, "there is no UN 0000: leave the element out if the goods are not dangerous")
+                leaves.fault(element, to, Message("wco.un_zero"))
                 return None
             number = checked_identifier(leaves, element, text, parse_un_number, to)
             if number and numbers and number != numbers[0]:
-                leaves.fault(element, to, f"expected one UN number, got {numbers[0]} and {number}")
+                leaves.fault(element, to, Message("wco.two_un_numbers", first=numbers[0], second=number))
             numbers += [number] if number else []
         return {"un": numbers[0]} if numbers else None
 
@@ -283,14 +286,14 @@ class ContentReader:
             if identifier is not None and text:
                 codes.append(identifier)
         if not codes:
-            leaves.fault(item, f"{to}.hs", "expected one tariff code, got none")
+            leaves.fault(item, f"{to}.hs", Message("wco.no_tariff_code"))
             return ""
         shared = [self._kept_digits(code, f"{to}.hs") for code in codes]
         if not all(shared):
             return ""
         for code, digits in zip(codes, shared, strict=True):
             if digits[:HS_DIGITS] != shared[0][:HS_DIGITS]:
-                leaves.fault(code, f"{to}.hs", f"expected one tariff code, got {shared[0]} and {digits}")
+                leaves.fault(code, f"{to}.hs", Message("wco.two_tariff_codes", first=shared[0], second=digits))
                 return ""
         longest = max(shared, key=len)
         for code, digits in zip(codes, shared, strict=True):
@@ -308,7 +311,7 @@ class ContentReader:
         try:
             digits = code_digits(leaf.value, TARIFF_DIGITS)
         except UnparsableInput as error:
-            self._leaves.fault(element, to, error.message)
+            self._leaves.fault(element, to, message_of(error.message))
             return ""
         if self._version_3 and self._tariff_country:
             return digits
@@ -345,9 +348,9 @@ class ContentReader:
         code = leaves.one(leaves.one(shipment, "Consignment"), "ContainerCode")
         declared = leaves.take(code, ValueDisposition.CHECK, "1: there are containers, 0: there are none")
         if declared == "0" and containers:
-            leaves.fault(code, "content.containers", f"expected no containers, got {len(containers)}")
+            leaves.fault(code, "content.containers", Message("wco.unexpected_containers", got=len(containers)))
         if declared == "1" and not any(map(self._at, field_locations.CONTAINERS)):
-            leaves.fault(code, "content.containers", "expected containers, got none")
+            leaves.fault(code, "content.containers", Message("wco.no_containers"))
         if seals:
             self.escort["seals"] = seals
         return list(containers)
@@ -361,7 +364,7 @@ class ContentReader:
         try:
             number = normalise_identifier(parse_container, text)
         except IdentifierError as error:
-            self._leaves.fault(element, to, str(error))
+            self._leaves.fault(element, to, message_of(error))
             return text
         if number in containers:
             self._leaves.take(element, ValueDisposition.FIELD, f"content.containers[{containers[number]}]")
@@ -400,7 +403,7 @@ class ContentReader:
                 of_file.setdefault(file, []).append(name)
         for file, names in of_file.items():
             if len(names) > 1:
-                what = f"the file given for {file} matches {' and '.join(names)}: give one for each, by these names"
+                what = Message("wco.ambiguous_file", file=file, names=list(names))
                 leaves.fault(None, "content.documents", what)
         self.used_files = set(of_file)
         return list(documents.values())
@@ -409,9 +412,9 @@ class ContentReader:
         if not name:
             return
         certificate = _CERTIFICATES.get(name.partition("/")[0])
-        what = f"{certificate} certificate {name:.80}" if certificate else f"{name:.80}"
-        why = f"no file was given; add --document {number:.64}=FILE" if number else "it has no number"
-        self.warnings[f"document dropped: {what}: {why}"] = None
+        what = Message("wco.certificate", kind=certificate, name=f"{name:.80}") if certificate else f"{name:.80}"
+        why = Message("wco.no_file", number=f"{number:.64}") if number else Message("import.no_number")
+        self.warnings[Message("import.document_dropped", name=what, why=why)] = None
 
     # Consistency checks, and data for the escort plan.
 
@@ -425,9 +428,7 @@ class ContentReader:
             element = leaves.one(self._declaration, name)
             declared = self._count(element, ValueDisposition.CHECK, f"compared with {field_name}")
             if declared is not None and declared != got and name == "GoodsItemQuantity":
-                leaves.fault(
-                    element, field_name, f"expected as many goods items as are declared, {declared}, got {got}"
-                )
+                leaves.fault(element, field_name, Message("wco.item_count", declared=declared, got=got))
             elif declared is not None and declared != got:
                 self.notes.append(f"{name} says {declared}, and the goods items have {got}")
 
@@ -442,7 +443,7 @@ class ContentReader:
             try:
                 return amount(text, currency)
             except MeasureError as error:
-                leaves.fault(element, to, str(error))
+                leaves.fault(element, to, message_of(error))
                 return None
         return None
 
@@ -496,7 +497,7 @@ class ContentReader:
         try:
             return count(text)
         except MeasureError as error:
-            self._leaves.fault(element, to if fate is ValueDisposition.FIELD else "", str(error))
+            self._leaves.fault(element, to if fate is ValueDisposition.FIELD else "", message_of(error))
             return None
 
     def _note_if_invalid(self, text: str, parse: Callable[[str], object], element: Element | None) -> None:

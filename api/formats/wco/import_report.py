@@ -10,6 +10,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
+from comity.api._messages import Message, message_json
 from comity.api.formats.wco.field_locations import REPEATABLE_ELEMENTS
 from comity.api.formats.wco.mapping import UNNAMED, ValueDisposition, row_of
 from comity.api.formats.wco.xml_reader import Element
@@ -21,7 +22,7 @@ MAX_SHOWN_CHARS = 120
 class Problem:
     """An error that prevents signing the document. `path` and `line` locate the element, if there is one."""
 
-    message: str
+    message: Message
     field: str  # a payload field, or `subject`
     path: str = ""
     line: int = 0
@@ -31,7 +32,9 @@ class Problem:
         return f"{where}{self.field}: {self.message}" if self.field else f"{where}{self.message}"
 
     def as_dict(self) -> dict[str, Any]:
-        return {"field": self.field, "path": self.path, "line": self.line, "message": self.message}
+        return {"field": self.field, "path": self.path, "line": self.line, "message": self.message} | message_json(
+            self.message
+        )
 
 
 @dataclass(slots=True, eq=False)
@@ -109,7 +112,7 @@ class ValueTracker:
         if leaf is not None and leaf.value:
             leaf.fate, leaf.to, leaf.why = ValueDisposition.NOWHERE, "", why
 
-    def fault(self, element: Element | None, field: str, message: str, attribute: str = "") -> None:
+    def fault(self, element: Element | None, field: str, message: Message, attribute: str = "") -> None:
         """Record a problem with a leaf or an element, or (with None) with something that is missing."""
         leaf = None if element is None else self.leaf(element, attribute)
         if leaf is not None:
@@ -132,7 +135,7 @@ class ValueTracker:
                 return None
             found = element.named(name)
             if len(found) > 1:
-                self.fault(found[1], "", f"expected one {name}, got {len(found)}")
+                self.fault(found[1], "", Message("sheet.several_units", what=name, got=len(found)))
             element = found[0] if found else None
         return element
 

@@ -15,6 +15,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from comity.api._messages import Message, message_of
 from comity.api.formats.wco import field_locations
 from comity.api.formats.wco.content import ContentReader, Payload, checked_identifier
 from comity.api.formats.wco.import_report import Leaf, Problem, ValueTracker
@@ -128,7 +129,7 @@ def as_json(value: Any) -> Any:
 def unused_file_problems(files: Collection[str], used: Collection[str]) -> list[Problem]:
     """Return a problem for each supplied file that no declaration uses."""
     return [
-        Problem(f"a file is given for document {name}, which is not declared", "content.documents")
+        Problem(Message("wco.undeclared_document", name=name), "content.documents")
         for name in sorted(set(files) - set(used))
     ]
 
@@ -137,10 +138,10 @@ def import_declaration(raw: bytes, given: WcoImportOptions) -> WcoImportResult:
     """Import one document. Raises XmlRefused if it is not a WCO declaration; other errors are returned as problems."""
     root = read_document(raw)
     if (root.namespace, root.name) != (METADATA_NAMESPACE, "MetaData"):
-        raise XmlRefused("not_wco", f"expected MetaData of WCO DMS:2, got {root.name[:40]}", root.line, root.column)
+        raise XmlRefused("not_wco", Message("wco.not_metadata", got=root.name[:40]), root.line, root.column)
     declarations = [child for child in root.children if child.name == "Declaration"]
     if len(declarations) != 1 or declarations[0].namespace != DECLARATION_NAMESPACE:
-        raise XmlRefused("not_wco", "expected one Declaration of DEC-DMS:2 below MetaData", root.line, root.column)
+        raise XmlRefused("not_wco", Message("wco.one_declaration"), root.line, root.column)
     return _Import(root, declarations[0], given).run()
 
 
@@ -223,16 +224,13 @@ class _Import:
             leaves.fault(
                 None,
                 "content.goods",
-                f"the amendment points at item {pointed[0]}, and does not say how many items there are: "
-                "expected a GoodsItemQuantity, and as many items: an amendment replaces everything that was "
-                "declared",
+                Message("wco.amendment_count", item=pointed[0]),
             )
         if items and (gap is not None or missing):
             leaves.fault(
                 items[0],
                 "content.goods",
-                f"expected the whole content, got item {', '.join(there)} without item {gap or missing[0]}: "
-                "an amendment replaces everything that was declared; send the whole content, with every item",
+                Message("wco.amendment_partial", present=", ".join(there), missing=gap or missing[0]),
             )
 
     # The document's type and subject.
@@ -241,7 +239,11 @@ class _Import:
         for name, expected in (("WCODataModelVersionCode", VERSION), ("WCOTypeName", DOCUMENT_TYPE)):
             element = self._leaves.one(self._root, name)
             if (got := self._leaves.take(element, ValueDisposition.CHECK, f"must be {expected}")) != expected:
-                self._leaves.fault(element, "", f"expected {name} {expected}, got {got or 'none'}")
+                self._leaves.fault(
+                    element,
+                    "",
+                    Message("wco.fixed_value", name=name, expected=expected, got=got or Message("text.none")),
+                )
 
     def _kind(self) -> str:
         leaves = self._leaves
@@ -251,14 +253,12 @@ class _Import:
             request = leaves.take(type_code, ValueDisposition.CHECK, "selects the kind of request")
             kind = _KIND_OF_REQUEST.get(request, "")
             if not kind:
-                leaves.fault(
-                    type_code, "", f"expected TypeCode INV or COR with FunctionCode 13, got {request or 'none'}"
-                )
+                leaves.fault(type_code, "", Message("wco.type_code", got=request or Message("text.none")))
             return kind
         leaves.pass_over(type_code, "the kind of a national declaration")
         kind = _KIND_OF_FUNCTION.get(code, "")
         if not kind:
-            leaves.fault(function, "", f"expected FunctionCode 4, 5, 9 or 13, got {code or 'none'}")
+            leaves.fault(function, "", Message("wco.function_code", got=code or Message("text.none")))
         return kind
 
     def _subject(self, kind: str) -> str:
@@ -280,12 +280,12 @@ class _Import:
             return checked_identifier(leaves, None, self._given.ucr, parse_ucr, "subject")
         values = [leaves.take(element, ValueDisposition.SUBJECT, "subject") for element in found]
         if len(set(values)) > 1:
-            leaves.fault(found[1], "subject", f"expected one UCR, got {len(set(values))}")
+            leaves.fault(found[1], "subject", Message("wco.several_ucrs", got=len(set(values))))
             return ""
         if not values:
-            of_number = f" of the declaration of number {number}" if number else ""
+            of_number = Message("wco.of_number", number=number) if number else ""
             if kind:
-                leaves.fault(None, "subject", f"expected a UCR, got none: give the UCR{of_number}")
+                leaves.fault(None, "subject", Message("wco.no_ucr", declaration=of_number))
             return ""
         return checked_identifier(leaves, found[0], values[0], parse_ucr, "subject")
 
@@ -321,9 +321,7 @@ class _Import:
         sides = {"home": self._given.home, "partner": self._given.partner}
         for name, value in sides.items():
             if not value and name not in self._given.fields:
-                self._leaves.fault(
-                    None, name, "expected the name of an authority, got none: WCO documents do not contain it"
-                )
+                self._leaves.fault(None, name, Message("wco.no_authority"))
         if self._given.carrier:
             sides["carrier"] = self._given.carrier
         return {name: value for name, value in sides.items() if value}
@@ -345,7 +343,7 @@ class _Import:
             code = leaves.take(leaves.one(amendment, "ChangeReasonCode"), ValueDisposition.FIELD, "reason")
             if code:
                 return f"reason code {code}"
-        leaves.fault(None, "reason", "expected a reason, got none")
+        leaves.fault(None, "reason", Message("wco.no_reason"))
         return ""
 
     # User overrides and final checks.
@@ -355,7 +353,7 @@ class _Import:
         try:
             apply_overrides(payload, self._given.fields, "", fields)
         except LookupError as error:
-            self._leaves.fault(None, "", str(error.args[0]))
+            self._leaves.fault(None, "", message_of(error.args[0]))
         self._leaves.given_instead(fields)
         self._notes += [f"{name}: given by the user" for name in fields]
 
@@ -371,10 +369,10 @@ class _Import:
             # The signer builds the real list with a fresh salt; nothing of this trial list goes into the report.
             folded, goods = fold_if_large(subject or "?", content, bytes)
         except PayloadError as error:
-            self._add_problem(error.path, str(error).removeprefix(f"{error.path}: "))
+            self._add_problem(error.path, message_of(str(error).removeprefix(f"{error.path}: ")))
             return payload
         except LedgerError as error:
-            self._add_problem("content.goods", str(error))
+            self._add_problem("content.goods", message_of(error))
             return payload
         if goods is None:
             return payload
@@ -390,17 +388,17 @@ class _Import:
         try:
             SCHEMAS[kind].check("", payload)
         except PayloadError as error:
-            self._add_problem(error.path, str(error).removeprefix(f"{error.path}: "))
+            self._add_problem(error.path, message_of(str(error).removeprefix(f"{error.path}: ")))
             return
         if kind == LODGE:
             self._check_sides(payload["home"], payload["partner"])
         if content is not None:
             refusal = private_fields_refusal(content)
             if refusal is not None:
-                self._add_problem("content", refusal.fact)
+                self._add_problem("content", message_of(refusal.fact))
             net_g = sum(each.get("mass_g", 0) for each in content["goods"])
             if net_g > content["gross_mass_g"]:
-                message = f"expected at least the goods' net mass, {net_g} g, got {content['gross_mass_g']} g"
+                message = Message("wco.gross_below_net", net=net_g, gross=content["gross_mass_g"])
                 self._add_problem("content.gross_mass_g", message)
 
     def _check_sides(self, home: str, partner: str) -> None:
@@ -409,20 +407,20 @@ class _Import:
         """
         for side, name in (("home", home), ("partner", partner)):
             if "/" in name or not is_participant_id(name):
-                message = f"expected the name of an authority, using a-z, 0-9, hyphens and dots, got {name!r:.80}"
+                message = Message("wco.authority", got=f"{name!r:.80}")
                 self._add_problem(side, message)
         if home == partner:
-            self._add_problem("partner", f"expected another authority than home, got {home} twice")
+            self._add_problem("partner", Message("import.same_authority", name=home))
 
     def _check_size(self, kind: str, subject: str, payload: Payload) -> bool:
         try:
             validate_size(kind, subject, payload)
             return True
         except PayloadError as error:
-            self._add_problem("content", f"{error}; declare the goods in several declarations")
+            self._add_problem("content", Message("wco.too_large", detail=error))
             return False
 
-    def _add_problem(self, field_name: str, message: str) -> None:
+    def _add_problem(self, field_name: str, message: Message) -> None:
         leaf = next(
             (
                 each
@@ -444,7 +442,7 @@ def apply_overrides(under: Any, over: Mapping[str, Any], path: str, fields: list
         if isinstance(under, list):
             position = int(name) - 1 if name.isascii() and name.isdigit() and len(name) <= 4 else -1
             if not 0 <= position < len(under) or not isinstance(value, dict):
-                raise LookupError(f"given for {path}[{name}]: expected members of an item from 1 to {len(under)}")
+                raise LookupError(Message("wco.given_item", path=path, name=name, count=len(under)))
             apply_overrides(under[position], value, f"{path}[{position}]", fields)
             continue
         inner = f"{path}.{name}" if path else name

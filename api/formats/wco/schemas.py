@@ -12,6 +12,7 @@ from urllib.parse import quote, unquote
 
 from lxml import etree
 
+from comity.api._messages import Message
 from comity.api.formats.wco.xml_reader import XmlRefused, utf8_of
 
 MAX_SCHEMA_BYTES = 8 * 1024 * 1024
@@ -92,7 +93,7 @@ class SchemaValidator:
         if schema.validate(root):
             return
         errors = [f"line {error.line}: {error.message}" for error in schema.error_log][:MAX_SHOWN_ERRORS]
-        raise XmlRefused("schema", "not valid against the schemas: " + "; ".join(errors))
+        raise XmlRefused("schema", Message("wco.invalid", errors="; ".join(errors)))
 
     def _schema(self, namespaces: tuple[str, ...]) -> etree.XMLSchema:
         schema = self._schemas.get(namespaces)

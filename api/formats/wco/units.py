@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from comity.api._messages import Message
 from comity.api.money import MINOR_UNIT_DIGITS as MINOR_UNIT_DIGITS  # released here
 from comity.api.money import USUAL_MINOR_UNIT_DIGITS as USUAL_MINOR_UNIT_DIGITS
 
@@ -26,11 +27,11 @@ def mass_g(text: str, unit: str | None) -> int:
     """Convert a mass to grams exactly. Raises MeasureError if it is invalid or not a whole number of grams."""
     factor = GRAMS.get(unit or DEFAULT_UNIT)
     if factor is None:
-        raise MeasureError(f"unit of mass: expected one of {', '.join(GRAMS)}, got {unit!r:.40}")
+        raise MeasureError(Message("wco.mass_unit", choices=", ".join(GRAMS), got=f"{unit!r:.40}"))
     whole, fraction = _decimal(text, "mass")
     grams, rest = divmod(int(whole + fraction) * factor, int("1" + "0" * len(fraction)))
     if rest:
-        raise MeasureError(f"mass: expected a whole number of grams, got {text} {unit or DEFAULT_UNIT}")
+        raise MeasureError(Message("wco.whole_grams", got=text, unit=unit or DEFAULT_UNIT))
     return grams
 
 
@@ -38,18 +39,18 @@ def count(text: str) -> int:
     """Parse a count, which may have a fraction of zeros, such as "12.00"."""
     whole, _, fraction = text.partition(".")
     if not _match_integer(whole) or fraction.strip("0") or (fraction and not _match_decimal(text)):
-        raise MeasureError(f"number: expected 1 to 9 digits, got {text!r:.40}")
+        raise MeasureError(Message("wco.count", got=f"{text!r:.40}"))
     return int(whole)
 
 
 def amount(text: str, currency: str | None) -> dict[str, int | str]:
     """Convert an amount of money exactly to the smallest unit of its currency."""
     if currency is None or not _match_currency(currency):
-        raise MeasureError(f"currency: expected three capital letters, got {currency!r:.40}")
+        raise MeasureError(Message("wco.currency", got=f"{currency!r:.40}"))
     whole, fraction = _decimal(text, "amount")
     digits = MINOR_UNIT_DIGITS.get(currency, USUAL_MINOR_UNIT_DIGITS)
     if fraction[digits:].strip("0"):
-        raise MeasureError(f"amount: expected at most {digits} digits after the point in {currency}, got {text}")
+        raise MeasureError(Message("wco.amount_digits", limit=digits, currency=currency, got=text))
     return {"amount": int(whole + fraction[:digits].ljust(digits, "0")), "currency": currency}
 
 
@@ -57,7 +58,8 @@ def _decimal(text: str, what: str) -> tuple[str, str]:
     match = _match_decimal(text)
     if match is None:
         raise MeasureError(
-            f"{what}: expected up to {MAX_INTEGER_DIGITS} digits, a point and up to {MAX_FRACTION_DIGITS} digits, "
-            f"got {text!r:.40}"
+            Message(
+                "wco.decimal", what=what, whole=MAX_INTEGER_DIGITS, fraction=MAX_FRACTION_DIGITS, got=f"{text!r:.40}"
+            )
         )
     return match[1], match[2] or ""

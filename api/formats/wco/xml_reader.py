@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from xml.parsers import expat
 
+from comity.api._messages import Message, located
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.xml_encoding import xml_to_utf8
 
@@ -42,8 +43,8 @@ class XmlRefused(ValueError):
     message.
     """
 
-    def __init__(self, code: str, message: str, line: int = 0, column: int = 0) -> None:
-        super().__init__(f"line {line}, column {column}: {message}" if line else message)
+    def __init__(self, code: str, message: Message, line: int = 0, column: int = 0) -> None:
+        super().__init__(located(Message("import.line_column", line=line, column=column) if line else "", message))
         self.code = code
         self.line = line
         self.column = column
@@ -103,11 +104,11 @@ class Element:
 def read_document(raw: bytes) -> Element:
     """Parse a document and return its root element. Raises XmlRefused."""
     if len(raw) > MAX_DOCUMENT_BYTES:
-        raise XmlRefused("too_large", f"document is too large: expected at most {MAX_DOCUMENT_BYTES} bytes")
+        raise XmlRefused("too_large", Message("xml.too_large", limit=MAX_DOCUMENT_BYTES))
     builder = _Builder()
     builder.parse(utf8_of(raw))
     if builder.root is None:
-        raise XmlRefused("malformed", "expected an element, got none")
+        raise XmlRefused("malformed", Message("xml.no_element"))
     return builder.root
 
 
@@ -116,9 +117,11 @@ def utf8_of(raw: bytes) -> bytes:
     try:
         document = xml_to_utf8(raw)
     except UnparsableInput as error:
-        raise XmlRefused("encoding", error.message, error.line, error.column or 1) from error
+        raise XmlRefused(
+            "encoding", Message("import.unreadable_text", detail=error.message), error.line, error.column or 1
+        ) from error
     if not document.strip():
-        raise XmlRefused("malformed", "the file is empty")
+        raise XmlRefused("malformed", Message("import.empty_file"))
     return document
 
 
@@ -129,7 +132,7 @@ def _open_comment(raw: bytes, at: int) -> str:
         start = raw.find(b"<!--", end, at)
     if not 0 <= start < at:
         return ""
-    return f"; the comment that begins in line {raw.count(bytes([10]), 0, start) + 1} is not closed with `-->` before"
+    return Message("xml.open_comment", line=raw.count(bytes([10]), 0, start) + 1)
 
 
 class _Builder:
@@ -160,38 +163,39 @@ class _Builder:
             # Parse in one call: expat would rescan a split token with every chunk.
             self._parser.Parse(raw, True)
         except expat.ExpatError as error:
-            message = expat.ErrorString(error.code) + _open_comment(raw, self._parser.ErrorByteIndex)
+            hint = _open_comment(raw, self._parser.ErrorByteIndex)
+            message = Message("xml.unparsable", detail=expat.ErrorString(error.code), hint=hint)
             raise XmlRefused("malformed", message, error.lineno, error.offset + 1) from error
 
-    def _refuse(self, code: str, message: str) -> XmlRefused:
+    def _refuse(self, code: str, message: Message) -> XmlRefused:
         return XmlRefused(code, message, self._parser.CurrentLineNumber, self._parser.CurrentColumnNumber + 1)
 
     def _doctype(self, *_: Any) -> int:
-        raise self._refuse("doctype", "expected no document type declaration, got one")
+        raise self._refuse("doctype", Message("xml.document_type"))
 
     def _instruction(self, target: str, data: str) -> None:
-        raise self._refuse("instruction", f"expected no processing instruction, got {target[:40]!r}")
+        raise self._refuse("instruction", Message("xml.instruction", got=repr(target[:40])))
 
     def _namespace(self, prefix: str | None, uri: str) -> None:
         self._namespaces += 1
         if self._namespaces > MAX_NAMESPACE_DECLARATIONS:
-            raise self._refuse("too_many", f"expected at most {MAX_NAMESPACE_DECLARATIONS} namespace declarations")
+            raise self._refuse("too_many", Message("xml.too_many_namespaces", limit=MAX_NAMESPACE_DECLARATIONS))
 
     def _start(self, qualified: str, attributes: list[str]) -> None:
         namespace, _, name = qualified.rpartition(_SEPARATOR)
         if namespace not in NAMESPACES:
             raise self._refuse(
-                "namespace", f"expected elements of WCO DEC-DMS:2, got {name[:40]!r} of {namespace!r:.120}"
+                "namespace", Message("xml.namespace", got=repr(name[:40]), namespace=f"{namespace!r:.120}")
             )
         self._elements += 1
         if self._elements > MAX_ELEMENTS:
-            raise self._refuse("too_many", f"expected at most {MAX_ELEMENTS} elements")
+            raise self._refuse("too_many", Message("xml.too_many_elements", limit=MAX_ELEMENTS))
         if len(self._open) == MAX_DEPTH:
-            raise self._refuse("too_deep", f"expected at most {MAX_DEPTH} levels of nested elements")
+            raise self._refuse("too_deep", Message("xml.nested_too_deep", limit=MAX_DEPTH))
         if len(attributes) > 2 * MAX_ATTRIBUTES:
-            raise self._refuse("too_many", f"expected at most {MAX_ATTRIBUTES} attributes of one element")
+            raise self._refuse("too_many", Message("xml.too_many_attributes", limit=MAX_ATTRIBUTES))
         if any(len(value) > MAX_VALUE_CHARS for value in attributes):
-            raise self._refuse("too_large", f"expected at most {MAX_VALUE_CHARS} characters in an attribute")
+            raise self._refuse("too_large", Message("xml.long_attribute", limit=MAX_VALUE_CHARS))
         for value in attributes[1::2]:
             self._check_mojibake(value)
         self._refuse_mixed_content(self._open[-1] if self._open else None)
@@ -228,19 +232,18 @@ class _Builder:
             around = value[max(found.start() - 20, 0) : found.end() + 20]
             raise self._refuse(
                 "encoding",
-                f"{around!r} was decoded with the wrong encoding by some program: save the document as UTF-8 "
-                "in the program that created it",
+                Message("xml.garbled", text=repr(around)),
             )
 
     def _refuse_mixed_content(self, element: Element | None) -> None:
         text = "".join(self._text).strip()
         if text and element is not None:
-            raise self._refuse("mixed", f"expected no text beside the elements of {element.name}, got {text[:40]!r}")
+            raise self._refuse("mixed", Message("xml.mixed", name=element.name, got=repr(text[:40])))
         self._text.clear()
         self._text_chars = 0
 
     def _characters(self, data: str) -> None:
         self._text_chars += len(data)
         if self._text_chars > MAX_VALUE_CHARS:
-            raise self._refuse("too_large", f"expected at most {MAX_VALUE_CHARS} characters of text in an element")
+            raise self._refuse("too_large", Message("xml.long_element", limit=MAX_VALUE_CHARS))
         self._text.append(data)

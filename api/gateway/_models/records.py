@@ -20,6 +20,16 @@ class Model(BaseModel):
     model_config = ConfigDict(extra="forbid")
 
 
+class CodedMessage(Model):
+    """A message as a code and parameters, from which a program can make the text in another language."""
+
+    code: str = Field("text.plain", description="A key of the message catalogue. Codes may change between releases.")
+    params: dict[str, Any] = Field(
+        {},
+        description="For each placeholder a text, another message, or `items` and the code of their `separator`.",
+    )
+
+
 class ProblemDocument(BaseModel):
     """An RFC 9457 problem document. `type` is stable: branch on it, not on the text."""
 
@@ -29,6 +39,7 @@ class ProblemDocument(BaseModel):
     title: str
     status: int
     detail: str | None = None
+    detail_message: CodedMessage | None = Field(None, description="The detail, for translation, if a file is refused.")
     instance: str | None = None
     id: Hex32 | None = None
     field: str | None = None
@@ -215,7 +226,7 @@ class LookupPage(Model):
     size: int
 
 
-class ImportProblem(Model):
+class ImportProblem(CodedMessage):
     """A problem that must be fixed before the imported document can be signed."""
 
     field: str = Field(description="Field of the payload; empty if the problem is in the document as a whole.")
@@ -260,6 +271,7 @@ class ImportReport(Model):
     elements: list[ImportedElement]
     format: str = Field("wco", description="The format that was detected.")
     warnings: list[str] = Field([], description="Show these first: for example, a certificate that was dropped.")
+    warning_messages: list[CodedMessage] = Field([], description="The same warnings, for translation.")
 
 
 class MissingElement(Model):

@@ -15,6 +15,7 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 from pydantic import Field, ValidationError
 
+from comity.api._messages import message_json, message_of
 from comity.api._payload_json import payload_from_json
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, media_type_of, seal_document
@@ -24,7 +25,7 @@ from comity.api.formats.report import Problem as FormProblem
 from comity.api.formats.wco.importer import as_json
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._models.examples import EXAMPLE_ID, EXAMPLE_UCR
-from comity.api.gateway._models.records import Model
+from comity.api.gateway._models.records import CodedMessage, Model
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
@@ -62,7 +63,7 @@ class SealingRequest(Model):
     leave_open: bool = False
 
 
-class DraftProblem(Model):
+class DraftProblem(CodedMessage):
     field: str
     message: str
 
@@ -188,10 +189,10 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
                 async with gateway.documents:
                     payload, files = await asyncio.to_thread(_seal, draft, names, keys)
             except (PayloadError, LedgerError) as error:
-                found, files = [FormProblem(str(error))], []
+                found, files = [FormProblem(message_of(error))], []
             for kind, data in files:
                 await _store(gateway, caller, kind, data)
-    shown = [{"field": each.field, "message": each.message} for each in found]
+    shown = [{"field": each.field, "message": each.message} | message_json(each.message) for each in found]
     return json_response({"problems": shown, "sealed": names, "payload": as_json(payload)}, 200, NO_STORE)
 
 

@@ -8,13 +8,15 @@ from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
+from pydantic import Field
 
+from comity.api._messages import Message, located, message_json
 from comity.api.formats._enrolment_list import MAX_LIST_BYTES, ListedParticipant, read_enrolment_list
 from comity.api.formats.errors import FormatError
 from comity.api.formats.wco.importer import as_json
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._models.examples import EXAMPLE_ID
-from comity.api.gateway._models.records import Model
+from comity.api.gateway._models.records import CodedMessage, Model
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -41,6 +43,7 @@ class EnrolmentRow(Model):
     kid: str | None = None
     payload: dict[str, Any]
     problems: dict[str, str]
+    problem_messages: dict[str, CodedMessage] = Field({}, description="The same problems, for translation.")
 
 
 class EnrolmentList(Model):
@@ -98,7 +101,7 @@ async def post_enrolment_list(
             async with gateway.documents:
                 listed = await asyncio.to_thread(read_enrolment_list, data, (role,))
         except FormatError as error:
-            raise Problem("bad_document", str(error)) from error
+            raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
     sound = [each for each in listed if not each.problems]
     keys = [key for each in sound for key in (participant_key(each.id), key_index_key(each.kid))]
     records = await gateway.pool.records([participant_key(caller.id), *keys])
@@ -112,11 +115,11 @@ def _row(listed: ListedParticipant, records: Mapping[str, bytes], caller: Princi
     is_enrolled = not found and raw is not None and decode_participant(raw).key(listed.kid) is not None
     if not found and not is_enrolled:
         if raw is not None:
-            found["id"] = "enrolled already, with another key"
+            found["id"] = Message("enrol_list.other_key")
         elif key_index_key(listed.kid) in records:
-            found["key"] = "belongs to another participant"
+            found["key"] = Message("enrol_list.key_taken")
         elif listed.id.partition("/")[0] not in (country.lower(), caller.authority):
-            found["id"] = f"expected an id that begins with {country.lower()}/ or {caller.authority}/"
+            found["id"] = Message("enrol_list.id_prefix", country=country.lower(), authority=caller.authority)
     return {
         "row": listed.row,
         "id": listed.id,
@@ -124,4 +127,5 @@ def _row(listed: ListedParticipant, records: Mapping[str, bytes], caller: Princi
         "kid": listed.kid.hex() or None,
         "payload": as_json(listed.payload),
         "problems": found,
+        "problem_messages": {column: message_json(text) for column, text in found.items()},
     }

@@ -16,6 +16,7 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
+from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
 from comity.api.formats import exporting
 from comity.api.formats.epcis import document as epcis
@@ -429,9 +430,9 @@ async def _import(gateway: Gateway, raw: bytes, options: ImportOptions) -> Impor
         async with gateway.documents:
             return await asyncio.to_thread(import_file, InputFile(raw), options)
     except FormatError as error:
-        raise Problem(
-            "bad_request" if error.code == "bad_option" else "bad_document", f"{error.code}: {error}"
-        ) from error
+        text = located(error.found, located(error.where, error.message))
+        detail = Message("import.refused", code=error.code, text=text)
+        raise Problem("bad_request" if error.code == "bad_option" else "bad_document", detail) from error
 
 
 async def _ucr_of_number(gateway: Gateway, caller: Principal, number: str) -> str:
