@@ -99,6 +99,16 @@ def second_release(tmp_path: Path) -> Release:
     return Release(program, 5, True, True)
 
 
+@pytest.fixture
+def third_release(tmp_path: Path) -> Release:
+    """Release 0.3.0."""
+    program = sources("215a4bf7", tmp_path / "program", "comity")
+    (program / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
+    command = [sys.executable, "-c", "import nodes.validator; print(nodes.validator.__file__)"]
+    assert subprocess.check_output(command, **sources_in(program), text=True).startswith(str(program))
+    return Release(program, 6, True, True)
+
+
 @asynccontextmanager
 async def network_of(program: Path, directory: Path, link: SlowLink | None = None) -> AsyncIterator[Processes]:
     """A network made and run by another release; killed at the end."""
@@ -296,6 +306,17 @@ async def upgraded_and_one_put_back(before: Release, directory: Path, link: Slow
         assert set(processes.stop().values()) == {0}
         for name in names:
             assert [event for event in processes.events(name) if event["level"] == "error"] == []
+
+
+@pytest.mark.processes
+async def test_the_latest_release_is_upgraded_and_rolled_back(third_release: Release, tmp_path: Path) -> None:
+    await upgraded_and_one_put_back(third_release, tmp_path / "net")
+
+
+def test_the_rehearsal_on_the_page_selects_the_upgrade_from_the_latest_release() -> None:
+    (command,) = re.findall(r"To rehearse, run `\.venv/bin/(pytest [^`]+)`", (ROOT / "docs" / "upgrade.md").read_text())
+    listed = subprocess.check_output([sys.executable, "-m", *command.split(), "--collect-only", "-q"], cwd=ROOT)
+    assert re.findall(r"::(\w+)", listed.decode()) == [test_the_latest_release_is_upgraded_and_rolled_back.__name__]
 
 
 @pytest.mark.processes
