@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
 
-from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number, parse_kz_number, parse_ucr
+from comity.contracts.kernel.identifiers import parse_cn_number, parse_kz_number, parse_ucr
 from comity.contracts.kernel.machine import AGENCY, ORIGINAL_ROLES
 from comity.ledger.algorithms import EDDSA, ES256
 
@@ -46,13 +46,3 @@ REASON_CODES_1 = (
 def parse_national_number_1(country: str, text: str) -> object:
     """Parse a declaration number issued by `country`. Countries without a format use that of a UCR."""
     return NUMBER_FORMATS_1.get(country, parse_ucr)(text)
-
-
-def parse_declaration_number_1(text: str) -> object:
-    """Parse a declaration number of any country."""
-    for parse in NUMBER_FORMATS_1.values():
-        try:
-            return parse(text)
-        except IdentifierError:
-            continue
-    return parse_ucr(text)

@@ -15,9 +15,9 @@ from typing import Any
 
 from comity.contracts.attachment_references import attachment_references
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.kernel._released_tables import parse_declaration_number_1
 from comity.contracts.kernel.identifiers import (
     parse_container,
+    parse_declaration_number,
     parse_mrn,
     parse_participant_id,
     parse_seal,
@@ -32,7 +32,7 @@ from comity.contracts.queries.work import LISTINGS
 # The lookup kind of each identifier, by its parser.
 MENTIONED: dict[Callable[[str], object], str] = {
     parse_ucr: "ucr",
-    parse_declaration_number_1: "number",
+    parse_declaration_number: "number",
     parse_mrn: "mrn",
     parse_container: "container",
     parse_seal: "seal",

@@ -9,10 +9,10 @@ from comity.contracts.declaration.content_schemas import (
     DOCUMENT,
     MAX_PARTY_CHARS,
 )
-from comity.contracts.kernel._released_tables import parse_declaration_number_1
 from comity.contracts.kernel.identifiers import (
     MAX_UCR_CHARS,
     parse_date,
+    parse_declaration_number,
     parse_participant_id,
 )
 from comity.contracts.kernel.schema import Field, Schema, choice, identifier, integer, list_of, map_of, text
@@ -24,7 +24,7 @@ PARTICIPANT = identifier(parse_participant_id, "participant id")
 NUMBER = replace(
     text(MAX_UCR_CHARS),
     description="declaration number, in the form of the country that gives it",
-    parse=parse_declaration_number_1,
+    parse=parse_declaration_number,  # only marks the field for lookups: a guard checks the format
 )
 LEGAL_BASIS = Schema(
     (

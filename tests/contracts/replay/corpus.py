@@ -1,0 +1,93 @@
+"""Reads the corpus that each release recorded, and replays it with the present code.
+
+A file is xz-compressed CBOR, `[steps, roots]`. A step is `[day, distance, content]`, and starts from the state after
+the step `distance` places earlier, so that days share their beginnings. Its content is one of:
+
+- bytes: a genesis record;
+- a map: a direct write to the state, as tests use to put a contract version in force;
+- `[time_ms, height, inputs, result]`: a block, in the terms of `block_runner`.
+
+A root is the beginning of the state root after a step, or empty if the step changed nothing.
+"""
+
+from __future__ import annotations
+
+import lzma
+from collections.abc import Iterator
+from pathlib import Path
+
+import cbor2
+
+from comity.contracts.kernel.outcome import Outcome
+from tests.contracts.replay.in_release.block_runner import (
+    Input,
+    Result,
+    RootCalculator,
+    changed,
+    run_block,
+    run_genesis,
+)
+
+FOLDER = Path(__file__).parents[1] / "released"
+# Release -> commit.
+RELEASES = {"0.1.0": "52e1408", "0.2.0": "3ab2e4ef", "0.3.0": "215a4bf7"}
+
+
+def path_of(release: str) -> Path:
+    return FOLDER / f"replay-{release}.cbor.xz"
+
+
+def load(release: str) -> tuple[list, list[bytes]]:
+    steps, roots = cbor2.loads(lzma.decompress(path_of(release).read_bytes()))
+    return steps, roots
+
+
+def mismatches(release: str, steps: list, roots: list[bytes]) -> Iterator[str]:
+    """Replay the steps, and describe each that differs from the record. Steps that build on one are left out."""
+    states, calculator = [], RootCalculator()
+    for number, ((day, distance, content), root) in enumerate(zip(steps, roots, strict=True)):
+        before = states[number - distance] if distance else {}
+        after, fault = (None, None) if before is None else _replay(before, content)
+        if after is not None and not fault:
+            got = b"" if after is before else calculator.root_of(after)
+            if got != root:
+                keys = " ".join(sorted(key for key in {*before, *after} if before.get(key) != after.get(key)))
+                fault = (
+                    f"{_describe(content)}: expected state root {root.hex() or 'unchanged'}, "
+                    f"got {got.hex() or 'unchanged'} after writing {keys or 'nothing'}"
+                )
+        states.append(None if fault else after)
+        if fault:
+            yield f"release {release}, day {day!r}, step {number}, {fault}"
+
+
+def _replay(before: dict[str, bytes], content) -> tuple[dict[str, bytes] | None, str | None]:
+    if isinstance(content, bytes):
+        return run_genesis(content), None
+    if isinstance(content, dict):
+        return changed(before, content), None
+    time_ms, height, inputs, recorded = content
+    expected = Result(*recorded)
+    try:
+        result, changes = run_block(before, time_ms, height, [Input(*each) for each in inputs])
+    except Exception as error:  # the release raised none
+        return None, f"{_describe(content)}: raised {error!r}"
+    if expected.results is None:
+        result = result._replace(results=None)
+    if result == expected:
+        return changed(before, changes), None
+    for index, (then, now) in enumerate(zip(expected.outcomes, result.outcomes, strict=True)):
+        if then != now:
+            return None, f"{_describe(content, index)}: expected {Outcome(then).fact}, got {Outcome(now).fact}"
+    return None, f"{_describe(content)}: expected {expected}, got {result}"
+
+
+def _describe(content, only: int | None = None) -> str:
+    if not isinstance(content, list):
+        return "genesis" if isinstance(content, bytes) else "direct write"
+    statements = [
+        f"statement {index} {kind} by {iss} on {sub} {cbor2.loads(payload)!r:.300}"
+        for index, (kind, iss, sub, _, _, _, payload, *_) in enumerate(content[2])
+        if only in (None, index)
+    ]
+    return ", ".join([f"block {content[1]} at {content[0]} ms", *statements[:3]])

@@ -1,0 +1,103 @@
+"""Writes a release's corpus: `day_selection.py CAPTURE OUTPUT STEPS RANDOM_DAYS`, run with the release's own code.
+
+It keeps every block that first showed some behaviour, with the blocks that lead to it, and some random days whole. Up
+to STEPS it then adds whole tests, the shortest first, because these hold the boundary values.
+"""
+
+from __future__ import annotations
+
+import lzma
+import pickle
+import sys
+from collections import defaultdict, deque
+from pathlib import Path
+
+import cbor2
+from block_runner import Input, RootCalculator
+from block_tree import BlockTree, Step
+from random_days import RandomDays, missing_rows
+
+SEED = 1
+WHOLE_RANDOM_DAYS = 40
+MAX_STEP_BYTES = 40_000
+MAX_DEPTH = 150
+
+
+def captured_tree(capture: Path) -> BlockTree:
+    records, geneses, blocks = pickle.loads(capture.read_bytes())
+    tree = BlockTree()
+    for encoded, test in geneses.items():
+        tree.genesis(test, encoded)
+    first, recent = tree.steps[:3], deque(maxlen=8)
+    for test, numbers, time_ms, height, inputs in blocks:
+        before = tree.reach(test, dict(map(records.__getitem__, numbers)), [*recent, *first])
+        recent.append(tree.block(test, before, time_ms, height, tuple(inputs)) or before)
+    return tree
+
+
+def _size(step: Step) -> int:
+    return sum(len(each.payload) for each in step.inputs) + sum(
+        len(each or b"") for each in (step.patch or {}).values()
+    )
+
+
+def select(tree: BlockTree, budget: int) -> list[Step]:
+    kept: set[Step] = set()
+
+    def keep(step: Step | None) -> None:
+        while step is not None and step not in kept:
+            kept.add(step)
+            step = step.parent
+
+    days = defaultdict(list)
+    for step in tree.steps:
+        days[step.day].append(step)
+        if step.is_novel:
+            keep(step)
+    sys.stdout.write(f"{len(kept)} of {len(tree.steps)} steps are needed for coverage\n")
+    for number in range(WHOLE_RANDOM_DAYS):
+        for step in days[f"random day {number}"]:
+            keep(step)
+    tests = (steps for day, steps in days.items() if "::" in day)
+    for steps in sorted(tests, key=lambda steps: sum(step not in kept for step in steps)):
+        for step in steps:
+            if len(kept) < budget and _size(step) <= MAX_STEP_BYTES and len(step.path()) <= MAX_DEPTH:
+                keep(step)
+    return [step for step in tree.steps if step in kept]
+
+
+def _short(given: Input) -> list:
+    return list(given[:7] if Input(*given[:7]) == given else given)
+
+
+def encode(steps: list[Step]) -> bytes:
+    """Encode the steps in the format that `tests.contracts.replay.corpus` describes."""
+    numbers, roots, rows, root_list = {}, RootCalculator(), [], []
+    for number, step in enumerate(steps):
+        numbers[step], parent = number, step.parent
+        if parent is None:
+            content = step.genesis
+        elif step.patch is not None:
+            content = step.patch
+        else:
+            content = [step.time_ms, step.height, [_short(each) for each in step.inputs], list(step.result)]
+        rows.append([step.day, number - numbers.get(parent, number), content])
+        root_list.append(b"" if parent and step.state is parent.state else roots.root_of(step.state))
+    return lzma.compress(cbor2.dumps([rows, root_list]), preset=9 | lzma.PRESET_EXTREME)
+
+
+def main(capture: str, output: str, budget: str, random_days: str) -> None:
+    tree = captured_tree(Path(capture))
+    days = RandomDays(tree, SEED)
+    for number in range(int(random_days)):
+        days.day(f"random day {number}")
+    days.fill_rows()
+    steps = select(tree, int(budget))
+    size = Path(output).write_bytes(encode(steps))
+    sys.stdout.write(f"{output}: {len(steps)} steps, {size} bytes; {len(missing_rows(tree))} table rows not taken\n")
+    for failure, count in tree.failures.most_common(20):
+        sys.stdout.write(f"left out, {count} times: {failure}\n")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
