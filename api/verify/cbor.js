@@ -6,6 +6,8 @@
 // Integers decode to Number if that is exact and to BigInt otherwise, byte strings to Uint8Array,
 // and maps to Map.
 
+/** @typedef {{ data: Uint8Array, at: number, items: number }} Reader */
+
 export class Malformed extends Error {}
 
 /** @param {unknown} error anything that was thrown */
@@ -17,16 +19,25 @@ export const MAX_ITEMS = 1 << 17;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const ascii = new TextEncoder();
 
+/**
+ * @param {Uint8Array} one
+ * @param {Uint8Array} other
+ */
 export function equal(one, other) {
   return one.length === other.length && one.every((byte, at) => byte === other[at]);
 }
 
+/**
+ * @param {Uint8Array} one
+ * @param {Uint8Array} other
+ */
 export function compare(one, other) {
   const shorter = Math.min(one.length, other.length);
   for (let at = 0; at < shorter; at++) if (one[at] !== other[at]) return one[at] - other[at];
   return one.length - other.length;
 }
 
+/** @param {...Uint8Array} parts */
 export function concat(...parts) {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
@@ -37,8 +48,14 @@ export function concat(...parts) {
   return whole;
 }
 
+/** @param {Uint8Array} bytes */
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
+/**
+ * @param {Uint8Array} data
+ * @param {number} maxBytes
+ * @returns {any} the caller checks its shape
+ */
 export function decode(data, maxBytes) {
   if (data.length > maxBytes)
     throw new Malformed(`cbor is too large: expected at most ${maxBytes} bytes, got ${data.length}`);
@@ -49,6 +66,10 @@ export function decode(data, maxBytes) {
   return value;
 }
 
+/**
+ * @param {Reader} reader
+ * @param {number} count
+ */
 function take(reader, count) {
   const end = reader.at + count;
   if (end > reader.data.length) throw new Malformed(`cbor is truncated: got ${reader.data.length} bytes`);
@@ -57,6 +78,10 @@ function take(reader, count) {
   return bytes;
 }
 
+/**
+ * @param {Reader} reader
+ * @param {number} information
+ */
 function argument(reader, information) {
   if (information < 24) return information;
   if (information > 27) throw new Malformed(`length is indefinite or reserved at byte ${reader.at}`);
@@ -68,12 +93,21 @@ function argument(reader, information) {
   return value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : value;
 }
 
+/**
+ * @param {Reader} reader
+ * @param {number} information
+ */
 function length(reader, information) {
   const count = argument(reader, information);
   if (typeof count === "bigint" || count > reader.data.length) throw new Malformed("cbor is truncated");
   return count;
 }
 
+/**
+ * @param {Reader} reader
+ * @param {number} depth
+ * @returns {unknown}
+ */
 function item(reader, depth) {
   if (++reader.items > MAX_ITEMS) throw new Malformed(`cbor has too many items: expected at most ${MAX_ITEMS}`);
   const initial = take(reader, 1)[0];
@@ -98,6 +132,7 @@ function item(reader, depth) {
   throw new Malformed(`type is not supported at byte ${reader.at - 1}: got 0x${initial.toString(16)}`);
 }
 
+/** @param {Uint8Array} bytes */
 function text(bytes) {
   try {
     return utf8.decode(bytes);
@@ -106,14 +141,25 @@ function text(bytes) {
   }
 }
 
+/**
+ * @param {Reader} reader
+ * @param {number} count
+ * @param {number} depth
+ */
 function array(reader, count, depth) {
   const values = [];
   for (let number = 0; number < count; number++) values.push(item(reader, depth));
   return values;
 }
 
+/**
+ * @param {Reader} reader
+ * @param {number} count
+ * @param {number} depth
+ */
 function map(reader, count, depth) {
   const values = new Map();
+  /** @type {Uint8Array | null} */
   let before = null;
   for (let number = 0; number < count; number++) {
     const start = reader.at;
@@ -131,6 +177,10 @@ function map(reader, count, depth) {
 
 // --- encoding: a Sig_structure needs only heads, text strings and byte strings
 
+/**
+ * @param {number} major
+ * @param {number} count
+ */
 export function head(major, count) {
   if (count < 24) return Uint8Array.of((major << 5) | count);
   if (count < 1 << 8) return Uint8Array.of((major << 5) | 24, count);
@@ -138,8 +188,10 @@ export function head(major, count) {
   return Uint8Array.of((major << 5) | 26, count >>> 24, (count >> 16) & 255, (count >> 8) & 255, count & 255);
 }
 
+/** @param {Uint8Array} bytes */
 export const spellBytes = (bytes) => concat(head(2, bytes.length), bytes);
 
+/** @param {string} text */
 export function spellText(text) {
   const bytes = ascii.encode(text);
   return concat(head(3, bytes.length), bytes);

@@ -94,3 +94,7 @@ def test_exported_text_is_no_formula_and_numbers_stay_numbers(call):
     [text] = call([["en", "core/files", "toCsv", [cells]]])
     [row] = csv.reader(io.StringIO(text.removeprefix("\ufeff"), newline=""))
     assert row == [*(f"'{each}" for each in cells[:6]), cells[6], "-5", "", "小麦"]
+
+
+def test_an_empty_item_of_a_list_is_shown_as_a_dash(call):
+    assert call([["en", "ui/payload", "Value", {"name": "changes", "value": None}]]) == ["—"]

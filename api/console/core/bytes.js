@@ -24,6 +24,10 @@ export const randomBytes = (count) => crypto.getRandomValues(new Uint8Array(coun
 /** @param {BufferSource} bytes */
 export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
 
+/**
+ * @param {number} major
+ * @param {number | bigint} count
+ */
 function head(major, count) {
   const value = BigInt(count);
   if (value < 24n) return Uint8Array.of((major << 5) | Number(value));
@@ -35,6 +39,7 @@ function head(major, count) {
 
 /**
  * Encode a value as deterministic CBOR (RFC 8949 section 4.2.1). Members that are undefined are left out.
+ * @param {unknown} value
  * @returns {Uint8Array<ArrayBuffer>}
  */
 export function encode(value) {
@@ -50,13 +55,17 @@ export function encode(value) {
     return value < 0 ? head(1, -1n - BigInt(value)) : head(0, value);
   }
   if (Array.isArray(value)) return concat(head(4, value.length), ...value.map(encode));
-  const members = (value instanceof Map ? [...value] : Object.entries(value))
+  const members = (value instanceof Map ? [...value] : Object.entries(/** @type {object} */ (value)))
     .filter(([, each]) => each !== undefined)
     .map(([name, each]) => [encode(name), encode(each)])
     .sort(([one], [other]) => compare(one, other));
   return concat(head(5, members.length), ...members.flat());
 }
 
+/**
+ * @param {unknown} value
+ * @returns {unknown}
+ */
 function asObjects(value) {
   if (value instanceof Map) return Object.fromEntries([...value].map(([name, each]) => [name, asObjects(each)]));
   return Array.isArray(value) ? value.map(asObjects) : value;
@@ -65,6 +74,7 @@ function asObjects(value) {
 /**
  * Decode the payload of a signed statement into plain objects.
  * @param {string} statement in base64, as the gateway sends it
+ * @returns {any}
  */
 export function payloadOf(statement) {
   const [, , payload] = decode(fromBase64(statement).subarray(1), MAX_STATEMENT_BYTES);

@@ -19,7 +19,7 @@ export const STALE_AFTER_MS = 10_000;
 
 /** @type {Map<string, { data: any, at_ms: number, order: number }>} */
 const cache = new Map();
-/** @type {Map<string, Promise<any>>} the latest load of each key, while it runs */
+/** @type {Map<string, Promise<unknown>>} the latest load of each key, while it runs */
 const loading = new Map();
 let owner = "";
 // Counts changes of user, so that a late answer to an earlier one is not kept.
@@ -28,9 +28,14 @@ let loadCount = 0;
 
 /** When the oldest data on screen whose refresh has failed was loaded, or 0. */
 export const staleSince = new Observable(0);
+/** @type {Map<unknown, number>} */
 const staleSources = new Map();
 
-/** Report when a source's data was loaded if it could not be refreshed, or 0 once it is fresh or gone. */
+/**
+ * Report when a source's data was loaded if it could not be refreshed, or 0 once it is fresh or gone.
+ * @param {unknown} source
+ * @param {number} loaded_ms
+ */
 export function reportStale(source, loaded_ms) {
   if (loaded_ms) staleSources.set(source, loaded_ms);
   else staleSources.delete(source);
@@ -48,24 +53,40 @@ session.subscribe(({ person }) => {
 // A load that began before a statement was recorded may not show it, so nobody joins it.
 progress.subscribe(() => loading.clear());
 
-/** Put data into the cache, such as a list's row for the page that it links to. */
+/**
+ * Put data into the cache, such as a list's row for the page that it links to.
+ * @param {string} key
+ * @param {unknown} data
+ */
 export function remember(key, data, order = 0) {
   cache.delete(key);
   cache.set(key, { data, at_ms: Date.now(), order });
   if (cache.size > MAX_CACHED) cache.delete(cache.keys().next().value ?? "");
 }
 
-/** Return what the cache holds, if anything. */
+/**
+ * Return what the cache holds, if anything.
+ * @param {string} key
+ */
 export const recall = (key) => cache.get(key)?.data;
 
-/** Return when the cached data was loaded, or 0. */
+/**
+ * Return when the cached data was loaded, or 0.
+ * @param {string} key
+ */
 export const loadedAt = (key) => cache.get(key)?.at_ms ?? 0;
 
-/** Load and cache data. An answer is not kept if the user has changed, or if a later request was answered first. */
+/**
+ * Load and cache data. An answer is not kept if the user has changed, or if a later request was answered first.
+ * @template T
+ * @param {string} key
+ * @param {() => Promise<T>} load
+ */
 function loadInto(key, load) {
   const askedIn = generation;
   loadCount += 1;
   const order = loadCount;
+  /** @type {Promise<T>} */
   const running = load()
     .then((data) => {
       if (askedIn === generation && order > (cache.get(key)?.order ?? 0)) remember(key, data, order);
@@ -100,13 +121,16 @@ export async function cached(key, load, maxAge_ms = 0) {
  */
 export const preload = ({ key, load = () => get(key) }) => loading.get(key) ?? cached(key, load, STALE_AFTER_MS);
 
-/** `cached` for one request. */
+/**
+ * `cached` for one request.
+ * @param {string} path
+ */
 export const getCached = (path, maxAge_ms = 0) => cached(path, () => get(path), maxAge_ms);
 
 /**
  * Load data, again every `every_ms` while the tab is visible, and whenever a statement of this browser is recorded.
  * @param {string | null} key names the data in the cache; null loads nothing
- * @param {{ load?: () => Promise<any>, every_ms?: number }} [options] without `load`, the key is the path to get
+ * @param {{ load?: () => Promise<unknown>, every_ms?: number }} [options] without `load`, the key is the path to get
  * @returns {{ data: any, error: GatewayError | null, reload: () => void }}
  */
 export function useData(key, { load, every_ms = 0 } = {}) {

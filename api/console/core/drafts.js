@@ -11,6 +11,7 @@ export function openDraft(name) {
   const key = `${session.value.person?.id}|${name}`;
   let last = Promise.resolve(true);
   // A failed write, such as of a photo on a removed memory card, blocks neither later changes nor signing.
+  /** @param {() => Promise<unknown>} change */
   const enqueue = (change) => {
     last = last.then(change).then(
       () => true,
@@ -20,7 +21,10 @@ export function openDraft(name) {
   };
   return {
     read: () => read("drafts", key).catch(() => undefined),
-    /** Resolves to true if the draft is on disk and no later change is waiting. */
+    /**
+     * Resolves to true if the draft is on disk and no later change is waiting.
+     * @param {object} values
+     */
     async write(values) {
       const writing = enqueue(() => write("drafts", key, values));
       return (await writing) && writing === last;

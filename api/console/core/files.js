@@ -22,15 +22,24 @@ export function saveBlob(blob, name) {
   setTimeout(() => URL.revokeObjectURL(link.href), URL_LIFETIME_MS);
 }
 
-/** @param {string} [accept] */
+/**
+ * @param {string} path
+ * @param {string} [accept]
+ */
 export const fetchFile = (path, accept) => getBlob(path, { accept, timeout_ms: DOWNLOAD_TIMEOUT_MS });
 
-/** @param {string} [accept] */
+/**
+ * @param {string} path
+ * @param {string} name
+ * @param {string} [accept]
+ */
 export const download = async (path, name, accept) => saveBlob(await fetchFile(path, accept), name);
 
 /**
  * Show a PDF in a new tab, where it can be printed or saved. A browser without a PDF viewer downloads it instead.
  * Call this during a click: later, the browser would block the tab as a pop-up.
+ * @param {string} path
+ * @param {string} name
  * @returns {Promise<boolean>} whether a tab was opened
  */
 export async function openPdf(path, name) {
@@ -72,7 +81,10 @@ export async function asUpload(file) {
   return { type: file.type || "application/octet-stream", bytes, hash: await sha256(bytes) };
 }
 
-/** Quote a CSV cell. Text that a spreadsheet would run as a formula gets an apostrophe first. */
+/**
+ * Quote a CSV cell. Text that a spreadsheet would run as a formula gets an apostrophe first.
+ * @param {unknown} value
+ */
 function csvCell(value) {
   if (typeof value === "number") return String(value);
   const text = String(value ?? "");

@@ -7,6 +7,7 @@ export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
 // Each country has one official time zone and no daylight saving time.
+/** @type {Record<string, number>} */
 const UTC_OFFSETS_H = { KZ: 5, CN: 8, MN: 8, KG: 6, UZ: 5 };
 
 const usesDecimalComma = () => language.value === "ru" || language.value === "kk";
@@ -27,6 +28,7 @@ export function decimal(text) {
  */
 export const number = (value, digits = 3) => decimal(value.toFixed(digits).replace(/\.0+$|(\.\d*?)0+$/, "$1"));
 
+/** @param {string} text */
 const unbroken = (text) => text.replaceAll(" ", "\u00a0");
 
 /** @param {number | null | undefined} grams */
@@ -70,25 +72,38 @@ export const age = (ms) => duration(Date.now() - ms);
 export const ownCountry = () => countryOf(health.value.status?.authority ?? "") || "KZ";
 export const utcOffsetMin = (country = ownCountry()) => (UTC_OFFSETS_H[country] ?? 0) * 60;
 
-/** Return a moment as `2026-12-26T14:05` in a country's official time. */
+/**
+ * Return a moment as `2026-12-26T14:05` in a country's official time.
+ * @param {number} ms
+ */
 export const localIso = (ms, country = ownCountry()) =>
   new Date(ms + utcOffsetMin(country) * MINUTE_MS).toISOString().slice(0, 16);
 
-/** The inverse of `localIso`, for this authority's country. */
+/**
+ * The inverse of `localIso`, for this authority's country.
+ * @param {string} text
+ */
 export const fromLocalIso = (text) => Date.parse(`${text}Z`) - utcOffsetMin() * MINUTE_MS;
 
-/** Return a moment's official day as `2026-12-26`. */
+/**
+ * Return a moment's official day as `2026-12-26`.
+ * @param {number} ms
+ */
 export const dayOf = (ms) => localIso(ms).slice(0, 10);
 
 /** @param {string} day such as `2026-12-26` */
 export const date = (day) => (usesDecimalComma() ? day.split("-").reverse().join(".") : day);
 
+/** @param {number} ms */
 export const time = (ms, country = ownCountry()) => localIso(ms, country).slice(11);
 
 /** @param {number | null | undefined} ms */
 export const dateTime = (ms) => (ms ? `${date(dayOf(ms))}\u00a0${time(ms)}` : "");
 
-/** Return the query parameters for the last `count` official days, including today. */
+/**
+ * Return the query parameters for the last `count` official days, including today.
+ * @param {number} count
+ */
 export const lastDays = (count) => ({
   from: dayOf(Date.now() - (count - 1) * DAY_MS),
   to: dayOf(Date.now()),

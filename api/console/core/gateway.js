@@ -162,6 +162,7 @@ export const getBlob = async (path, options) => orAway((await request(path, opti
  * Return a handler for `catch` that turns the gateway's refusals into `fallback`. Temporary failures still throw.
  * @template T
  * @param {T} fallback
+ * @returns {(error: unknown) => T}
  */
 export const ifRefused = (fallback) => (error) => {
   if (error instanceof GatewayError && !error.isTemporary) return fallback;
@@ -171,23 +172,26 @@ export const ifRefused = (fallback) => (error) => {
 /**
  * Append the values that are set to a path as its query. A list repeats its parameter.
  * @param {string} path
- * @param {Record<string, any>} values
+ * @param {Record<string, unknown>} values
  */
 export function query(path, values) {
   const given = Object.entries(values)
-    .flatMap(([name, value]) => [value].flat().map((each) => [name, each]))
-    .filter(([, value]) => value !== undefined && value !== null && value !== "");
+    .flatMap(([name, value]) => [value].flat().map((each) => [name, String(each ?? "")]))
+    .filter(([, text]) => text !== "");
   return given.length ? `${path}?${new URLSearchParams(given)}` : path;
 }
 
-/** Encode a subject for a path. Its slashes stay. */
+/**
+ * Encode a subject for a path. Its slashes stay.
+ * @param {string} subject
+ */
 export const subjectPath = (subject) => subject.split("/").map(encodeURIComponent).join("/");
 
 /**
  * Follow a list's cursor, and return the items of its pages until there are at least `limit`.
  * @param {string} path
  * @param {string} member the list's name in the response
- * @param {Record<string, any>} [values]
+ * @param {Record<string, unknown>} [values]
  */
 export async function getAll(path, member, values = {}, limit = Number.POSITIVE_INFINITY) {
   const items = [];

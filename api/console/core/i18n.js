@@ -54,7 +54,11 @@ export function word(prefix, name) {
   return hasWord(key) ? text : String(name).replaceAll("_", " ");
 }
 
-/** Join a name and its value with the script's own colon. */
+/**
+ * Join a name and its value with the script's own colon.
+ * @param {string} name
+ * @param {string | number} value
+ */
 export const pair = (name, value) => `${name}${language.value === "zh" ? "：" : ": "}${value}`;
 
 /** @param {string} key */

@@ -47,6 +47,7 @@ export const savePerson = (person) => write("keys", person.id, person);
  * @returns {Promise<Person | undefined>} undefined if the person has been removed
  */
 export async function updatePerson(id, changes) {
+  /** @type {Person | undefined} */
   let updated;
   await transact(["keys"], "readwrite", (keys) => {
     const reading = keys.get(id);
@@ -58,7 +59,10 @@ export async function updatePerson(id, changes) {
   return updated;
 }
 
-/** Delete a person's key and drafts. What they have signed is still sent. */
+/**
+ * Delete a person's key and drafts. What they have signed is still sent.
+ * @param {Person} person
+ */
 export async function removePerson({ id }) {
   await remove("drafts", startingWith(`${id}|`));
   await remove("keys", id);
@@ -134,6 +138,7 @@ export async function signingKey({ participant }, { kid, wrapped, privateKey }, 
  * @param {OpenLock} lock
  */
 export async function changeLock({ id, key, next }, old, lock) {
+  /** @param {StoredKey | undefined} stored */
   const rewrap = async (stored) =>
     stored?.wrapped ? { ...stored, wrapped: await wrap(await unwrap(stored.wrapped, old, true), lock) } : stored;
   return updatePerson(id, { key: await rewrap(key), next: await rewrap(next) });
@@ -141,6 +146,7 @@ export async function changeLock({ id, key, next }, old, lock) {
 
 /** Turn the single key of release 0.2 or earlier into a person, with its drafts and statements, all or nothing. */
 export function migrate() {
+  /** @param {StoredKey} key */
   const stored = ({ cose, kid, privateKey }) => ({ cose, kid, privateKey });
   return transact(["keys", "drafts", "outbox"], "readwrite", (keys, drafts, outbox) => {
     const [own, next, draftKeys, draftValues, entries] = [

@@ -13,7 +13,7 @@ import { readAll, remove, write } from "./store.js";
 
 /**
  * @typedef {{ hash: Uint8Array, type: string, bytes: Uint8Array<ArrayBuffer> }} Upload A file that a statement names.
- * @typedef {{ kind: string, subject: string, payload: any, files?: Upload[] }} Statement
+ * @typedef {{ kind: string, subject: string, payload: Record<string, any>, files?: Upload[] }} Statement
  *
  * @typedef {object} OutboxEntry
  * @property {string} id
@@ -48,11 +48,19 @@ let lastSigned_ms = 0;
 
 /** @param {OutboxEntry} entry */
 export const isUnsettled = ({ state }) => state === "signed" || state === "recorded";
+/** @param {OutboxEntry} entry */
 const isSignerHere = ({ by }) => session.value.phase === "active" && session.value.caller?.id === by;
-const hasFiles = ({ photos, state }) => photos?.length > 0 && (state === "recorded" || state === "final");
+/** @param {OutboxEntry} entry */
+const hasFiles = ({ photos = [], state }) => photos.length > 0 && (state === "recorded" || state === "final");
+/** @param {OutboxEntry} entry */
 const hasWork = (entry) => isUnsettled(entry) || (hasFiles(entry) && isSignerHere(entry));
+/** @param {OutboxEntry[]} entries */
 const newestFirst = (entries) => entries.sort((one, other) => other.signed_ms - one.signed_ms);
 
+/**
+ * @param {OutboxEntry} entry
+ * @param {Partial<OutboxEntry>} changes
+ */
 async function save(entry, changes) {
   Object.assign(entry, changes);
   await write("outbox", entry.id, entry);
@@ -89,10 +97,16 @@ export async function submit(statement) {
   return entry;
 }
 
-// A refusal that may come from a proxy that filters requests, rather than from the gateway.
+/**
+ * Whether a refusal may come from a proxy that filters requests, rather than from the gateway.
+ * @param {GatewayError} error
+ */
 const isFiltered = ({ status }) => status >= 400 && status < 500 && status !== 429;
 
-/** Upload a file, and return why it was refused, if so. Only its hash is on the ledger, so that blocks nothing. */
+/**
+ * Upload a file, and return why it was refused, if so. Only its hash is on the ledger, so that blocks nothing.
+ * @param {Upload} file
+ */
 async function upload({ hash, type, bytes }) {
   try {
     await request(`v1/attachments/${hex(hash)}`, { method: "PUT", body: bytes, type, timeout_ms: 120_000 });
@@ -103,8 +117,10 @@ async function upload({ hash, type, bytes }) {
   }
 }
 
+/** @param {OutboxEntry} entry */
 const posting = (entry) => ({ method: "POST", body: entry.raw, type: "application/cose", anonymous: true });
 
+/** @param {OutboxEntry} entry */
 async function record(entry) {
   if (entry.state === "signed") {
     const { index } = await get(`v1/statements?wait=committed&timeout_ms=${FINAL_TIMEOUT_MS}`, posting(entry));
@@ -112,11 +128,12 @@ async function record(entry) {
   }
   if (hasFiles(entry) && isSignerHere(entry)) {
     const refusals = [];
-    for (const file of entry.photos) refusals.push(await upload(file));
+    for (const file of entry.photos ?? []) refusals.push(await upload(file));
     await save(entry, { photos: [], photo_refused: refusals.find(Boolean) ?? null });
   }
 }
 
+/** @param {OutboxEntry} entry */
 async function confirm(entry) {
   if (entry.state !== "recorded") return;
   const response = await request(`v1/statements?wait=final&timeout_ms=${FINAL_TIMEOUT_MS}`, posting(entry));
@@ -126,6 +143,8 @@ async function confirm(entry) {
 /**
  * Take entries through one step, one at a time, so that decisions arrive in order. One that is refused in transit
  * blocks only later statements about the same subject.
+ * @param {OutboxEntry[]} entries
+ * @param {(entry: OutboxEntry) => Promise<void>} step
  * @returns {Promise<boolean>} false if the gateway is unavailable
  */
 async function advance(entries, step) {
@@ -149,6 +168,7 @@ async function advance(entries, step) {
 
 async function sendAll() {
   const stored = newestFirst(await readAll("outbox"));
+  /** @param {OutboxEntry} entry */
   const isOld = (entry) => Date.now() - entry.signed_ms > (entry.state === "final" ? KEEP_MS : 2 * ABANDON_AFTER_MS);
   const expired = stored.filter((entry) => !isUnsettled(entry) && !hasFiles(entry) && isOld(entry));
   const known = outbox.value.filter(({ id }) => !stored.some((entry) => entry.id === id));

@@ -3,13 +3,18 @@
 import { language } from "./i18n.js";
 
 // Thousands and decimal separators: those of each language, and the other common conventions.
+/** @type {Record<string, string[]>} */
 const SEPARATORS = { en: [",", "."], ru: [" ", ","], kk: [" ", ","], zh: [",", "."] };
 const CONVENTIONS = [
   [",", "."],
   [".", ","],
 ];
 
-/** Return the text with a decimal point and no grouping, or null if it does not follow these separators. */
+/**
+ * Return the text with a decimal point and no grouping, or null if it does not follow these separators.
+ * @param {string} text
+ * @param {string[]} separators
+ */
 function readWith(text, separators) {
   const [thousands, fraction] = separators;
   const grouped = `[1-9]\\d{0,2}(?:([ ${thousands}])\\d{3})(?:\\3\\d{3})*`;
@@ -17,14 +22,17 @@ function readWith(text, separators) {
   return found && `${found[1]}${found[2].replace(/\D/g, "")}${found[4] ? `.${found[4]}` : ""}`;
 }
 
-/** Return each way to read a typed number, as text with a decimal point. */
+/**
+ * Return each way to read a typed number, as text with a decimal point.
+ * @param {string} text
+ */
 function readingsOf(text, unit = "") {
   const typed = text.normalize("NFKC").replaceAll("。", ".").replaceAll("−", "-").replace(/\s+/g, " ").trim();
   const bare = unit && typed.endsWith(unit) ? typed.slice(0, -unit.length).trim() : typed;
   const own = readWith(bare, SEPARATORS[language.value]);
   // The page prints no trailing zeros in a fraction, so "33,400" was not copied from a displayed 33.4.
   const isOwn = own !== null && !/\..*0$/.test(own);
-  return isOwn ? [own] : [...new Set(CONVENTIONS.map((each) => readWith(bare, each)).filter(Boolean))];
+  return isOwn ? [own] : [...new Set(CONVENTIONS.map((each) => readWith(bare, each)).filter((each) => each !== null))];
 }
 
 /**

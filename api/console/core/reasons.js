@@ -8,9 +8,13 @@ export const REASON_CODES =
   `checked inspection seal_damaged quantity_differs goods_differ natural_change document_missing
   data_error equipment_fault vehicle_fault outage quota health trader_request legal_order other`.split(/\s+/);
 
+/** @param {string} code */
 export const codedReason = (code, remark = "") => (remark.trim() ? `${code}: ${remark.trim()}` : code);
 
-/** The translation of a text that the ledger itself writes, or "" for any other text. */
+/**
+ * The translation of a text that the ledger itself writes, or "" for any other text.
+ * @param {string} text
+ */
 export function ledgerText(text) {
   const key = `ledger.${text.toLowerCase().replace(/\W+/g, "_")}`;
   return /^[ -~]+$/.test(text) && hasWord(key) ? t(key) : "";

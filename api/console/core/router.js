@@ -42,13 +42,21 @@ export function navigate(address, { replace = false } = {}) {
   route.set(current());
 }
 
-/** Change the current address's query, such as a filter, without a new entry in the history. */
+/**
+ * Change the current address's query, such as a filter, without a new entry in the history.
+ * @param {Record<string, unknown>} changes
+ */
 export function setQuery(changes) {
   navigate(query(route.value.path || "#/", { ...route.value.query, ...changes }), { replace: true });
 }
 
+/** @type {Record<string, string>} */
 const OWN_SCREENS = { escort: "movement", declaration: "declaration", registry: "participant", governance: "proposal" };
 
-/** The address of any contract's record. Contracts without a screen of their own use the generic one. */
+/**
+ * The address of any contract's record. Contracts without a screen of their own use the generic one.
+ * @param {string} contract
+ * @param {string} subject
+ */
 export const recordHref = (contract, subject) =>
   Object.hasOwn(OWN_SCREENS, contract) ? href(OWN_SCREENS[contract], subject) : href("record", contract, subject);

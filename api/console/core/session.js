@@ -9,13 +9,20 @@ import { Observable } from "./observable.js";
 /**
  * @typedef {import("./keyring.js").Person} Person
  * @typedef {import("./vault.js").OpenLock} OpenLock
+ * @typedef {import("./signing.js").SigningKey} SigningKey
  * @typedef {ReturnType<typeof callerOf>} Caller
+ *
+ * @typedef {object} RegistryRecord
+ * @property {string} id
+ * @property {string} authority
+ * @property {string[]} roles
+ * @property {{ kid: string, valid_until_ms: number | null }[]} keys
  *
  * @typedef {object} Session
  * @property {"signed_out" | "locked" | "pending" | "active"} phase `pending`: the gateway does not accept the key
  * @property {Person} [person]
  * @property {Caller} [caller]
- * @property {import("./signing.js").SigningKey} [key]
+ * @property {SigningKey} [key]
  * @property {OpenLock | null} [lock]
  * @property {GatewayError} [refusal] why the session is pending
  * @property {number | null} [expires_ms] set when the key expires within days
@@ -53,20 +60,34 @@ export const callerOf = ({ id, authority, roles }) => ({
   isDeclarant: roles.includes("declarant"),
 });
 
-/** The outcome that a statement would have if it were signed with a refused key, such as `key_expired`. */
+/**
+ * The outcome that a statement would have if it were signed with a refused key, such as `key_expired`.
+ * @param {GatewayError | undefined} refusal
+ */
 export const keyOutcome = (refusal) => refusal?.message.replaceAll(" ", "_") ?? "";
 
-/** Ask the registrar to enrol a key. */
+/**
+ * Ask the registrar to enrol a key.
+ * @param {Person} person
+ * @param {import("./keyring.js").StoredKey} key
+ */
 async function requestEnrolment({ participant, role, name }, { cose }) {
   const json = { participant, key: hex(cose), roles: [role], description: name || null };
   await request("v1/enrolments", { method: "POST", anonymous: true, json });
   requested_ms = Date.now();
 }
 
+/**
+ * @param {SigningKey} key
+ * @returns {Promise<RegistryRecord>}
+ */
 const registryRecord = async (key) =>
   (await get(`v1/participants/${subjectPath(key.participant)}`, { tokens: tokensOf(key) })).record;
 
-/** Return the registry's record, or the error with which the gateway answers this key. */
+/**
+ * Return the registry's record, or the error with which the gateway answers this key.
+ * @param {SigningKey} key
+ */
 const tryKey = (key) =>
   registryRecord(key).catch((error) => {
     if (error instanceof GatewayError) return error;
@@ -102,7 +123,11 @@ async function identify(person, lock) {
   return { phase: "pending", person, lock, key, refusal: answer };
 }
 
-/** Check the key with the gateway, now and from time to time: it may be enrolled, renewed or revoked meanwhile. */
+/**
+ * Check the key with the gateway, now and from time to time: it may be enrolled, renewed or revoked meanwhile.
+ * @param {string} id
+ * @param {OpenLock | null} lock
+ */
 async function check(id, lock) {
   clearTimeout(checkTimer);
   generation += 1;
@@ -125,7 +150,7 @@ async function check(id, lock) {
 
 /** Check the key again at once, such as after the gateway has refused a token. */
 export async function recheck() {
-  const { person, key, lock } = session.value;
+  const { person, key, lock = null } = session.value;
   if (person && key) await check(person.id, lock);
 }
 

@@ -30,6 +30,10 @@ export function thumbprint(kid) {
     .replace(/\d{5}\B/g, "$& ");
 }
 
+/**
+ * @param {SigningKey} key
+ * @param {BufferSource} message
+ */
 async function sign(key, message) {
   const signature = new Uint8Array(await crypto.subtle.sign(ALGORITHM, key.privateKey, message));
   const s = BigInt(`0x${hex(signature.subarray(32))}`);
@@ -37,7 +41,11 @@ async function sign(key, message) {
   return concat(signature.subarray(0, 32), fromHex((CURVE_ORDER - s).toString(16).padStart(64, "0")));
 }
 
-/** Generate a cti that makes the statement valid on one ledger only. A gateway of release 0.1 names no ledger. */
+/**
+ * Generate a cti that makes the statement valid on one ledger only. A gateway of release 0.1 names no ledger.
+ * @param {string} ledger
+ * @param {string} subject
+ */
 async function newCti(ledger, subject) {
   if (!ledger) return randomBytes(16);
   const nonce = randomBytes(NONCE_BYTES);

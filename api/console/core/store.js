@@ -35,16 +35,29 @@ export async function transact(names, mode, work) {
   });
 }
 
-/** @param {StoreName} name */
+/**
+ * @param {StoreName} name
+ * @param {string} key
+ */
 export const read = (name, key) => transact([name], "readonly", (store) => store.get(key));
 /** @type {(name: StoreName, range?: IDBKeyRange) => Promise<any[]>} */
 export const readAll = (name, range) => transact([name], "readonly", (store) => store.getAll(range));
 /** @type {(name: StoreName) => Promise<string[]>} */
 export const readKeys = (name) => transact([name], "readonly", (store) => store.getAllKeys());
-/** @param {StoreName} name */
+/**
+ * @param {StoreName} name
+ * @param {string} key
+ * @param {unknown} value
+ */
 export const write = (name, key, value) => transact([name], "readwrite", (store) => store.put(value, key));
-/** @param {StoreName} name */
+/**
+ * @param {StoreName} name
+ * @param {string | IDBKeyRange} key
+ */
 export const remove = (name, key) => transact([name], "readwrite", (store) => store.delete(key));
 
-/** The range of all keys that start with `prefix`. */
+/**
+ * The range of all keys that start with `prefix`.
+ * @param {string} prefix
+ */
 export const startingWith = (prefix) => IDBKeyRange.bound(prefix, `${prefix}\uffff`);

@@ -3,17 +3,24 @@
 import { countryOf } from "./gateway.js";
 import { hasWord, t, word } from "./i18n.js";
 
+/** @type {Record<string, string>} */
 const POSTS = { "KZ/BAKHTY": "bakhty", CNBKT: "baketu" };
 // Problems whose message from the gateway adds detail to the translation.
 const EXPLAINED = ["may_not_pass", "authority_unreachable", "not_listed", "goods_list_differs"];
 
-/** The name of an action on a button, such as "Release" for `declaration.release`. */
+/**
+ * The name of an action on a button, such as "Release" for `declaration.release`.
+ * @param {string} kind
+ */
 export function actionName(kind) {
   const [contract, event] = kind.split(".");
   return word(`${contract === "escort" ? "movement" : contract}.do`, event);
 }
 
-/** The name of a statement's kind in the past tense. */
+/**
+ * The name of a statement's kind in the past tense.
+ * @param {string} kind
+ */
 export const eventName = (kind) => word("event", kind);
 
 /** @param {string} place as a plan names it, where coordinates may follow an @ */
@@ -28,20 +35,32 @@ export function countryName(code) {
   return new Intl.DisplayNames([document.documentElement.lang, "en"], { type: "region" }).of(code) ?? code;
 }
 
-/** People call an authority by its country. */
+/**
+ * People call an authority by its country.
+ * @param {string} authority
+ */
 export const authorityName = (authority) => (countryOf(authority) ? countryName(countryOf(authority)) : authority);
 
-/** The label of a payload's field. `parent` matters: `code` is one thing in an incident and another in an office. */
+/**
+ * The label of a payload's field. `parent` matters: `code` is one thing in an incident and another in an office.
+ * @param {string} name
+ */
 export const fieldName = (name, parent = "") =>
   hasWord(`field.${parent}.${name}`) ? t(`field.${parent}.${name}`) : word("field", name);
 
-/** Why the ledger rejects a statement, or "" if there is no translation. Some causes recur in several contracts. */
+/**
+ * Why the ledger rejects a statement, or "" if there is no translation. Some causes recur in several contracts.
+ * @param {string} outcome
+ */
 export function outcomeText(outcome) {
   const key = [outcome, outcome.replace(/^[a-z]+_(?=note_|reason_)/, "")].find((name) => hasWord(`outcome.${name}`));
   return key ? t(`outcome.${key}`) : "";
 }
 
-/** Describe a failed request. */
+/**
+ * Describe a failed request.
+ * @param {{ code: string, message: string }} error
+ */
 export function errorText({ code, message }) {
   if (hasWord(`problem.${code}`)) return t(`problem.${code}`) + (EXPLAINED.includes(code) ? ` (${message})` : "");
   return outcomeText(code) || t("problem.other", { text: message });

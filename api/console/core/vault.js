@@ -21,6 +21,10 @@ const CIPHER = { name: "AES-GCM", length: 256 };
 
 /** A key was not locked or unlocked. `reason` is the key of a translation. */
 export class UnlockError extends Error {
+  /**
+   * @param {string} reason
+   * @param {Record<string, unknown>} [values]
+   */
   constructor(reason, values = {}) {
     super(reason);
     this.reason = reason;
@@ -30,6 +34,10 @@ export class UnlockError extends Error {
 
 export const supportsPasskeys = () => "PublicKeyCredential" in globalThis && !/^[\d.]+$|:/.test(location.hostname);
 
+/**
+ * @param {BufferSource} secret
+ * @param {{ name: string, salt: BufferSource, iterations?: number, info?: BufferSource }} parameters
+ */
 async function derive(secret, parameters) {
   const material = await crypto.subtle.importKey("raw", secret, parameters.name, false, ["deriveKey"]);
   return crypto.subtle.deriveKey({ ...parameters, hash: "SHA-256" }, material, CIPHER, false, ["wrapKey", "unwrapKey"]);
@@ -38,21 +46,26 @@ async function derive(secret, parameters) {
 /** @type {(pin: string, lock: Lock) => Promise<CryptoKey>} */
 const fromPin = (pin, { salt, iterations }) =>
   derive(utf8(pin.normalize("NFKC")), { name: "PBKDF2", salt, iterations });
+/** @type {(output: BufferSource, lock: Lock) => Promise<CryptoKey>} */
 const fromPrf = (output, { salt }) => derive(output, { name: "HKDF", salt, info: utf8("comity.console.key.v1") });
 
-/** Run a WebAuthn ceremony, and return the credential with the result of its PRF extension. */
+/**
+ * Run a WebAuthn ceremony, and return the credential with the result of its PRF extension.
+ * @param {Promise<Credential | null>} asking
+ */
 async function ceremony(asking) {
-  const credential = await asking.catch(() => null);
+  const credential = /** @type {PublicKeyCredential | null} */ (await asking.catch(() => null));
   if (!credential) throw new UnlockError("unlock.passkey_cancelled");
   return { id: credential.rawId, prf: credential.getClientExtensionResults().prf ?? {} };
 }
 
+/** @param {Lock} lock */
 async function fromPasskey(lock) {
   const { prf } = await ceremony(
     navigator.credentials.get({
       publicKey: {
         challenge: randomBytes(32),
-        allowCredentials: [{ type: "public-key", id: lock.credential }],
+        allowCredentials: [{ type: "public-key", id: /** @type {ArrayBuffer} */ (lock.credential) }],
         userVerification: "required",
         extensions: { prf: { eval: { first: lock.salt } } },
       },

@@ -10,6 +10,8 @@ import { useEffect, useId, useLayoutEffect, useRef, useState } from "../vendor/h
 import ICONS from "../vendor/icons.js";
 import { h } from "../vendor/preact.js";
 
+/** @import { Attributes, Content } from "../core/html.js" */
+
 /** @typedef {"neutral" | "info" | "success" | "warning" | "danger"} Tone */
 
 const TONE_ICONS = {
@@ -26,12 +28,12 @@ export function Icon({ name }) {
   return html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true">${shapes}</svg>`;
 }
 
-/** @param {{ tone?: Tone, children?: any }} props */
+/** @param {{ tone?: Tone, children?: Content }} props */
 export const Badge = ({ tone = "neutral", children }) => html`<span class="badge tone-${tone}">${children}</span>`;
 
 /**
  * A button, or with `href` a link that looks like one. It never submits a form unless its `type` says so.
- * @param {{ variant?: "primary" | "danger" | "quiet", small?: boolean, icon?: string, [attribute: string]: any }} props
+ * @param {{ variant?: "primary" | "danger" | "quiet", small?: boolean, icon?: string, children?: Content } & Attributes} props
  */
 export function Button({ variant, small, icon, children, class: extra, ...attributes }) {
   const style = classes("button", variant, small && "small", !children && "icon-only", extra);
@@ -42,11 +44,12 @@ export function Button({ variant, small, icon, children, class: extra, ...attrib
 
 /**
  * Run slow work from a button: `busy` while it runs, and `error` if the gateway refuses it.
- * @template {any[]} A
- * @param {(...args: A) => Promise<any>} work
+ * @template {unknown[]} A
+ * @template R
+ * @param {(...args: A) => Promise<R>} work
  */
 export function useAction(work) {
-  const [state, setState] = useState(/** @type {{ busy?: boolean, error?: GatewayError, result?: any }} */ ({}));
+  const [state, setState] = useState(/** @type {{ busy?: boolean, error?: GatewayError, result?: R }} */ ({}));
   const running = useRef(false);
   /** @param {A} args */
   const run = async (...args) => {
@@ -65,7 +68,10 @@ export function useAction(work) {
   return { ...state, run };
 }
 
-/** A button for slow work such as a download. It shows the failure, or the text that `action` resolves to. */
+/**
+ * A button for slow work such as a download. It shows the failure, or the text that `action` resolves to.
+ * @param {{ action: () => Promise<unknown>, children?: Content } & Attributes} props
+ */
 export function ActionButton({ action, children, ...attributes }) {
   const { run, busy, error, result } = useAction(action);
   return html`
@@ -75,7 +81,7 @@ export function ActionButton({ action, children, ...attributes }) {
   `;
 }
 
-/** @param {{ tone?: Tone, icon?: string, title?: any, action?: any, role?: string, children?: any }} props */
+/** @param {{ tone?: Tone, icon?: string, title?: Content, action?: Content, role?: string, children?: Content }} props */
 export function Notice({ tone = "info", icon, title, action, role, children }) {
   return html`
     <div class="notice tone-${tone}" role=${role}>
@@ -86,9 +92,13 @@ export function Notice({ tone = "info", icon, title, action, role, children }) {
   `;
 }
 
+/** @param {{ error?: GatewayError | null }} props */
 export const ErrorNotice = ({ error }) => error && html`<${Notice} tone="danger" role="alert">${errorText(error)}<//>`;
 
-/** What a list shows when it has no rows: say why, and what to do. */
+/**
+ * What a list shows when it has no rows: say why, and what to do.
+ * @param {{ icon?: string, title: Content, action?: Content, children?: Content }} props
+ */
 export function Empty({ icon = "inbox", title, action, children }) {
   return html`
     <div class="empty">
@@ -100,14 +110,21 @@ export function Empty({ icon = "inbox", title, action, children }) {
   `;
 }
 
-/** Render `children(data)` once a `useData` result has data; until then, a placeholder or the error. */
+/**
+ * Render `children(data)` once a `useData` result has data; until then, a placeholder or the error.
+ * @template T
+ * @param {{ result: { data?: T, error: GatewayError | null }, children: (data: T) => Content }} props
+ */
 export function Loaded({ result: { data, error }, children }) {
   if (data !== undefined) return children(data);
   if (error) return html`<${ErrorNotice} error=${error} />`;
   return html`<div class="loading" role="status" aria-busy="true"><span class="sr-only">${t("loading")}</span></div>`;
 }
 
-/** A titled panel. `flush` removes the padding, for a table or a map. */
+/**
+ * A titled panel. `flush` removes the padding, for a table or a map.
+ * @param {{ title?: Content, count?: Content, actions?: Content, flush?: boolean, children?: Content } & Attributes} props
+ */
 export function Card({ title, count, actions, flush, class: extra, children, ...attributes }) {
   const heading = html`<h2>${title}${count !== undefined && html` <span class="count">${count}</span>`}</h2>`;
   return html`
@@ -118,7 +135,10 @@ export function Card({ title, count, actions, flush, class: extra, children, ...
   `;
 }
 
-/** One figure. Put several into `<div class="stats">`. */
+/**
+ * One figure. Put several into `<div class="stats">`.
+ * @param {{ label: string, value: Content, note?: Content, tone?: Tone, icon?: string, href?: string }} props
+ */
 export function Stat({ label, value, note, tone, icon, href: address }) {
   const Tag = address ? "a" : "div";
   return html`
@@ -130,9 +150,12 @@ export function Stat({ label, value, note, tone, icon, href: address }) {
   `;
 }
 
-/** @param {{ items: any[], columns?: boolean }} props pairs of a label and a value; those without a value are left out */
+/**
+ * Show pairs of a label and a value. Those without a value are left out.
+ * @param {{ items: ([Content, Content] | false | null | undefined)[], columns?: boolean }} props
+ */
 export function Facts({ items, columns }) {
-  const shown = items.filter((item) => item && (item[1] || item[1] === 0));
+  const shown = items.flatMap((item) => (item && (item[1] || item[1] === 0) ? [item] : []));
   return html`
     <dl class=${classes("facts", columns && "columns")}>
       ${shown.map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}
@@ -140,7 +163,7 @@ export function Facts({ items, columns }) {
   `;
 }
 
-/** @typedef {{ label: string, href: string, current?: boolean, count?: any, tone?: Tone }} Tab */
+/** @typedef {{ label: string, href: string, current?: boolean, count?: number | string, tone?: Tone }} Tab */
 
 /** @param {{ label: string, tabs: Tab[] }} props */
 export function Tabs({ label, tabs }) {
@@ -160,8 +183,12 @@ export function Tabs({ label, tabs }) {
   return html`<nav class="tabs" ref=${bar} aria-label=${label}>${tabs.map(tab)}</nav>`;
 }
 
-/** A progress line. `reached` counts the steps that are done; `tone` colours the last of them. */
+/**
+ * A progress line. `reached` counts the steps that are done; `tone` colours the last of them.
+ * @param {{ steps: string[], reached: number, tone?: Tone }} props
+ */
 export function Steps({ steps, reached, tone = "success" }) {
+  /** @type {(label: string, at: number) => Content} */
   const step = (label, at) => html`
     <li class=${classes(at < reached && "done", at === reached - 1 && `tone-${tone}`)}
       aria-current=${at === reached - 1 ? "step" : undefined}>${label}</li>
@@ -169,7 +196,10 @@ export function Steps({ steps, reached, tone = "success" }) {
   return html`<ol class="steps">${steps.map(step)}</ol>`;
 }
 
-/** A modal dialog, open while it is rendered. */
+/**
+ * A modal dialog, open while it is rendered.
+ * @param {{ title: Content, onClose: () => void, wide?: boolean, children?: Content }} props
+ */
 export function Dialog({ title, onClose, wide, children }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const id = useId();
@@ -185,12 +215,17 @@ export function Dialog({ title, onClose, wide, children }) {
   `;
 }
 
-/** A button that opens a list of links or buttons. */
+/**
+ * A button that opens a list of links or buttons.
+ * @param {{ label: Content, class?: string, children?: Content }} props
+ */
 export function Menu({ label, class: extra = "button", children }) {
   const details = useRef(/** @type {HTMLDetailsElement | null} */ (null));
   useLayoutEffect(() => {
+    /** @param {MouseEvent} event */
     const close = ({ target }) => {
-      if (details.current && !details.current.firstElementChild?.contains(target)) details.current.open = false;
+      const isOnButton = target instanceof Node && details.current?.firstElementChild?.contains(target);
+      if (details.current && !isOnButton) details.current.open = false;
     };
     addEventListener("click", close);
     return () => removeEventListener("click", close);
@@ -203,12 +238,19 @@ export function Menu({ label, class: extra = "button", children }) {
   `;
 }
 
+/** @param {{ ms?: number | null }} props */
 export const Time = ({ ms }) => (ms ? html`<time datetime=${new Date(ms).toISOString()}>${dateTime(ms)}</time>` : "—");
 
-/** A link to a record of any contract. The keys j and k step through these. */
+/**
+ * A link to a record of any contract. The keys j and k step through these.
+ * @param {{ contract: string, subject: string, children?: Content }} props
+ */
 export const RecordLink = ({ contract, subject, children }) =>
   html`<a class="record-link" href=${recordHref(contract, subject)}>${children ?? subject}</a>`;
 
-/** Link a fact to the log entry that states it. */
+/**
+ * Link a fact to the log entry that states it.
+ * @param {{ id?: string | null, children: Content }} props
+ */
 export const EntryLink = ({ id, children }) =>
   id ? html`<a class="entry-link" href=${href("entry", id)} title=${t("entry.open")}>${children}</a>` : children;

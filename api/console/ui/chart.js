@@ -7,6 +7,8 @@ import { useEffect, useLayoutEffect, useRef, useState } from "../vendor/hooks.js
 import { Library, useLibrary } from "./library.js";
 
 /**
+ * @import UPlot from "../vendor/uplot.js"
+ *
  * @typedef {object} ChartProps
  * @property {string} label says what the chart shows, for those who cannot see it
  * @property {string[]} points the label of each position on the horizontal axis
@@ -23,9 +25,13 @@ export const chartLibrary = new Library(() => import("../vendor/uplot.js"));
 const FONT = "11px Inter, system-ui, sans-serif";
 const darkScheme = matchMedia("(prefers-color-scheme: dark)");
 
-/** A canvas cannot use the style sheet's variables, so the browser resolves them on an element first. */
+/**
+ * A canvas cannot use the style sheet's variables, so the browser resolves them on an element first.
+ * @param {HTMLElement} container
+ */
 function colorsOf(container) {
   const probe = container.appendChild(document.createElement("i"));
+  /** @param {string} name */
   const resolve = (name) => {
     probe.style.color = `var(--${name})`;
     return getComputedStyle(probe).color;
@@ -36,23 +42,35 @@ function colorsOf(container) {
   return colors;
 }
 
-/** uPlot draws each series from zero, so stacked bars are running totals, drawn from the tallest down. */
+/**
+ * uPlot draws each series from zero, so stacked bars are running totals, drawn from the tallest down.
+ * @param {ChartProps} props
+ */
 function plottedOf(props) {
   const { series, bars } = props;
+  /** @param {number} count */
   const total = (count) =>
     series[0].values.map((_, at) => series.slice(0, count).reduce((sum, { values }) => sum + (values[at] ?? 0), 0));
   const plotted = series.map(({ values }, at) => ({ at, values: bars ? total(at + 1) : values }));
   return bars ? plotted.reverse() : plotted;
 }
 
-/** @param {ChartProps} props */
+/**
+ * @param {typeof UPlot} uPlot
+ * @param {ChartProps} props
+ * @param {{ at: number }[]} plotted
+ * @param {ReturnType<typeof colorsOf>} colors
+ * @returns {Omit<UPlot.Options, "width">}
+ */
 function optionsOf(uPlot, props, plotted, colors) {
   const { points, format, bars, reference, steps, height = 220 } = props;
+  /** @param {string} color */
   const style = (color) =>
     bars
-      ? { fill: color, width: 0, paths: uPlot.paths.bars({ size: [0.68, 56] }), points: { show: false } }
+      ? { fill: color, width: 0, paths: uPlot.paths.bars?.({ size: [0.68, 56] }), points: { show: false } }
       : { stroke: color, width: 2, spanGaps: true, points: { show: points.length <= 45, size: 5, fill: color } };
   const axis = { stroke: colors.text, font: FONT, ticks: { show: false } };
+  /** @param {string[] | null} labels */
   const widthOf = (labels) =>
     14 + 6.4 * Math.max(0, ...(labels ?? []).map((text) => text.replace(/[^ -ӿ]/g, "00").length));
   return {
@@ -90,13 +108,20 @@ function optionsOf(uPlot, props, plotted, colors) {
   };
 }
 
-/** @param {ChartProps} props */
+/**
+ * @param {typeof UPlot} uPlot
+ * @param {HTMLElement} container
+ * @param {ChartProps} props
+ * @param {(index: number | null) => void} onHover
+ */
 function draw(uPlot, container, props, onHover) {
   const { points, reference, height = 220 } = props;
   const plotted = plottedOf(props);
+  /** @type {UPlot.AlignedData} */
   const data = [points.map((_, at) => at), ...plotted.map(({ values }) => values)];
   if (reference) data.push(points.map(() => reference.value));
   const options = optionsOf(uPlot, props, plotted, colorsOf(container));
+  /** @type {UPlot.Hooks.Arrays} */
   const hooks = { setCursor: [({ cursor }) => onHover(cursor.idx ?? null)] };
   const plot = new uPlot({ ...options, width: container.clientWidth, hooks }, data, container);
   const resizing = new ResizeObserver(() => {
@@ -123,12 +148,16 @@ export function Chart(props) {
   }, []);
   const uPlot = useLibrary(chartLibrary);
   useLayoutEffect(
-    () => (uPlot ? draw(uPlot, container.current, props, setHovered) : undefined),
+    () => (uPlot && container.current ? draw(uPlot, container.current, props, setHovered) : undefined),
     [uPlot, JSON.stringify([points, series, reference]), isDark, chosenTheme],
   );
 
-  const valueAt = (values) =>
-    hovered !== null && html`<strong>${values[hovered] === null ? "—" : format(values[hovered])}</strong>`;
+  /** @param {(number | null)[]} values */
+  const valueAt = (values) => {
+    if (hovered === null) return false;
+    const value = values[hovered] ?? null; // the series may have become shorter under the pointer
+    return html`<strong>${value === null ? "—" : format(value)}</strong>`;
+  };
   return html`
     <figure class="chart">
       <figcaption class="legend">

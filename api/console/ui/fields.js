@@ -9,9 +9,62 @@ import { useState } from "../vendor/hooks.js";
 import { Button, Icon } from "./basics.js";
 import { useCheck } from "./form.js";
 
-const isBlank = (value) => value === undefined || value?.length === 0 || (typeof value === "string" && !value.trim());
+/**
+ * @import { Attributes, Content, ControlEvent } from "../core/html.js"
+ * @import { CheckResult, FormState } from "./form.js"
+ */
 
-/** Register a field's checks, and return its value, its error and the attributes of its control. */
+/**
+ * @template V the field's value
+ * @typedef {object} FieldProps
+ * @property {FormState} form
+ * @property {string} name
+ * @property {string} label
+ * @property {string} [what] names the field in an error message, if the label does not
+ * @property {Content} [hint]
+ * @property {boolean} [optional]
+ * @property {boolean} [hideLabel]
+ * @property {(value: V) => CheckResult} [check]
+ */
+
+/**
+ * @typedef {object} TextOptions
+ * @property {string} [pattern]
+ * @property {boolean} [multiline]
+ * @property {number} [maxLength]
+ * @property {string[]} [suggestions]
+ * @property {"text" | "password" | "date"} [type]
+ * @property {string} [placeholder]
+ * @property {boolean} [autofocus]
+ *
+ * @typedef {object} NumberOptions
+ * @property {number} [scale]
+ * @property {string} [unit]
+ * @property {boolean} [round]
+ * @property {(value: number) => string} [echo]
+ * @property {number} [min]
+ * @property {number} [max]
+ *
+ * @typedef {object} ListOptions
+ * @property {() => unknown} [newItem]
+ * @property {string} [addLabel]
+ * @property {(name: string, index: number) => Content} children
+ *
+ * @typedef {FieldProps<number | string> & NumberOptions} NumberProps
+ * @typedef {{ value: unknown, label: Content, hint?: Content }} Choice
+ * @typedef {FieldProps<unknown> & { options: Choice[], inline?: boolean }} ChoiceProps
+ */
+
+/** @param {unknown} value */
+const isBlank = (value) =>
+  value === undefined || (Array.isArray(value) && !value.length) || (typeof value === "string" && !value.trim());
+
+/**
+ * Register a field's checks, and return its value, its error and the attributes of its control.
+ * @template V
+ * @param {FieldProps<V>} props
+ * @param {(value: V) => CheckResult} [checkFormat]
+ */
 function useField({ form, name, label, what = label, hint, optional, check }, checkFormat) {
   const error = useCheck(form, name, () => {
     const value = form.get(name);
@@ -21,9 +74,10 @@ function useField({ form, name, label, what = label, hint, optional, check }, ch
   const id = form.idOf(name);
   const described = classes(hint && `${id}-hint`, error && `${id}-error`);
   const control = { id, name, "aria-describedby": described, "aria-invalid": error ? "true" : undefined };
-  return { value: form.get(name), error, control };
+  return { value: /** @type {V | undefined} */ (form.get(name)), error, control };
 }
 
+/** @param {{ props: FieldProps<never>, field: ReturnType<typeof useField>, isGroup?: boolean, children: Content }} props */
 function Frame({ props: { label, hint, optional, hideLabel }, field: { error, control }, isGroup, children }) {
   const title = [label, optional && html` <span class="optional">(${t("optional")})</span>`];
   const titleClass = classes("label", hideLabel && "sr-only");
@@ -45,11 +99,14 @@ function Frame({ props: { label, hint, optional, hideLabel }, field: { error, co
 /**
  * With a `pattern`, the text is an identifier, and is respelled to match (`normaliseIdentifier`). `suggestions` are
  * offered while typing. `type` may also be `password` or `date`.
+ * @param {FieldProps<string> & TextOptions} props
  */
 export function TextField(props) {
   const { form, name, label, what = label, pattern, multiline, maxLength, suggestions, type = "text" } = props;
-  const matches = (text) => new RegExp(pattern, "u").test(normaliseIdentifier(text, pattern));
-  const field = useField(props, (text) => pattern && !matches(text) && t("form.wrong_format", { what }));
+  /** @param {string} text */
+  const matches = (text) => !pattern || new RegExp(pattern, "u").test(normaliseIdentifier(text, pattern));
+  const field = useField(props, (text) => !matches(text) && t("form.wrong_format", { what }));
+  /** @param {ControlEvent} event */
   const respell = ({ target }) => form.set(name, normaliseIdentifier(target.value, pattern));
   const attributes = {
     ...field.control,
@@ -57,6 +114,7 @@ export function TextField(props) {
     maxlength: pattern ? undefined : maxLength,
     placeholder: props.placeholder,
     autocomplete: "off",
+    /** @param {ControlEvent} event */
     onInput: ({ target }) => form.set(name, target.value),
     onChange: type === "text" ? respell : undefined,
   };
@@ -75,6 +133,7 @@ export function TextField(props) {
 /**
  * The value is a whole number: what was typed, times `scale`. It is stored once it is understood, so that a change of
  * language cannot reinterpret it; until then the value is the text. `echo(value)` confirms how it was understood.
+ * @param {NumberProps} props
  */
 export function NumberField(props) {
   const {
@@ -89,7 +148,8 @@ export function NumberField(props) {
     min = 0,
     max = Number.MAX_SAFE_INTEGER,
   } = props;
-  const [typed, setTyped] = useState({ text: "", value: /** @type {any} */ (undefined), language: "" });
+  const [typed, setTyped] = useState({ text: "", value: /** @type {unknown} */ (undefined), language: "" });
+  /** @param {string} text */
   const parse = (text) => parseNumber(text, { scale, unit, round });
   const field = useField(props, (value) => {
     if (typeof value === "number") {
@@ -103,6 +163,7 @@ export function NumberField(props) {
   const formatted = typeof value === "number" ? number(value / scale) : (value ?? "");
   const isTyped = typed.value === value && typed.language === language.value;
   const text = isTyped ? typed.text : formatted;
+  /** @param {ControlEvent} event */
   const onInput = ({ target }) => {
     const parsed = parse(target.value).value ?? (target.value.trim() || undefined);
     setTyped({ text: target.value, value: parsed, language: language.value });
@@ -119,18 +180,23 @@ export function NumberField(props) {
   `;
 }
 
-/** The value is exact decimal text, such as `24.5`. Until what was typed is understood, it is `{ typed }`. */
+/**
+ * The value is exact decimal text, such as `24.5`. Until what was typed is understood, it is `{ typed }`.
+ * @param {FieldProps<string | { typed: string }>} props
+ */
 export function DecimalField(props) {
   const { form, name, label, what = label } = props;
-  const [last, setLast] = useState({ text: "", value: /** @type {any} */ (undefined), language: "" });
-  const field = useField(props, ({ typed }) => {
-    if (typed === undefined) return false;
+  const [last, setLast] = useState({ text: "", value: /** @type {unknown} */ (undefined), language: "" });
+  const field = useField(props, (value) => {
+    if (typeof value === "string") return false;
+    const { typed } = value;
     const [one, other] = (parseDecimal(typed).either ?? []).map(decimal);
     return t(one ? "form.two_numbers" : "form.no_number", { what, text: typed, one, other });
   });
   const { value } = field;
   const formatted = typeof value === "string" ? decimal(value) : (value?.typed ?? "");
   const text = last.value === value && last.language === language.value ? last.text : formatted;
+  /** @param {ControlEvent} event */
   const onInput = ({ target }) => {
     const typed = target.value.trim();
     const parsed = typed ? (parseDecimal(typed).value ?? { typed }) : undefined;
@@ -144,32 +210,52 @@ export function DecimalField(props) {
   `;
 }
 
+/** @param {string} key */
 const unitName = (key) => t(key, { n: "" }).trim();
 
-/** Spell a quantity out without separators, such as "33400 kg 500 g". */
+/**
+ * Spell a quantity out without separators, such as "33400 kg 500 g".
+ * @param {number} value
+ * @param {number} scale
+ * @param {string} large
+ * @param {string} small
+ */
 function inWholeUnits(value, scale, large, small) {
   const [whole, rest] = [Math.trunc(value / scale), value % scale];
   return [(whole || !rest) && t(large, { n: whole }), rest && t(small, { n: rest })].filter(Boolean).join(" ");
 }
 
-/** Typed in kilograms; the value is in grams. */
+/**
+ * Typed in kilograms; the value is in grams.
+ * @param {NumberProps} props
+ */
 export const MassField = (props) =>
   html`<${NumberField} scale=${1000} unit=${unitName("unit.kg")}
-    echo=${(grams) => inWholeUnits(grams, 1000, "unit.kg", "unit.g")} ...${props} />`;
+    echo=${(/** @type {number} */ grams) => inWholeUnits(grams, 1000, "unit.kg", "unit.g")} ...${props} />`;
 
-/** Typed in minutes; the value is in seconds. */
+/**
+ * Typed in minutes; the value is in seconds.
+ * @param {NumberProps} props
+ */
 export const MinutesField = (props) =>
   html`<${NumberField} scale=${60} round unit=${unitName("unit.min")}
-    echo=${(seconds) => inWholeUnits(seconds, 60, "unit.min", "unit.s")} ...${props} />`;
+    echo=${(/** @type {number} */ seconds) => inWholeUnits(seconds, 60, "unit.min", "unit.s")} ...${props} />`;
 
-/** Typed as an ordinary amount of `currency`; the value is in its minor units. */
+/**
+ * Typed as an ordinary amount of `currency`; the value is in its minor units.
+ * @param {NumberProps & { currency?: string }} props
+ */
 export const MoneyField = ({ currency = "", ...props }) =>
   html`<${NumberField} scale=${10 ** currencyDigits(currency)} unit=${currency}
-    echo=${(amount) => money({ amount, currency })} ...${props} />`;
+    echo=${(/** @type {number} */ amount) => money({ amount, currency })} ...${props} />`;
 
-/** Typed in the authority's official time; the value is in milliseconds since 1970. */
+/**
+ * Typed in the authority's official time; the value is in milliseconds since 1970.
+ * @param {FieldProps<number>} props
+ */
 export function MomentField(props) {
   const field = useField(props);
+  /** @param {ControlEvent} event */
   const onInput = ({ target }) => props.form.set(props.name, target.value && fromLocalIso(target.value));
   return html`
     <${Frame} props=${props} field=${field}>
@@ -178,12 +264,15 @@ export function MomentField(props) {
   `;
 }
 
-/** `options` are `{ value, label }`, with text as values. */
+/**
+ * `options` are `{ value, label }`, with text as values.
+ * @param {FieldProps<string> & { options: { value: string, label: string }[] }} props
+ */
 export function SelectField(props) {
   const field = useField(props);
   return html`
     <${Frame} props=${props} field=${field}>
-      <select ...${field.control} value=${field.value ?? ""} onChange=${({ target }) => props.form.set(props.name, target.value)}>
+      <select ...${field.control} value=${field.value ?? ""} onChange=${(/** @type {ControlEvent} */ { target }) => props.form.set(props.name, target.value)}>
         <option value="">${t("form.select")}</option>
         ${props.options.map(({ value, label }) => html`<option value=${value}>${label}</option>`)}
       </select>
@@ -191,12 +280,20 @@ export function SelectField(props) {
   `;
 }
 
+/**
+ * @param {object} props
+ * @param {ChoiceProps} props.props
+ * @param {"radio" | "checkbox"} props.type
+ * @param {(value: unknown) => boolean} props.isChosen
+ * @param {(value: unknown, isOn: boolean) => unknown} props.choose returns the field's new value
+ */
 function Choices({ props, type, isChosen, choose }) {
   const field = useField(props);
+  /** @param {Choice} choice */
   const option = ({ value, label, hint }) => html`
     <label class="choice">
       <input type=${type} name=${field.control.id} data-name=${props.name} value=${String(value)} checked=${isChosen(value)}
-        onChange=${({ target }) => props.form.set(props.name, choose(value, target.checked))} />
+        onChange=${(/** @type {ControlEvent} */ { target }) => props.form.set(props.name, choose(value, target.checked))} />
       <span>${label}${hint && html`<span class="hint">${hint}</span>`}</span>
     </label>
   `;
@@ -207,44 +304,62 @@ function Choices({ props, type, isChosen, choose }) {
   `;
 }
 
-/** `options` are `{ value, label, hint }`. `inline` puts short ones in a row. */
-export const RadioField = (props) =>
-  html`<${Choices} props=${props} type="radio" isChosen=${(value) => value === props.form.get(props.name)} choose=${(value) => value} />`;
+/**
+ * `options` are `{ value, label, hint }`. `inline` puts short ones in a row.
+ * @param {ChoiceProps} props
+ */
+export function RadioField(props) {
+  /** @param {unknown} value */
+  const isChosen = (value) => value === props.form.get(props.name);
+  return html`<${Choices} props=${props} type="radio" isChosen=${isChosen} choose=${(/** @type {unknown} */ value) => value} />`;
+}
 
-/** Like `RadioField`, but the value is the list of all chosen values. */
+/**
+ * Like `RadioField`, but the value is the list of all chosen values.
+ * @param {ChoiceProps} props
+ */
 export function CheckboxesField(props) {
   const chosen = props.form.get(props.name) ?? [];
+  /** @type {(changed: unknown, isOn: boolean) => unknown[] | undefined} */
   const choose = (changed, isOn) => {
     const values = props.options
       .map(({ value }) => value)
       .filter((each) => (each === changed ? isOn : chosen.includes(each)));
     return values.length ? values : undefined;
   };
-  return html`<${Choices} props=${props} type="checkbox" isChosen=${(value) => chosen.includes(value)} choose=${choose} />`;
+  return html`<${Choices} props=${props} type="checkbox" isChosen=${(/** @type {unknown} */ value) => chosen.includes(value)} choose=${choose} />`;
 }
 
-/** One box. The value is true or absent. */
+/**
+ * One box. The value is true or absent.
+ * @param {FieldProps<true>} props
+ */
 export function CheckboxField({ form, name, label, hint }) {
   useCheck(form, name, () => false);
   return html`
     <label class="choice alone">
       <input type="checkbox" name=${name} checked=${Boolean(form.get(name))}
-        onChange=${({ target }) => form.set(name, target.checked || undefined)} />
+        onChange=${(/** @type {ControlEvent} */ { target }) => form.set(name, target.checked || undefined)} />
       <span>${label}${hint && html`<span class="hint">${hint}</span>`}</span>
     </label>
   `;
 }
 
-/** An area that takes files by drop or by click, and calls `onFiles` with a list of them. */
+/**
+ * An area that takes files by drop or by click, and calls `onFiles` with a list of them.
+ * @param {{ onFiles: (files: File[]) => void, compact?: boolean, children?: Content } & Attributes} props
+ */
 export function DropZone({ onFiles, compact, children, ...attributes }) {
   const [isOver, setOver] = useState(false);
+  /** @type {(isInside: boolean) => (event: DragEvent) => void} */
   const hover = (isInside) => (event) => {
     event.preventDefault();
     setOver(isInside);
-    if (event.type === "drop") onFiles([...event.dataTransfer.files]);
+    if (event.type === "drop") onFiles([...(event.dataTransfer?.files ?? [])]);
   };
+  /** @param {ControlEvent} event */
   const choose = ({ target }) => {
-    onFiles([...target.files]);
+    onFiles([...(target.files ?? [])]);
     // Otherwise, choosing the same file again after editing it would fire no event.
     target.value = "";
   };
@@ -257,11 +372,14 @@ export function DropZone({ onFiles, compact, children, ...attributes }) {
   `;
 }
 
-/** The value is a `File`. */
+/**
+ * The value is a `File`.
+ * @param {FieldProps<File> & { accept?: string }} props
+ */
 export function FileField(props) {
   const { form, name, accept } = props;
   const field = useField(props);
-  const chosen = field.value instanceof Blob && /** @type {File} */ (field.value);
+  const chosen = field.value instanceof Blob && field.value;
   return html`
     <${Frame} props=${props} field=${field}>
       ${
@@ -271,17 +389,22 @@ export function FileField(props) {
           <${Button} small variant="quiet" onClick=${() => form.set(name, undefined)}>${t("form.remove")}<//>
         </span>`
       }
-      <${DropZone} compact accept=${accept} ...${field.control} onFiles=${([file]) => file && form.set(name, file)} />
+      <${DropZone} compact accept=${accept} ...${field.control} onFiles=${(/** @type {File[]} */ [file]) => file && form.set(name, file)} />
     <//>
   `;
 }
 
-/** A list of rows that can be added and removed. `children(name, index)` renders the fields of one row. */
+/**
+ * A list of rows that can be added and removed. `children(name, index)` renders the fields of one row.
+ * @param {FieldProps<unknown[]> & ListOptions} props
+ */
 export function ListField(props) {
   const { form, name, label, newItem = () => ({}), addLabel = t("form.add", { what: label }), children } = props;
   const field = useField(props);
   const items = field.value ?? [];
+  /** @param {number} at */
   const remove = (at) => form.set(name, items.length > 1 ? items.toSpliced(at, 1) : undefined);
+  /** @type {(item: unknown, at: number) => Content} */
   const row = (_, at) => html`
     <div class="list-row">
       <div class="list-fields">${children(`${name}.${at}`, at)}</div>

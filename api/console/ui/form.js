@@ -5,16 +5,30 @@ import { html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 
+/**
+ * @import { Content } from "../core/html.js"
+ *
+ * @typedef {Record<string, any>} FormValues Their shape is that of the form's fields.
+ * @typedef {string | undefined | false} CheckResult An error message, or nothing.
+ */
+
 /** An error that is found only while the statement is built. `field` names the field that it is about. */
 export class FormError extends Error {
+  /** @param {string} message */
   constructor(message, field = "") {
     super(message);
     this.field = field;
   }
 }
 
+/**
+ * @param {FormValues} container
+ * @param {string[]} path
+ * @param {unknown} value
+ */
 function withValue(container, path, value) {
   const [step, ...rest] = path;
+  /** @type {FormValues} */
   const copy = Array.isArray(container) ? [...container] : { ...container };
   const inner = container?.[step] ?? (/^\d+$/.test(rest[0]) ? [] : {});
   copy[step] = rest.length ? withValue(inner, rest, value) : value;
@@ -26,7 +40,7 @@ function withValue(container, path, value) {
 export class FormState {
   /**
    * The checks of the fields on screen. Each returns an error message or nothing.
-   * @type {Map<string, () => string | undefined | false>}
+   * @type {Map<string, () => CheckResult>}
    */
   checks = new Map();
   /** @type {Set<string>} The fields that failed the last check; each error disappears once it is corrected. */
@@ -38,9 +52,14 @@ export class FormState {
   /** Whether nothing was entered, restored from a draft or submitted yet. */
   isUntouched = true;
 
+  /**
+   * @param {string} id
+   * @param {FormValues} values
+   * @param {ReturnType<typeof openDraft> | null} draft
+   * @param {() => void} render
+   */
   constructor(id, values, draft, render) {
     this.id = id;
-    /** @type {Record<string, any>} */
     this.values = values;
     this.draft = draft;
     this.render = render;
@@ -48,17 +67,27 @@ export class FormState {
     this.isReady = !draft;
   }
 
-  /** @param {string} name */
+  /**
+   * @param {string} name
+   * @returns {FormValues[string]}
+   */
   get(name) {
     return name.split(".").reduce((value, step) => value?.[step], this.values);
   }
 
-  /** @param {string} name */
+  /**
+   * @param {string} name
+   * @param {unknown} value
+   */
   set(name, value) {
     this.replace(withValue(this.values, name.split("."), value === "" ? undefined : value));
   }
 
-  /** Fill in a value that the user did not enter, which is no reason to keep a draft. */
+  /**
+   * Fill in a value that the user did not enter, which is no reason to keep a draft.
+   * @param {string} name
+   * @param {unknown} value
+   */
   fill(name, value) {
     this.values = withValue(this.values, name.split("."), value);
     this.render();
@@ -66,13 +95,16 @@ export class FormState {
 
   /**
    * Return this form for a field whose changes also change other values.
-   * @param {{ set: (name: string, value: any) => unknown }} handler is called instead of `set`
+   * @param {{ set: (name: string, value: unknown) => unknown }} handler is called instead of `set`
    */
   intercepted(handler) {
     return Object.assign(Object.create(this), handler);
   }
 
-  /** Replace all values. */
+  /**
+   * Replace all values.
+   * @param {FormValues} values
+   */
   replace(values) {
     this.values = values;
     this.isUntouched = false;
@@ -94,11 +126,15 @@ export class FormState {
     await this.draft?.remove();
   }
 
-  /** The id of a field's control. */
+  /**
+   * The id of a field's control.
+   * @param {string} name
+   */
   idOf(name) {
     return `${this.id}-${name}`;
   }
 
+  /** @param {string} name */
   errorOf(name) {
     if (this.error && this.error.field === name) return this.error.message;
     return (this.failed.has(name) && this.checks.get(name)?.()) || undefined;
@@ -107,6 +143,7 @@ export class FormState {
   /** Check every field, and return whether all are valid. */
   validate() {
     const ids = [...document.querySelectorAll("form [id]")].map(({ id }) => id);
+    /** @param {string} name */
     const position = (name) => ids.indexOf(this.idOf(name));
     const failing = [...this.checks].filter(([, check]) => check()).map(([name]) => name);
     this.failed = new Set(failing.sort((one, other) => position(one) - position(other)));
@@ -124,7 +161,7 @@ export class FormState {
 }
 
 /**
- * @param {Record<string, any>} [initial]
+ * @param {FormValues} [initial]
  * @param {string} [draftName] `kind/subject`, to keep the values as the signed-in person's draft
  */
 export function useForm(initial = {}, draftName = "") {
@@ -135,8 +172,7 @@ export function useForm(initial = {}, draftName = "") {
     [draftName],
   );
   useLayoutEffect(() => {
-    if (!draftName) return;
-    form.draft.read().then((values) => {
+    form.draft?.read().then((values) => {
       if (values) Object.assign(form, { values, isSaved: true, isUntouched: false });
       form.isReady = true;
       form.render();
@@ -149,7 +185,7 @@ export function useForm(initial = {}, draftName = "") {
  * Register a check while the calling component is on screen, and return its current error.
  * @param {FormState} form
  * @param {string} name
- * @param {() => string | undefined | false} check
+ * @param {() => CheckResult} check
  */
 export function useCheck(form, name, check) {
   form.checks.set(name, check);
@@ -160,6 +196,7 @@ export function useCheck(form, name, check) {
   return form.errorOf(name);
 }
 
+/** @param {{ form: FormState }} props */
 function ErrorSummary({ form }) {
   const box = useRef(/** @type {HTMLElement | null} */ (null));
   const errors = [...form.failed]
@@ -171,11 +208,13 @@ function ErrorSummary({ form }) {
   useLayoutEffect(() => setLanguage(language.value), [language.value]);
   useEffect(() => box.current?.focus(), [form.attempts]);
   if (!errors.length) return null;
+  /** @param {string} name */
   const focus = (name) => {
     const control = document.getElementById(form.idOf(name));
     control?.closest("details")?.setAttribute("open", "");
     (control?.querySelector("input") ?? control)?.focus();
   };
+  /** @param {{ name: string, message?: string }} error */
   const item = ({ name, message }) =>
     html`<li>${name ? html`<button type="button" onClick=${() => focus(name)}>${message}</button>` : message}</li>`;
   return html`
@@ -186,9 +225,13 @@ function ErrorSummary({ form }) {
   `;
 }
 
-/** Calls `onSubmit(values)` if every field is valid. A `FormError` that it throws joins the summary. */
+/**
+ * Calls `onSubmit(values)` if every field is valid. A `FormError` that it throws joins the summary.
+ * @param {{ form: FormState, onSubmit: (values: FormValues) => unknown, children?: Content }} props
+ */
 export function Form({ form, onSubmit, children }) {
   const isBusy = useRef(false);
+  /** @param {SubmitEvent} event */
   const submit = async (event) => {
     event.preventDefault();
     if (isBusy.current || !form.validate()) return;

@@ -2,11 +2,12 @@
 
 import { useLayoutEffect, useState } from "../vendor/hooks.js";
 
+/** @template T */
 export class Library {
-  /** @type {any} null until it has been loaded */
+  /** @type {T | null} null until it has been loaded */
   value = null;
 
-  /** @param {() => Promise<{ default: any }>} importModule */
+  /** @param {() => Promise<{ default: T }>} importModule */
   constructor(importModule) {
     this.importModule = importModule;
   }
@@ -23,7 +24,8 @@ export class Library {
 
 /**
  * Return the library, or null while it loads. One that was preloaded can draw in the screen's first frame.
- * @param {Library} library
+ * @template T
+ * @param {Library<T>} library
  */
 export function useLibrary(library) {
   const [value, setValue] = useState(() => library.value);

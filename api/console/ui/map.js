@@ -13,9 +13,26 @@ import { Empty } from "./basics.js";
 import { Library, useLibrary } from "./library.js";
 
 /**
+ * @import Leaflet from "../vendor/leaflet.js"
+ *
+ * @typedef {[latitude: number, longitude: number]} Point
  * @typedef {{ latitude_udeg: number, longitude_udeg: number }} Fix
  * @typedef {{ places: string[], corridor_m: number }} Corridor The first and last place are posts.
  * @typedef {{ mrn: string, vehicle: string, trouble?: string | null, position: Fix | null }} Truck
+ * @typedef {Truck & { position: Fix }} LocatedTruck
+ * @typedef {{ tiles?: string | null, attribution?: string | null, points: Map<string, Point> }} MapSettings
+ *
+ * @typedef {object} Scene
+ * @property {{ points: Point[], corridor_m: number }[]} roads
+ * @property {[code: string, point: Point][]} posts
+ * @property {LocatedTruck[]} trucks
+ * @property {Point[]} track
+ *
+ * @typedef {object} ScaleInternals Private members of Leaflet's scale, which has no option for translated units.
+ * @property {HTMLElement} _mScale
+ * @property {(limit_m: number) => void} _updateMetric
+ * @property {(limit: number) => number} _getRoundNum
+ * @property {(element: HTMLElement, text: string, ratio: number) => void} _updateScale
  */
 
 const UDEG = 1e6;
@@ -24,19 +41,28 @@ const CLUSTER_PX = 26;
 const MAX_ZOOM = 18;
 const NAMED_TRUCKS = 6;
 
-/** @param {Fix} fix */
+/** @type {(fix: Fix) => Point} */
 const pointOf = (fix) => [fix.latitude_udeg / UDEG, fix.longitude_udeg / UDEG];
 /** @param {Truck} truck */
 const markerInputs = ({ mrn, vehicle, trouble, position }) => [mrn, vehicle, trouble, position && pointOf(position)];
+/** @param {string} place */
 const codeOf = (place) => place.split("@")[0];
 
-/** @returns {Corridor} the corridor of a movement's record */
+/**
+ * @param {{ route: string[], exit_post: string, entry_post: string, corridor_m: number }} record
+ * @returns {Corridor} the corridor of a movement's record
+ */
 export function corridorOf({ route, exit_post, entry_post, corridor_m }) {
   return { places: route.length ? route : [exit_post, entry_post], corridor_m };
 }
 
-/** Return the map's settings, with the positions that the operator's tables give for places that name none. */
+/**
+ * Return the map's settings, with the positions that the operator's tables give for places that name none.
+ * @param {string[]} codes
+ * @returns {Promise<MapSettings>}
+ */
 async function loadSettings(codes) {
+  /** @type {Omit<MapSettings, "points"> & { places: (Fix & { code: string })[] }} */
   const settings = await getCached("v1/map", HOUR_MS);
   const points = new Map(settings.places.map((place) => [place.code, pointOf(place)]));
   for (const code of codes.filter((each) => !points.has(each))) {
@@ -47,30 +73,42 @@ async function loadSettings(codes) {
   return { ...settings, points };
 }
 
+/** @param {Corridor[]} corridors */
 function settingsSource(corridors) {
   const codes = [...new Set(corridors.flatMap(({ places }) => places.filter((place) => !place.includes("@"))))].sort();
   return { key: `map/${codes}`, load: () => loadSettings(codes) };
 }
 
+/**
+ * @param {Corridor[]} corridors
+ * @param {MapSettings} settings
+ * @returns {Pick<Scene, "roads" | "posts">}
+ */
 function geometryOf(corridors, settings) {
-  const locate = (place) =>
-    place.includes("@")
-      ? place
-          .split("@")[1]
-          .split(",")
-          .map((udeg) => Number(udeg) / UDEG)
-      : settings.points.get(place);
-  const ends = corridors.flatMap(({ places }) => [places[0], places.at(-1)]);
+  /** @param {string} place */
+  const locate = (place) => {
+    if (!place.includes("@")) return settings.points.get(place);
+    const [latitude_udeg, longitude_udeg] = place.split("@")[1].split(",").map(Number);
+    return pointOf({ latitude_udeg, longitude_udeg });
+  };
+  const ends = corridors.flatMap(({ places }) => [...places.slice(0, 1), ...places.slice(-1)]);
   const posts = new Map(
     (ends.length ? ends : [...settings.points.keys()]).map((place) => [codeOf(place), locate(place)]),
   );
   return {
-    roads: corridors.map(({ places, corridor_m }) => ({ points: places.map(locate).filter(Boolean), corridor_m })),
-    posts: [...posts].filter(([, point]) => point),
+    roads: corridors.map(({ places, corridor_m }) => ({
+      points: places.map(locate).filter((point) => point !== undefined),
+      corridor_m,
+    })),
+    posts: [...posts].flatMap(([code, point]) => (point ? [[code, point]] : [])),
   };
 }
 
-function element(className, ...children) {
+/**
+ * @param {string | undefined} className
+ * @param {...(Node | string)} children
+ */
+function element(className = "", ...children) {
   const made = Object.assign(document.createElement("div"), { className });
   made.append(...children);
   return made;
@@ -78,6 +116,11 @@ function element(className, ...children) {
 
 /** Owns a Leaflet map, and redraws its layers from plain data. */
 class MapView {
+  /**
+   * @param {typeof Leaflet} L
+   * @param {HTMLElement} container
+   * @param {MapSettings} settings
+   */
   constructor(L, container, { tiles, attribution }) {
     this.L = L;
     this.map = L.map(container, {
@@ -94,7 +137,9 @@ class MapView {
     if (attribution) container.append(element("map-attribution", attribution));
     const zoom = { zoomInText: "+", zoomOutText: "−", zoomInTitle: t("map.zoom_in"), zoomOutTitle: t("map.zoom_out") };
     L.control.zoom({ position: "topright", ...zoom }).addTo(this.map);
-    const scale = L.control.scale({ imperial: false, maxWidth: 140 });
+    const scale = /** @type {Leaflet.Control.Scale & ScaleInternals} */ (
+      L.control.scale({ imperial: false, maxWidth: 140 })
+    );
     scale._updateMetric = (limit_m) => {
       const metres = scale._getRoundNum(limit_m);
       scale._updateScale(
@@ -105,11 +150,12 @@ class MapView {
     };
     scale.addTo(this.map);
     this.layers = L.layerGroup().addTo(this.map);
-    /** @type {Record<string, any[]>} */
+    /** @type {Scene} */
     this.scene = { roads: [], posts: [], trucks: [], track: [] };
     this.shown = "";
     this.fitted = "";
     this.isMoved = false;
+    /** @type {number | null} */
     this.drawnZoom = null;
     this.map.on("zoomend", () => this.map.getZoom() === this.drawnZoom || this.draw());
     for (const type of ["pointerdown", "keydown"]) container.addEventListener(type, () => this.keepView());
@@ -124,6 +170,7 @@ class MapView {
     this.isMoved = true;
   }
 
+  /** @param {Scene} scene */
   show(scene) {
     // A screen renders again for many reasons, such as a sorted table, and a redraw replaces every marker.
     const shown = JSON.stringify({ ...scene, trucks: scene.trucks.map(markerInputs) });
@@ -156,6 +203,11 @@ class MapView {
     });
   }
 
+  /**
+   * @param {Point} point
+   * @param {HTMLElement} content
+   * @param {Leaflet.MarkerOptions} [options]
+   */
   marker(point, content, options = {}) {
     const icon = this.L.divIcon({ html: content, className: "map-anchor", iconSize: [0, 0] });
     return this.L.marker(point, { icon, keyboard: false, ...options }).addTo(this.layers);
@@ -166,6 +218,7 @@ class MapView {
     this.drawnZoom = map.getZoom();
     this.layers.clearLayers();
     const metresPerPx = map.distance(map.containerPointToLatLng([0, 0]), map.containerPointToLatLng([100, 0])) / 100;
+    /** @type {(points: Point[], className: string, weight: number) => void} */
     const line = (points, className, weight) =>
       L.polyline(points, { className, weight, interactive: false }).addTo(this.layers);
     for (const { points, corridor_m } of scene.roads) line(points, "map-corridor", (2 * corridor_m) / metresPerPx);
@@ -178,6 +231,7 @@ class MapView {
   }
 
   clusters() {
+    /** @type {{ at: Leaflet.Point, trucks: LocatedTruck[] }[]} */
     const clusters = [];
     for (const truck of this.scene.trucks) {
       const at = this.map.project(pointOf(truck.position));
@@ -190,6 +244,7 @@ class MapView {
     return clusters.map(({ trucks }) => trucks);
   }
 
+  /** @param {LocatedTruck[]} trucks */
   drawCluster(trucks) {
     const [first] = trucks;
     const hasTrouble = Boolean(first.trouble);
@@ -214,7 +269,10 @@ class MapView {
   }
 }
 
-/** A vehicle as it is written on it: its fleet number, or its plate with the country. */
+/**
+ * A vehicle as it is written on it: its fleet number, or its plate with the country.
+ * @param {string | null | undefined} vehicle
+ */
 export const vehicleName = (vehicle) => (vehicle ?? "").replace(/^fleet\//, "").replace("/", " ");
 
 const leaflet = new Library(() => import("../vendor/leaflet.js"));
@@ -222,12 +280,13 @@ const leaflet = new Library(() => import("../vendor/leaflet.js"));
 /** @param {Corridor[]} corridors */
 export const preloadMap = (corridors) => Promise.all([preload(settingsSource(corridors)), leaflet.load()]);
 
+/** @param {{ settings: MapSettings, scene: Scene, height: number }} props */
 function Canvas({ settings, scene, height }) {
   const L = useLibrary(leaflet);
   const container = useRef(/** @type {HTMLElement | null} */ (null));
   const view = useRef(/** @type {MapView | null} */ (null));
   useLayoutEffect(() => {
-    view.current = L && new MapView(L, container.current, settings);
+    view.current = L && container.current && new MapView(L, container.current, settings);
     return () => view.current?.close();
   }, [L]);
   useLayoutEffect(() => view.current?.show(scene), [L, scene]);
@@ -239,12 +298,13 @@ function Canvas({ settings, scene, height }) {
 export function CorridorMap({ corridors, trucks = [], track = [], height = 320 }) {
   const { data: settings, error } = useSource(settingsSource(corridors));
   if (!settings && !error) return html`<div class="map" style=${{ height: `${height}px` }}></div>`;
-  const located = trucks.filter(({ position }) => position);
+  const located = /** @type {LocatedTruck[]} */ (trucks.filter(({ position }) => position));
   const known = settings ?? { points: new Map() };
   const scene = { ...geometryOf(corridors, known), trucks: located, track: track.map(pointOf) };
   if (!scene.posts.length && !located.length && !track.length) {
     return html`<${Empty} icon="map" title=${t("map.empty")}>${t("map.empty.about")}<//>`;
   }
+  /** @type {(name: string, label: string) => import("../core/html.js").Content} */
   const key = (name, label) => html`<span><i class="map-key ${name}"></i>${label}</span>`;
   return html`
     <${Canvas} key=${language.value} settings=${known} scene=${scene} height=${height} />

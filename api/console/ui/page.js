@@ -5,6 +5,8 @@ import { Observable } from "../core/observable.js";
 import { useLayoutEffect } from "../vendor/hooks.js";
 import { Icon } from "./basics.js";
 
+/** @import { Content } from "../core/html.js" */
+
 const pageTitle = new Observable("");
 /** The number of items that need the user, shown before the tab's title. */
 export const alertCount = new Observable(0);
@@ -22,11 +24,11 @@ export const useTitle = (title) => useLayoutEffect(() => pageTitle.set(title), [
 /**
  * @param {object} props
  * @param {string} props.title
- * @param {any} [props.subtitle]
- * @param {any} [props.badges] shown beside the title
- * @param {any} [props.actions]
+ * @param {Content} [props.subtitle]
+ * @param {Content} [props.badges] shown beside the title
+ * @param {Content} [props.actions]
  * @param {{ href: string, label: string }} [props.back]
- * @param {any} [props.children]
+ * @param {Content} [props.children]
  */
 export function Page({ title, subtitle, badges, actions, back, children }) {
   useTitle(title);

@@ -11,6 +11,7 @@ import { authorityName, countryName, fieldName, postName } from "../core/terms.j
 import { EntryLink, Facts, RecordLink } from "./basics.js";
 
 // Where the translations of a field's values are, if not under `value`.
+/** @type {Record<string, string[]>} */
 const VALUE_PREFIXES = {
   state: ["seal.state", "key", "state"],
   status: ["state"],
@@ -25,13 +26,22 @@ const ALGORITHMS = new Map([
   [-7, "ES256"],
   [-8, "EdDSA"],
 ]);
+/** @type {Record<string, string>} */
 const LINKED = { ucr: "declaration", declarations: "declaration", mrn: "escort" };
 
-/** A label without its unit, for a value that is shown with one. */
+/**
+ * A label without its unit, for a value that is shown with one.
+ * @param {string} name
+ * @param {string} [parent]
+ */
 export const plainLabel = (name, parent) =>
   fieldName(name, parent).replace(/(, |，|（)(kg|кг|千克|minutes|минут\S*|мин|分钟)）?$/, "");
 
-/** The name of one of a field's values. */
+/**
+ * The name of one of a field's values.
+ * @param {string} name
+ * @param {string} value
+ */
 export function valueName(name, value, parent = "") {
   if (countryOf(value)) return authorityName(value);
   if (FREE_TEXT.test(name) || (parent && parent !== "findings" && name === "code")) return value;
@@ -43,6 +53,10 @@ export function valueName(name, value, parent = "") {
   return prefix ? t(`${prefix}.${value}`) : value;
 }
 
+/**
+ * @param {string} name
+ * @param {number} value
+ */
 function numberText(name, value) {
   if (name === "alg" && ALGORITHMS.has(value)) return ALGORITHMS.get(value);
   if (name.endsWith("_g")) return mass(Number(value));
@@ -50,20 +64,30 @@ function numberText(name, value) {
   return name.endsWith("_s") && value % 60 === 0 && value < 86_400 ? duration(value * 1000) : decimal(value);
 }
 
+/**
+ * @param {{ amount?: unknown, currency?: unknown }} value
+ * @returns {value is { amount: number, currency: string }}
+ */
+const isMoney = (value) => Boolean(value.currency) && Number.isInteger(value.amount) && Object.keys(value).length === 2;
+
+/** @param {{ name: string, value: unknown, parent?: string }} props */
 export function Value({ name, value, parent }) {
+  if (value === null || value === undefined) return "—";
   if (value instanceof Uint8Array) return html`<${Value} name=${name} value=${hex(value)} parent=${parent} />`;
   if (Array.isArray(value)) {
     if (!value.length) return t("none");
+    /** @param {unknown} each */
     const item = (each) => html`<li><${Value} name=${name} value=${each} parent=${parent} /></li>`;
     return html`<ul class="values">${value.map(item)}</ul>`;
   }
   if (typeof value === "boolean") return t(value ? "yes" : "no");
   if (typeof value === "number" || typeof value === "bigint") {
-    return numberText(name, typeof value === "bigint" && value < Number.MAX_SAFE_INTEGER ? Number(value) : value);
+    // A conversion of units would change the digits of an integer that a Number cannot hold.
+    const isExact = typeof value === "number" || Number.isSafeInteger(Number(value));
+    return isExact ? numberText(name, Number(value)) : decimal(value);
   }
-  if (typeof value === "object") {
-    const isMoney = value.currency && Number.isInteger(value.amount) && Object.keys(value).length === 2;
-    return isMoney ? html`${money(value)}` : html`<${Payload} value=${value} parent=${name} />`;
+  if (typeof value !== "string") {
+    return isMoney(value) ? html`${money(value)}` : html`<${Payload} value=${value} parent=${name} />`;
   }
   if (/^[0-9a-f]{64,}$/.test(value)) {
     if (name.endsWith("statement")) return html`<${EntryLink} id=${value}>${t("entry.open")}<//>`;
@@ -74,8 +98,9 @@ export function Value({ name, value, parent }) {
   return html`<span>${valueName(name, value, parent)}</span>`;
 }
 
-/** @param {{ value: Record<string, any>, parent?: string }} props */
+/** @param {{ value: Record<string, unknown>, parent?: string }} props */
 export function Payload({ value, parent = "" }) {
+  /** @param {string} name */
   const label = (name) => {
     if (name === "statement" && parent) return t("entry");
     return name === "reason" && value.reason_code ? t("reason.remark") : plainLabel(name, parent);

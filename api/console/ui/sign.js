@@ -12,6 +12,12 @@ import { Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.j
 import { Form, FormError } from "./form.js";
 import { Payload } from "./payload.js";
 
+/**
+ * @import { Content } from "../core/html.js"
+ * @import { OutboxEntry, Statement } from "../core/outbox.js"
+ * @import { FormState, FormValues } from "./form.js"
+ */
+
 const STEPS = ["signed", "recorded", "final"];
 
 /** Move the focus to an element when it appears, so that it is read out and no button keeps the focus. */
@@ -21,18 +27,27 @@ function useFocus() {
   return element;
 }
 
-/** The only control that signs. It ignores the second half of a double click, and a key that is held down. */
+/**
+ * The only control that signs. It ignores the second half of a double click, and a key that is held down.
+ * @param {{ onSign: () => unknown, busy?: boolean, danger?: boolean, children: Content }} props
+ */
 export function SignButton({ onSign, busy, danger, children }) {
   return html`
     <${Button} variant=${danger ? "danger" : "primary"} icon="pen-line" data-sign aria-busy=${busy}
-      onKeyDown=${(event) => event.repeat && event.preventDefault()}
-      onClick=${(event) => event.detail <= 1 && onSign()}>${children}<//>
+      onKeyDown=${(/** @type {KeyboardEvent} */ event) => event.repeat && event.preventDefault()}
+      onClick=${(/** @type {MouseEvent} */ event) => event.detail <= 1 && onSign()}>${children}<//>
   `;
 }
 
 /**
  * Show what will be signed and by whom, with the button that signs it.
- * @param {{ action: string, onSign: () => Promise<any>, onBack: () => void, back?: string, danger?: boolean, children?: any }} props
+ * @param {object} props
+ * @param {string} props.action
+ * @param {() => Promise<unknown>} props.onSign
+ * @param {() => void} props.onBack
+ * @param {string} [props.back]
+ * @param {boolean} [props.danger]
+ * @param {Content} [props.children]
  */
 export function Review({ action, onSign, onBack, back = t("review.change"), danger, children }) {
   const { run, busy, error } = useAction(onSign);
@@ -52,7 +67,11 @@ export function Review({ action, onSign, onBack, back = t("review.change"), dang
   `;
 }
 
-/** Name the field that a refusal is about. The ledger gives its path, such as `seals[0].id`. */
+/**
+ * Name the field that a refusal is about. The ledger gives its path, such as `seals[0].id`.
+ * @param {string} outcome
+ * @param {string} detail
+ */
 function refusedField(outcome, detail) {
   const path = outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)?.[1];
   if (!path) return "";
@@ -63,15 +82,21 @@ function refusedField(outcome, detail) {
   return ` (${names.join(", ")})`;
 }
 
-/** Why an outbox entry failed, or nothing if it has not. */
+/**
+ * Why an outbox entry failed, or nothing if it has not.
+ * @param {Pick<OutboxEntry, "state" | "outcome" | "detail">} entry
+ */
 export function failureText({ state, outcome, detail }) {
   if (state === "given_up") return t("sign.given_up");
-  if (state !== "refused") return "";
+  if (state !== "refused" || outcome === null) return "";
   if (outcomeText(outcome)) return outcomeText(outcome) + refusedField(outcome, detail);
   return errorText({ code: outcome, message: detail });
 }
 
-/** Follow a signed statement. `children` are shown once it is final; `onRetry` is offered if it is refused. */
+/**
+ * Follow a signed statement. `children` are shown once it is final; `onRetry` is offered if it is refused.
+ * @param {{ id: string, onRetry?: () => void, children?: Content }} props
+ */
 export function Progress({ id, onRetry, children }) {
   const entry = useObservable(outbox).find((each) => each.id === id);
   const element = useFocus();
@@ -90,7 +115,10 @@ export function Progress({ id, onRetry, children }) {
   `;
 }
 
-/** The default review: the action, its subject, and every field of the very payload that will be signed. */
+/**
+ * The default review: the action, its subject, and every field of the very payload that will be signed.
+ * @param {{ statement: Statement }} props
+ */
 export function StatementSummary({ statement: { kind, subject, payload } }) {
   return html`
     <${Facts} items=${[
@@ -103,18 +131,16 @@ export function StatementSummary({ statement: { kind, subject, payload } }) {
 
 /**
  * A form that leads through a review to a signed statement, and then follows it.
- *
- * @typedef {import("../core/outbox.js").Statement} Statement
  * @param {object} props
- * @param {import("./form.js").FormState} props.form
- * @param {(values: any) => Statement | Promise<Statement>} props.build may throw a `FormError`
- * @param {(statement: Statement) => any} [props.review] instead of `StatementSummary`
+ * @param {FormState} props.form
+ * @param {(values: FormValues) => Statement | Promise<Statement>} props.build may throw a `FormError`
+ * @param {(statement: Statement) => Content} [props.review] instead of `StatementSummary`
  * @param {(statement: Statement) => Promise<void>} [props.beforeSign] a `FormError` from it returns to the form
- * @param {(statement: Statement) => any} [props.done] shown once the statement is final
+ * @param {(statement: Statement) => Content} [props.done] shown once the statement is final
  * @param {(isSigned: boolean) => void} [props.onSigned] called with false when a refused statement is reopened
  * @param {string} [props.cancel] where to go when the form is discarded
  * @param {boolean} [props.danger]
- * @param {any} [props.children] the fields
+ * @param {Content} [props.children] the fields
  */
 export function SignForm({ form, build, review, beforeSign, done, onSigned, cancel, danger, children }) {
   const [{ statement, id }, setStep] = useState(/** @type {{ statement?: Statement, id?: string }} */ ({}));
@@ -147,6 +173,7 @@ export function SignForm({ form, build, review, beforeSign, done, onSigned, canc
       <//>
     `;
   }
+  /** @param {FormValues} values */
   const toReview = async (values) => {
     try {
       setStep({ statement: await build(values) });

@@ -28,4 +28,5 @@ export function stateName(of, state) {
   return word(prefixes.find((prefix) => hasWord(`${prefix}.${state}`)) ?? "state", state);
 }
 
+/** @param {{ of: string, state: string }} props */
 export const Status = ({ of, state }) => html`<${Badge} tone=${toneOf(state)}>${stateName(of, state)}<//>`;

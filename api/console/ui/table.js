@@ -8,46 +8,76 @@ import { useState } from "../vendor/hooks.js";
 import { Button, Empty, Icon, Time } from "./basics.js";
 
 /**
- * @typedef {object} Column
- * @property {string} title
- * @property {(row: any) => string | number | null | undefined} [value] sorts and exports the column
- * @property {(row: any) => string | number | null | undefined} [sortBy] if the value does not give the order
- * @property {(row: any) => any} [cell] what is shown, if not the value
- * @property {"number" | "time" | "actions"} [type] the value of a time is in milliseconds
- * @property {any} [total] shown below the column
- * @property {boolean} [exportOnly]
+ * @import { Content } from "../core/html.js"
  *
+ * @typedef {string | number | null | undefined} CellValue
  * @typedef {{ column: number, descending?: boolean }} Order
  */
 
+/**
+ * @template Row
+ * @typedef {object} Column
+ * @property {string} title
+ * @property {(row: Row) => CellValue} [value] sorts and exports the column
+ * @property {(row: Row) => CellValue} [sortBy] if the value does not give the order
+ * @property {(row: Row) => Content} [cell] what is shown, if not the value
+ * @property {"number" | "time" | "actions"} [type] the value of a time is in milliseconds
+ * @property {Content} [total] shown below the column
+ * @property {boolean} [exportOnly]
+ */
+
+/**
+ * @template Row
+ * @param {Column<Row>} column
+ * @param {Row} row
+ */
 function cellOf(column, row) {
   if (column.cell) return column.cell(row);
-  const value = column.value(row);
+  const value = column.value?.(row);
   if (column.type === "time") return html`<${Time} ms=${value} />`;
   if (value === null || value === undefined || value === "") return "—";
   return column.type === "number" ? decimal(value) : value;
 }
 
+/**
+ * @template Row
+ * @param {Row[]} rows
+ * @param {Column<Row>[]} columns
+ * @param {Order | undefined} order
+ */
 function sorted(rows, columns, order) {
   const value = order && (columns[order.column]?.sortBy ?? columns[order.column]?.value);
   if (!value) return rows;
   const collator = new Intl.Collator(language.value, { numeric: true });
+  /** @type {(one: CellValue, other: CellValue) => number} */
   const compare = (one, other) =>
-    typeof one === "number" && typeof other === "number" ? one - other : collator.compare(one ?? "", other ?? "");
+    typeof one === "number" && typeof other === "number"
+      ? one - other
+      : collator.compare(String(one ?? ""), String(other ?? ""));
   return rows
-    .map((row) => [value(row), row])
-    .sort(([one], [other]) => (order.descending ? compare(other, one) : compare(one, other)))
-    .map(([, row]) => row);
+    .map((row) => ({ key: value(row), row }))
+    .sort((one, other) => (order.descending ? compare(other.key, one.key) : compare(one.key, other.key)))
+    .map(({ row }) => row);
 }
 
+/**
+ * @template Row
+ * @param {string} name
+ * @param {Column<Row>[]} columns
+ * @param {Row[]} rows
+ */
 function exportCsv(name, columns, rows) {
   const exported = columns.filter(({ value }) => value);
-  const cell = ({ type, value }, row) =>
-    type === "time" && value(row) ? localIso(value(row)).replace("T", " ") : value(row);
+  /** @type {(column: Column<Row>, row: Row) => CellValue} */
+  const cell = (column, row) => {
+    const value = column.value?.(row);
+    return column.type === "time" && value ? localIso(Number(value)).replace("T", " ") : value;
+  };
   const lines = [exported.map(({ title }) => title), ...rows.map((row) => exported.map((each) => cell(each, row)))];
   saveBlob(new Blob([toCsv(lines)], { type: "text/csv" }), `${name}.csv`);
 }
 
+/** @param {{ column: Column<never>, direction?: "ascending" | "descending", onSort?: (() => void) | false }} props */
 function Heading({ column, direction, onSort }) {
   if (column.type === "actions") return html`<th scope="col"><span class="sr-only">${column.title}</span></th>`;
   const arrow = direction && html`<${Icon} name=${direction === "ascending" ? "arrow-up" : "arrow-down"} />`;
@@ -58,6 +88,7 @@ function Heading({ column, direction, onSort }) {
   `;
 }
 
+/** @param {{ page: number, pages: number, onPage: (page: number) => void }} props */
 function Pager({ page, pages, onPage }) {
   return html`
     <${Button} small variant="quiet" icon="chevron-left" aria-label=${t("table.previous")} disabled=${page === 0}
@@ -69,16 +100,17 @@ function Pager({ page, pages, onPage }) {
 }
 
 /**
+ * @template Row
  * @param {object} props
  * @param {string} props.label
- * @param {(Column | false)[]} props.columns
- * @param {any[]} props.rows
- * @param {(row: any) => string | number} [props.rowKey]
- * @param {(row: any) => string | false | undefined} [props.rowTone] marks a row that needs attention
+ * @param {(Column<Row> | false)[]} props.columns
+ * @param {Row[]} props.rows
+ * @param {(row: Row) => string | number} [props.rowKey]
+ * @param {(row: Row) => string | false | undefined} [props.rowTone] marks a row that needs attention
  * @param {Order} [props.order] the initial order; without it, that of `rows`
- * @param {any} [props.empty] an `Empty`
+ * @param {Content} [props.empty] an `Empty`
  * @param {string} [props.csv] the exported file's name, without its extension
- * @param {any} [props.more] a control that loads further rows
+ * @param {Content} [props.more] a control that loads further rows
  * @param {boolean} [props.plain] no footer, for a few rows within a record
  * @param {number} [props.pageSize]
  */
@@ -92,6 +124,7 @@ export function Table({ label, rows, rowKey, rowTone, empty, csv, more, plain, p
   const pages = Math.max(1, Math.ceil(rows.length / pageSize));
   const page = Math.min(chosenPage, pages - 1);
 
+  /** @type {(column: Column<Row>, at: number) => Content} */
   const heading = (column, at) => {
     const isCurrent = order !== undefined && order.column === at;
     const direction = isCurrent ? (order.descending ? "descending" : "ascending") : undefined;
@@ -101,8 +134,10 @@ export function Table({ label, rows, rowKey, rowTone, empty, csv, more, plain, p
     };
     return html`<${Heading} column=${column} direction=${direction} onSort=${column.value && rows.length > 1 && sort} />`;
   };
+  /** @type {(column: Column<Row>, content: Content) => Content} */
   const cell = (column, content) =>
     html`<td class=${column.type && `cell-${column.type}`} data-title=${column.title}><div>${content}</div></td>`;
+  /** @type {(row: Row, at: number) => Content} */
   const line = (row, at) => html`
     <tr key=${rowKey?.(row) ?? at} class=${classes(rowTone?.(row) && `marked tone-${rowTone(row)}`)}>
       ${columns.map((column) => cell(column, cellOf(column, row)))}

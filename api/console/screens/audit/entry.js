@@ -68,7 +68,7 @@ function Report({ report: { holds, checks, notChecked, isOwn } }) {
 }
 
 function Verification({ entry: { id, signed } }) {
-  const { run, busy, error, result } = useAction(async (file) => {
+  const { run, busy, error, result } = useAction(async (/** @type {File | null} */ file) => {
     if (file) ownPolicy = new Uint8Array(await file.slice(0, MAX_POLICY_BYTES).arrayBuffer());
     const stored = localStorage.getItem(STORED_POLICY);
     const own = ownPolicy ?? (stored && fromBase64(stored));

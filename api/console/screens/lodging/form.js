@@ -70,7 +70,7 @@ function countryOptions() {
 }
 
 function FromFile({ form, kind }) {
-  const { run, busy, error } = useAction(async (file) => {
+  const { run, busy, error } = useAction(async (/** @type {File} */ file) => {
     const { home, partner } = form.values;
     const options = { method: "POST", body: file, type: "application/octet-stream", timeout_ms: SLOW_MS };
     const report = await get(query("v1/import", { home, partner }), options);
