@@ -15,7 +15,7 @@ from typing import Any
 
 from tests.benchmarks import baseline, cometbft, line
 from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
-from tests.benchmarks.report import checks_a_statement, ratios, table, targets_met
+from tests.benchmarks.report import checks_a_statement, ratios, table
 from tests.benchmarks.signatures import beside_checks, measure_signatures
 from tests.benchmarks.whole import FULL, QUICK, STAGES, Scale, measure_whole
 
@@ -110,7 +110,6 @@ def run(scale: Scale, only: list[str] | None, directory: Path) -> dict[str, Any]
         report[CATCHING_UP]["blocks"] = measure_blocks(*scale.blocks)
     report["checks_a_statement"] = checks_a_statement(report)
     report["ratios"] = ratios(report, bare, 2 * scale.validators)
-    report["targets"] = targets_met(report)
     return report
 
 

@@ -35,6 +35,7 @@ from tests.benchmarks import baseline, cometbft
 from tests.benchmarks.machine import percentiles
 from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.raw_http import Answer
+from tests.benchmarks.report import aligned
 from tests.large_declarations import large_lodging
 from tests.nodes.network import Client, Processes, Signer, accepted, sources_in, until, wait_ready
 from tests.nodes.releases_support import install_old_names, network_made_by
@@ -53,7 +54,9 @@ READY_S = 60.0
 DRAIN_S = 15.0
 FINAL = "final"
 COSE = "Content-Type: application/cose\r\n"
-# Name: the target, and whether more is better. They are meant for 200 ms and 2 Mbit/s.
+# The round trip in ms and the rate in bit/s for which there are targets.
+TARGET_LINE = (200, 2_000_000)
+# Name: the target, and whether more is better.
 TARGETS = {
     "leaders_side.p50": (1.3, False),
     "other_side.p50": (2.2, False),
@@ -323,16 +326,17 @@ def _value(figures: dict[str, Any], name: str) -> float | None:
 
 def table(report: dict[str, Any]) -> str:
     systems = report["systems"]
-    rows = [[f"{report['round_trip_ms']} ms, {report['bits_per_s'] / 1e6:g} Mbit/s", *systems, "target", "met"]]
+    targets = TARGETS if (report["round_trip_ms"], report["bits_per_s"]) == TARGET_LINE else {}
+    line = f"{report['round_trip_ms']} ms, {report['bits_per_s'] / 1e6:g} Mbit/s"
+    rows = [[line, *systems, *(("target", "met") if targets else ("", ""))]]
     for name, title in ROWS.items():
         values = [_value(figures, name) for figures in systems.values()]
         verdict = ["", ""]
-        if name in TARGETS:
-            target, more_is_better = TARGETS[name]
-            met = values[0] is not None and (values[0] >= target if more_is_better else values[0] <= target)
+        if name in targets and values[0] is not None:
+            target, more_is_better = targets[name]
+            met = values[0] >= target if more_is_better else values[0] <= target
             verdict = [f"{'>=' if more_is_better else '<='} {target}", "yes" if met else "NO"]
-        rows.append([title, *("-" if value is None else f"{value:,g}" for value in values), *verdict])
-    widths = [max(len(cell) for cell in column) for column in zip(*rows, strict=True)]
-    lines = ["  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:])]).rstrip() for row in rows]
+        if any(value is not None for value in values):
+            rows.append([title, *("-" if value is None else f"{value:,g}" for value in values), *verdict])
     failures = [f"{name} was not measured: {each['failed']}" for name, each in systems.items() if "failed" in each]
-    return "\n".join([*lines, *failures])
+    return "\n".join([*aligned(rows), *failures])

@@ -1,4 +1,4 @@
-"""Reports each figure with its target, and as a ratio to the raw cost of the signature checks it needs.
+"""Reports each figure that was measured, also as a ratio to the raw cost of the signature checks it needs.
 
 The ratios (`bare` is PyNaCl alone, measured in the same run, on all cores unless stated otherwise):
 
@@ -16,25 +16,30 @@ The ratios (`bare` is PyNaCl alone, measured in the same run, on all cores unles
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-# Target, and whether more is better. The names have the units; a ratio is to the latency before catching up began.
-TARGETS: Mapping[str, tuple[float, bool]] = {
-    "final_per_s": (1000.0, True),
-    "submit_to_final_ms.p50": (60.0, False),
-    "submit_to_final_ms.p99": (300.0, False),
-    "validator_rss_mb": (200.0, False),
-    "execute_us.p50": (60.0, False),
-    "audit_entries_per_s": (10_000.0, True),
-    "proof_http_ms.p99": (20.0, False),
-    "catching_up.snapshot.entries_per_s.by_clock": (10_000.0, True),
-    "catching_up.snapshot.records_per_s.by_clock": (100_000.0, True),
-    "catching_up.blocks.statements_per_s": (10_000.0, True),
-    "catching_up.network.ratio_p50": (2.0, False),
-    "catching_up.network.ratio_p99": (2.0, False),
-    "catching_up.start_of_a_million.seconds_to_started": (10.0, False),
+# The rows of the table, each with its entry in `ratios`, if it has one. The names have the units.
+FIGURES: Mapping[str, str] = {
+    "final_per_s": "final_per_s",
+    "submit_to_final_ms.p50": "submit_to_final_ms",
+    "submit_to_final_ms.p99": "",
+    "half_saturated_ms.p50": "",
+    "half_saturated_ms.p99": "",
+    "validator_rss_mb": "validator_rss_mb",
+    "execute_us.p50": "execute_us",
+    "audit_entries_per_s": "audit_entries_per_s",
+    "proof_http_ms.p50": "proof_http_ms",
+    "proof_http_ms.p99": "",
+    "catching_up.snapshot.entries_per_s.by_clock": "",
+    "catching_up.snapshot.records_per_s.by_clock": "",
+    "catching_up.blocks.statements_per_s": "",
+    # To the latency before catching up began.
+    "catching_up.network.ratio_p50": "",
+    "catching_up.network.ratio_p99": "",
+    "catching_up.start_of_a_million.seconds_to_started": "",
+    "signature_checks_per_s": "signature_checks_per_s",
+    "check_meanwhile_us": "",
 }
 
 
@@ -54,16 +59,6 @@ def checks_a_statement(figures: Mapping[str, Any]) -> float | None:
         return None
     processor_us = sum(figures["saturated"]["cpu_us_per_statement"].values())
     return round(float(processor_us / figures["bare_signature_checks"]["one_check_us"]), 1)
-
-
-def targets_met(figures: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
-    """Each target with what was measured; `met` is None where nothing was."""
-    verdicts: dict[str, dict[str, Any]] = {}
-    for name, (target, more_is_better) in TARGETS.items():
-        value = value_of(figures, name)
-        met = None if value is None else (value >= target if more_is_better else value <= target)
-        verdicts[name] = {"target": target, "at_least": more_is_better, "measured": value, "met": met}
-    return verdicts
 
 
 def ratios(figures: Mapping[str, Any], bare: Mapping[str, Any], validators: int) -> dict[str, float]:
@@ -88,50 +83,19 @@ def ratios(figures: Mapping[str, Any], bare: Mapping[str, Any], validators: int)
     return found
 
 
-@dataclass(frozen=True, slots=True)
-class _Row:
-    name: str
-    measured: str
-    target: str
-    verdict: str
-    ratio: str
-    baseline: str = ""
+def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
+    """Return the lines of a table whose first column has names, and whose other columns have numbers."""
+    widths = [max(len(cell) for cell in column) for column in zip(*rows, strict=True)]
+    return ["  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:])]).rstrip() for row in rows]
 
 
 def table(report: Mapping[str, Any]) -> str:
-    """For people, at the end of a run."""
+    """Return a row for each figure that this run measured, with the baseline's figure if there is a baseline."""
     baseline = report.get("baseline", {})
-
-    def before(name: str) -> str:
-        value = value_of(baseline, name)
-        return "" if not baseline else "-" if value is None else f"{value:,.1f}"
-
-    rows = [_Row("figure", "measured", "target", "met", "to bare checks", baseline.get("commit", "")[:8])]
-    for name, verdict in report["targets"].items():
-        measured = verdict["measured"]
-        ratio = report["ratios"].get(name.split(".")[0]) if not name.endswith("p99") or "proof" in name else None
-        rows.append(
-            _Row(
-                name,
-                "-" if measured is None else f"{measured:,.1f}",
-                f"{'>=' if verdict['at_least'] else '<='} {verdict['target']:,.0f}",
-                {None: "not measured", True: "yes", False: "NO"}[verdict["met"]],
-                "-" if ratio is None else f"{ratio:.2f}",
-                before(name),
-            )
-        )
-    checks = report.get("signature_checks_per_s")
-    if checks is not None:
-        ratio = report["ratios"].get("signature_checks_per_s", 0.0)
-        rows.append(_Row("signature_checks_per_s", f"{checks:,.0f}", "-", "-", f"{ratio:.2f}"))
-    if "check_meanwhile_us" in report:
-        name = "check_meanwhile_us"
-        rows.append(_Row(name, f"{report[name]:,.1f}", "-", "-", "-", before(name)))
-    widths = [max(len(getattr(row, field)) for row in rows) for field in _Row.__slots__]
-    return "\n".join(
-        "  ".join(
-            getattr(row, field).ljust(width) if number == 0 else getattr(row, field).rjust(width)
-            for number, (field, width) in enumerate(zip(_Row.__slots__, widths, strict=True))
-        ).rstrip()
-        for row in rows
-    )
+    rows = [["figure", "measured", "to bare checks", baseline.get("commit", "")[:8]]]
+    for name, ratio_name in FIGURES.items():
+        measured, before, ratio = value_of(report, name), value_of(baseline, name), report["ratios"].get(ratio_name)
+        if measured is not None:
+            beside = "" if not baseline else "-" if before is None else f"{before:,.1f}"
+            rows.append([name, f"{measured:,.1f}", "-" if ratio is None else f"{ratio:.2f}", beside])
+    return "\n".join(aligned(rows))

@@ -13,9 +13,11 @@ from typing import Any
 import pytest
 
 from comity.nodes.provisioning.rehearsal_network import init_network
+from tests.benchmarks import line
 from tests.benchmarks.line import LineSpec
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
-from tests.benchmarks.report import TARGETS, ratios, table, targets_met
+from tests.benchmarks.report import FIGURES as ROWS
+from tests.benchmarks.report import ratios, table
 from tests.benchmarks.workload import Workload
 
 REPOSITORY = Path(__file__).parents[2]
@@ -49,7 +51,7 @@ def test_a_quick_run_of_the_benchmark_reports_every_figure(tmp_path: Path) -> No
     for name in ("submit_to_final_ms", "proof_http_ms", "execute_us"):
         assert 0 < report[name]["p50"] <= report[name]["p99"]
     assert set(report["ratios"]) == set(FIGURES)
-    not_measured = {name for name, verdict in report["targets"].items() if verdict["measured"] is None}
+    not_measured = set(ROWS) - set(done.stdout.split())
     assert not_measured == {  # these need a network that catches up for a while, and a ledger that takes long to make
         "catching_up.network.ratio_p50",
         "catching_up.network.ratio_p99",
@@ -63,7 +65,6 @@ def test_a_quick_run_of_the_benchmark_reports_every_figure(tmp_path: Path) -> No
     statements = report["statements_final"]
     assert report["audit"]["report"]["statements"] == statements
     assert report["catching_up"]["snapshot"]["records"] >= 2000
-    assert "final_per_s" in done.stdout
 
 
 def report_of(benchmark: str, *arguments: str) -> Any:
@@ -131,7 +132,7 @@ def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     assert before["commit"].startswith("52e1408")
     assert before["scale"] == "quick"
     assert min(before["final_per_s"], before["checks_a_statement"], before["check_meanwhile_us"]) > 0
-    assert report["targets"].keys() == before["targets"].keys()
+    assert table(report).splitlines()[1].endswith(f" {before['final_per_s']:,.1f}")
 
 
 @pytest.mark.soak
@@ -182,27 +183,6 @@ def test_a_short_run_of_verifying_one_proof_reports_every_figure() -> None:
         assert report[figure] > 0, figure
 
 
-def test_a_target_is_met_only_on_the_correct_side_of_its_threshold() -> None:
-    figures = {"final_per_s": 999.9, "submit_to_final_ms": {"p50": 60.0, "p99": 300.1}, "validator_rss_mb": 120.0}
-    verdicts = targets_met(figures)
-    assert {name: verdict["met"] for name, verdict in verdicts.items()} == {
-        "final_per_s": False,
-        "submit_to_final_ms.p50": True,
-        "submit_to_final_ms.p99": False,
-        "validator_rss_mb": True,
-        "execute_us.p50": None,
-        "audit_entries_per_s": None,
-        "proof_http_ms.p99": None,
-        "catching_up.snapshot.entries_per_s.by_clock": None,
-        "catching_up.snapshot.records_per_s.by_clock": None,
-        "catching_up.blocks.statements_per_s": None,
-        "catching_up.network.ratio_p50": None,
-        "catching_up.network.ratio_p99": None,
-        "catching_up.start_of_a_million.seconds_to_started": None,
-    }
-    assert set(verdicts) == set(TARGETS)
-
-
 def test_ratios_are_to_the_signature_checks_that_a_figure_needs() -> None:
     bare = {"all_cores_per_s": 20_000, "one_check_us": 100.0, "bare_process_rss_mb": 10.0}
     figures = {
@@ -221,14 +201,25 @@ def test_ratios_are_to_the_signature_checks_that_a_figure_needs() -> None:
     }
 
 
-def test_the_table_names_what_was_not_measured() -> None:
-    report = {"targets": targets_met({"final_per_s": 1200.0}), "ratios": {"final_per_s": 0.25}}
-    lines = table(report).splitlines()
-    assert lines[1].split() == ["final_per_s", "1,200.0", ">=", "1,000", "yes", "0.25"]
-    assert "not measured" in lines[2]
+def test_the_table_has_what_was_measured_and_nothing_else():
+    report = {"final_per_s": 574.0, "proof_http_ms": {"p50": 4.0, "p99": 31.5}, "validator_rss_mb": None}
+    report["ratios"] = {"final_per_s": 0.25, "proof_http_ms": 40.0}
+    assert [row.split() for row in table(report).splitlines()] == [
+        ["figure", "measured", "to", "bare", "checks"],
+        ["final_per_s", "574.0", "0.25"],
+        ["proof_http_ms.p50", "4.0", "40.00"],
+        ["proof_http_ms.p99", "31.5", "-"],
+    ]
 
 
 def test_the_table_has_the_baseline_beside_each_figure():
-    before = {"commit": "52e1408669bc", "final_per_s": 440.0}
-    report = {"targets": targets_met({"final_per_s": 1200.0}), "ratios": {}, "baseline": before}
-    assert [line.split()[-1] for line in table(report).splitlines()[:3]] == ["52e14086", "440.0", "-"]
+    before = {"commit": "52e1408669bc", "final_per_s": 440.0, "audit_entries_per_s": 900.0}
+    report = {"final_per_s": 1200.0, "validator_rss_mb": 120.0, "ratios": {}, "baseline": before}
+    assert [row.split()[-1] for row in table(report).splitlines()] == ["52e14086", "440.0", "-"]
+
+
+@pytest.mark.parametrize(("round_trip_ms", "ends"), [(200, ["met", "NO", "yes"]), (600, ["ours", "0.5", "0"])])
+def test_the_table_of_a_line_judges_only_what_was_measured_on_the_line_that_has_targets(round_trip_ms, ends):
+    systems = {"ours": {"payload_share": 0.5, "lost": 0}}
+    shown = line.table({"round_trip_ms": round_trip_ms, "bits_per_s": 2_000_000, "systems": systems})
+    assert [row.split()[-1] for row in shown.splitlines()] == ends
