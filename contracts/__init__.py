@@ -6,7 +6,7 @@ Guarantees: the result of a statement depends only on the state, the statement a
 has an outcome code and writes nothing. An exception is a bug, and halts the validator. Contracts have no access to the
 network, the disk or a clock, and do not detect duplicate statements.
 
-`execute` runs blocks. `registry`, `declaration`, `escort` and `governance` define the tables, and `kernel` their shared
-building blocks. `documents` defines portable files such as certificates, `queries` reads the state, and `reference` has
-the advice and JSON Schemas.
+`execute` runs blocks. Each contract has a folder of its name, `catalogue` lists their versions, and `kernel` has their
+shared building blocks. `official_documents` has the records of the contract `document`. `proofs` defines portable files
+such as crossing certificates, `queries` reads the state, and `reference` has the advice and JSON Schemas.
 """

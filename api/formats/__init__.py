@@ -1,7 +1,11 @@
-"""National declaration formats: one folder each, over one shared model.
+"""Customs data formats, one folder each.
 
-To add a format, add a folder whose `__init__.py` defines `FORMAT`, an `interface.Format`. `registry` finds it there.
-Importing such a folder must not import lxml or openpyxl: WCO XML is imported without the extra `formats`.
+`r055`, `decmessage` and `tabular` (spreadsheets) share one model of a declaration. `wco` imports WCO XML without that
+model, and exports notifications. `sps` reads and writes sanitary certificates, and `epcis` exports movements.
+
+To add a declaration format, add a folder whose `__init__.py` defines `FORMAT`, an `interface.Format`. `registry` finds
+it there. Importing such a folder must not import lxml or openpyxl: WCO XML is imported without the extra `formats`.
+CONTRIBUTING.md says how to add a field.
 
     importing   a file to a payload and a report; `lodging` seals it; `ucr` derives its subject
     exporting   a content on the ledger to a national draft

@@ -54,7 +54,7 @@ class ImportOptions:
     overrides: Mapping[str, str] = field(default_factory=dict)  # by field of the model; not for WCO
     fields: Mapping[str, Any] = field(
         default_factory=dict
-    )  # laid over the payload, as `wco.importing.WcoImportOptions` says
+    )  # laid over the payload, as `wco.importer.WcoImportOptions` says
     documents: Mapping[str, bytes] = field(default_factory=dict)  # SHA-256 of files, by NUMBER or KIND/NUMBER
     with_others: bool = False  # some of `documents` may belong to other files of the same run
     goods: Sequence[InputFile] = ()  # goods lists that complete the file

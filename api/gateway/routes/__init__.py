@@ -1,4 +1,4 @@
-"""The operations of the HTTP interface, one small module per subject.
+"""The operations of the HTTP interface, one small module per subject, grouped in folders.
 
 Each operation declares an example and all its problems, and `docs/http.md` is generated from these.
 `api.gateway._access.access` decides who may see what.
