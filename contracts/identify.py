@@ -19,7 +19,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, fields
 from typing import Any, TypeAlias
 
-from comity.contracts.kernel import identifiers as i
+from comity.contracts.kernel import identifiers
 from comity.ledger.parsing.codes import LOOK_ALIKES, RUSSIAN_KEYS, is_spreadsheet_number, normalise_code
 
 MAX_TEXT_CHARS = 128
@@ -47,44 +47,51 @@ KINDS: dict[str, IdentifierKind] = {
     for kind in (
         IdentifierKind(
             "container",
-            i.parse_container,
+            identifiers.parse_container,
             "container, ISO 6346",
             "3 letters, one of U J Z R, 6 digits, check digit",
             True,
         ),
         IdentifierKind(
             "mrn",
-            i.parse_mrn,
+            identifiers.parse_mrn,
             "movement reference number",
             "year 2, country 2, 12 of A-Z0-9, 1 of A-Z0-9, check digit",
             True,
         ),
         IdentifierKind(
             "kz_number",
-            i.parse_kz_number,
+            identifiers.parse_kz_number,
             "declaration number of Kazakhstan",
             "NNNNN/ddmmyy/NNNNNNN, or 398NNNNN/yymmdd/NNNNNNN for transit and express",
             True,
         ),
         IdentifierKind(
             "cn_number",
-            i.parse_cn_number,
+            identifiers.parse_cn_number,
             "declaration number of China",
             "18 digits: office 4, year 4, 1 import or 0 export, serial 9",
             True,
         ),
-        IdentifierKind("vehicle", i.parse_vehicle, "vehicle", "CC/PLATE, or fleet/ID of an unmanned one", True),
-        IdentifierKind("place", i.parse_place, "place", "UN/LOCODE, or CC/NAME@latitude,longitude in micro-degrees"),
         IdentifierKind(
-            "hs", i.parse_hs, "goods code, Harmonized System", "6 digits, or 10 of a country that begin with them"
+            "vehicle", identifiers.parse_vehicle, "vehicle", "CC/PLATE, or fleet/ID of an unmanned one", True
         ),
-        IdentifierKind("ucr", i.parse_ucr, "unique consignment reference", "1 to 35 of A-Z0-9-/"),
-        IdentifierKind("seal", i.parse_seal, "seal number", "1 to 20 of A-Z0-9-/"),
-        IdentifierKind("seal_class", i.parse_seal_class, "seal class, ISO 17712", "I, S or H"),
-        IdentifierKind("mass", i.parse_mass, "mass in grams", "whole grams, no leading zero"),
-        IdentifierKind("participant", i.parse_participant_id, "participant", "1 to 64 of a-z0-9./_-"),
-        IdentifierKind("country", i.parse_country, "country, ISO 3166-1", "2 letters"),
-        IdentifierKind("date", i.parse_date, "date", "YYYY-MM-DD"),
+        IdentifierKind(
+            "place", identifiers.parse_place, "place", "UN/LOCODE, or CC/NAME@latitude,longitude in micro-degrees"
+        ),
+        IdentifierKind(
+            "hs",
+            identifiers.parse_hs,
+            "goods code, Harmonized System",
+            "6 digits, or 10 of a country that begin with them",
+        ),
+        IdentifierKind("ucr", identifiers.parse_ucr, "unique consignment reference", "1 to 35 of A-Z0-9-/"),
+        IdentifierKind("seal", identifiers.parse_seal, "seal number", "1 to 20 of A-Z0-9-/"),
+        IdentifierKind("seal_class", identifiers.parse_seal_class, "seal class, ISO 17712", "I, S or H"),
+        IdentifierKind("mass", identifiers.parse_mass, "mass in grams", "whole grams, no leading zero"),
+        IdentifierKind("participant", identifiers.parse_participant_id, "participant", "1 to 64 of a-z0-9./_-"),
+        IdentifierKind("country", identifiers.parse_country, "country, ISO 3166-1", "2 letters"),
+        IdentifierKind("date", identifiers.parse_date, "date", "YYYY-MM-DD"),
     )
 }
 
@@ -128,7 +135,7 @@ class Identification:
 
     text: str
     readings: tuple[ParsedIdentifier, ...]
-    errors: tuple[tuple[IdentifierKind, i.IdentifierError], ...]
+    errors: tuple[tuple[IdentifierKind, identifiers.IdentifierError], ...]
     meant: tuple[tuple[IdentifierKind, str], ...]
 
 
@@ -140,7 +147,7 @@ def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
             continue
         try:
             readings.append(ParsedIdentifier(kind, kind.parse(text)))
-        except i.IdentifierError as error:
+        except identifiers.IdentifierError as error:
             errors.append((kind, with_hint(kind.parse, text, error) if is_spreadsheet_number(text) else error))
             corrected = canonical(kind, text) or in_latin_letters(kind, text)
             if corrected is not None and (kind.certain or kinds):
@@ -188,12 +195,12 @@ def require_canonical(parse: Parse, text: str) -> str:
     """
     try:
         parse(text)
-    except i.IdentifierError as error:
+    except identifiers.IdentifierError as error:
         raise with_hint(parse, text, error) from error
     return text
 
 
-def with_hint(parse: Parse, text: str, error: i.IdentifierError) -> i.IdentifierError:
+def with_hint(parse: Parse, text: str, error: identifiers.IdentifierError) -> identifiers.IdentifierError:
     """Return the error with a hint added: the identifier that was probably meant, or how a spreadsheet damaged it."""
     kind = _BY_PARSER.get(parse)
     if kind is None or len(text) > MAX_TEXT_CHARS:
@@ -207,13 +214,13 @@ def with_hint(parse: Parse, text: str, error: i.IdentifierError) -> i.Identifier
         hint = f"a spreadsheet may have removed a zero: 0{text}"
     else:
         return error
-    return i.IdentifierError(error.kind, error.position, error.expected, f"{error.got}; {hint}")
+    return identifiers.IdentifierError(error.kind, error.position, error.expected, f"{error.got}; {hint}")
 
 
 def _parses(kind: IdentifierKind, text: str) -> bool:
     try:
         kind.parse(text)
-    except i.IdentifierError:
+    except identifiers.IdentifierError:
         return False
     return True
 

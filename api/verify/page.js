@@ -59,7 +59,8 @@ function speak(code) {
   document.documentElement.lang = language;
   document.title = own.title;
   element("language").setAttribute("aria-label", say(language, "language"));
-  for (const each of document.querySelectorAll("[data-word]")) each.textContent = own[each.getAttribute("data-word")];
+  for (const each of document.querySelectorAll("[data-word]"))
+    each.textContent = own[each.getAttribute("data-word") ?? ""];
   if (camera !== null) element("camera").textContent = own.stop;
   for (const [shown, write] of open) {
     if (shown.isConnected) write();

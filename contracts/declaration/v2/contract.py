@@ -51,7 +51,7 @@ from comity.contracts.declaration.record import (
     content_of,
 )
 from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault, sealed_fields_stay_sealed
-from comity.contracts.declaration.v1 import contract as d
+from comity.contracts.declaration.v1 import contract as v1
 from comity.contracts.declaration.v2.payloads import SCHEMAS_2
 from comity.contracts.governance.legal_basis import legal_basis_is_registered, legal_basis_is_valid_today
 from comity.contracts.kernel.machine import (
@@ -91,7 +91,7 @@ def goods_fit_gross_mass(ctx: Context) -> Outcome | None:
     """The net masses of the goods together, listed or not, do not exceed the gross mass."""
     listed = ctx.payload.get("content", {}).get("goods_list")
     if listed is None:
-        return d.goods_fit_gross_mass(ctx)
+        return v1.goods_fit_gross_mass(ctx)
     fits = listed["mass_g"] <= ctx.payload["content"]["gross_mass_g"]
     return None if fits else Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS
 
@@ -161,7 +161,7 @@ def correct(ctx: Context) -> Declaration:
 
 def clear(ctx: Context) -> Declaration:
     rest = ctx.payload.get("rest")
-    return d.clear(ctx).amended(reasons=() if rest is None else (rest,))
+    return v1.clear(ctx).amended(reasons=() if rest is None else (rest,))
 
 
 def name_carrier(ctx: Context) -> Declaration:
@@ -202,19 +202,19 @@ def _discarding_previous_recognition(effect: Effect) -> Effect:
 # Tables.
 
 _DECLARANT = (AllowedSender(DECLARANT, lodger),)
-_HOME = (AllowedSender(OFFICER, d.home), AllowedSender(SYSTEM, d.home))
-_BOTH = (*_HOME, AllowedSender(OFFICER, d.partner), AllowedSender(SYSTEM, d.partner))
+_HOME = (AllowedSender(OFFICER, v1.home), AllowedSender(SYSTEM, v1.home))
+_BOTH = (*_HOME, AllowedSender(OFFICER, v1.partner), AllowedSender(SYSTEM, v1.partner))
 _CONTENT_GUARDS = (goods_fit_gross_mass, private_fields_are_committed)
 # Replacements for guards of version 1.
 _GUARDS: dict[Guard, Guard] = {
-    d.home_number_is_valid: number_can_be_given,
-    d.partner_number_is_valid: number_can_be_given,
-    d.home_number_is_given_once: number_is_given_once,
-    d.no_movement_is_under_way: nothing_is_on_a_vehicle,
-    d.the_exit_is_confirmed: all_has_left_or_the_rest_stays,
+    v1.home_number_is_valid: number_can_be_given,
+    v1.partner_number_is_valid: number_can_be_given,
+    v1.home_number_is_given_once: number_is_given_once,
+    v1.no_movement_is_under_way: nothing_is_on_a_vehicle,
+    v1.the_exit_is_confirmed: all_has_left_or_the_rest_stays,
     legal_basis_is_registered: legal_basis_is_valid_today,
-    d.goods_fit_gross_mass: goods_fit_gross_mass,
-    d.private_fields_are_committed: private_fields_are_committed,
+    v1.goods_fit_gross_mass: goods_fit_gross_mass,
+    v1.private_fields_are_committed: private_fields_are_committed,
 }
 _ENDS = ("reject", "refuse", "invalidate")
 
@@ -232,42 +232,42 @@ def _upgrade_row(state: str, event: str, row: Transition) -> Transition:
     return replace(row, effect=_saving_previous_status(clear)) if event == "clear" else row
 
 
-_REQUEST_INVALIDATION = Transition(_DECLARANT, d.request_invalidation, (RELEASED,), (d.no_invalidation_is_requested,))
-_REFUSE_INVALIDATION = Transition(_HOME, d.refuse_invalidation, (RELEASED,), (d.invalidation_is_requested,))
+_REQUEST_INVALIDATION = Transition(_DECLARANT, v1.request_invalidation, (RELEASED,), (v1.no_invalidation_is_requested,))
+_REFUSE_INVALIDATION = Transition(_HOME, v1.refuse_invalidation, (RELEASED,), (v1.invalidation_is_requested,))
 
 
 def _after_release(state: str) -> Transitions:
     """Return the transitions that amend or correct a released or cleared declaration without changing its status."""
-    ask = (d.no_amendment_is_pending, *_CONTENT_GUARDS)
+    ask = (v1.no_amendment_is_pending, *_CONTENT_GUARDS)
     return {
-        (state, "request_amendment"): Transition(_DECLARANT, d.request_amendment, (state,), ask),
+        (state, "request_amendment"): Transition(_DECLARANT, v1.request_amendment, (state,), ask),
         (state, "accept_amendment"): Transition(
-            _HOME, accept_amendment, (state,), (d.amendment_is_pending, number_is_given_once)
+            _HOME, accept_amendment, (state,), (v1.amendment_is_pending, number_is_given_once)
         ),
         (state, "refuse_amendment"): Transition(
-            _HOME, refuse_amendment, (state,), (d.amendment_is_pending, number_is_given_once)
+            _HOME, refuse_amendment, (state,), (v1.amendment_is_pending, number_is_given_once)
         ),
         (state, "correct"): Transition(_HOME, correct, (state,), (*_CONTENT_GUARDS, sealed_fields_stay_sealed)),
     }
 
 
 def _reopen(*to: str, guards: tuple[Guard, ...] = ()) -> Transition:
-    return Transition((AllowedSender(OFFICER, d.home),), reopen, to, guards)
+    return Transition((AllowedSender(OFFICER, v1.home),), reopen, to, guards)
 
 
 TRANSITIONS_2: Transitions = {
-    **{key: _upgrade_row(*key, row) for key, row in d.TRANSITIONS.items()},
+    **{key: _upgrade_row(*key, row) for key, row in v1.TRANSITIONS.items()},
     **_after_release(RELEASED),
     **_after_release(CLEARED),
     (RELEASED, "request_invalidation"): _REQUEST_INVALIDATION,
     (RELEASED, "refuse_invalidation"): _REFUSE_INVALIDATION,
-    (RELEASED, "reopen"): _reopen(ACCEPTED, guards=(nothing_is_on_a_vehicle, d.nothing_has_left)),
+    (RELEASED, "reopen"): _reopen(ACCEPTED, guards=(nothing_is_on_a_vehicle, v1.nothing_has_left)),
     (REJECTED, "reopen"): _reopen(LODGED, REGISTERED),
     (REFUSED, "reopen"): _reopen(ACCEPTED, UNDER_CONTROL, REGISTERED),
     (INVALIDATED, "reopen"): _reopen(LODGED, REGISTERED, ACCEPTED, UNDER_CONTROL, RELEASED),
     (CLEARED, "reopen"): _reopen(RELEASED),
     **{
-        (state, "name_carrier"): Transition((*_DECLARANT, *_HOME), name_carrier, (state,), (d.carrier_is_known,))
+        (state, "name_carrier"): Transition((*_DECLARANT, *_HOME), name_carrier, (state,), (v1.carrier_is_known,))
         for state in STATUSES
     },
     **{
@@ -285,16 +285,16 @@ def _decision(event: str, row: Transition) -> Transition:
     return replace(row, effect=_discarding_previous_recognition(row.effect), guards=guards)
 
 
-_RECOGNITION = {key: _decision(key[1], row) for key, row in d.RECOGNITION_TRANSITIONS.items()}
+_RECOGNITION = {key: _decision(key[1], row) for key, row in v1.RECOGNITION_TRANSITIONS.items()}
 RECOGNITION_TRANSITIONS_2: Transitions = {
     **_RECOGNITION,
     (REFUSED, "recognise"): _RECOGNITION[NONE, "recognise"],
     (WITHDRAWN, "recognise"): _RECOGNITION[NONE, "recognise"],
 }
 
-_STATUS, _RECOGNITIONS = d.DECLARATION.machines
+_STATUS, _RECOGNITIONS = v1.DECLARATION.machines
 DECLARATION_2 = replace(
-    d.DECLARATION,
+    v1.DECLARATION,
     version=2,
     machines=(
         replace(

@@ -89,7 +89,7 @@ class Simulation:
         )
         node.raw.set_passive(node.passive)
         if self.seed % 2:
-            # As on a long line: followers find commits by themselves, and windows are small.
+            # As on a long link: followers find commits by themselves, and windows are small.
             node.raw.report_stored_to(self.nodes)
             node.raw.limit_appends(dict.fromkeys(self.nodes, 30))
         node.outstanding, node.synced = None, False
