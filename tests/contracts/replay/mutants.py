@@ -110,6 +110,13 @@ def replay_difference() -> str:
     return ""
 
 
+def any_difference() -> str:
+    try:
+        return replay_difference() or frozen_difference()
+    except Exception as error:  # such as on import, or in a genesis
+        return f"raised {error!r}"
+
+
 def in_changed_process(changes: list[Change], code: str) -> str:
     """Run `code`, which sees this module as `mutants`, in a process with the changes. Return its output."""
     start = "import json, sys; from tests.contracts.replay import mutants; mutants.install(json.loads(sys.argv[1]))\n"
@@ -119,7 +126,7 @@ def in_changed_process(changes: list[Change], code: str) -> str:
 
 def noticed(change: Change) -> str:
     """Return the first difference that the change causes, or an empty text."""
-    return in_changed_process([change], "print(mutants.replay_difference() or mutants.frozen_difference())")
+    return in_changed_process([change], "print(mutants.any_difference())")
 
 
 def _variants(node: ast.AST) -> Iterator[tuple[ast.expr, str]]:

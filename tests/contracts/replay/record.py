@@ -51,6 +51,8 @@ def record(release: str, output: Path, folder: Path) -> None:
     ignored = [f"--ignore-glob={pattern}" for pattern in IGNORED.split()]
     run("-m", "pytest", "-p", "block_capture", "-q", "--assert=plain", "tests/contracts", *ignored)
     run(SCRIPTS / "day_selection.py", capture, output, *SIZES.get(release, DEFAULT_SIZE))
+    if release not in SIZES:  # the corpus of 0.3.0 fills the gaps of the earlier versions too
+        run(SCRIPTS / "gap_days.py", output)
 
 
 def main() -> None:
