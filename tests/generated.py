@@ -84,9 +84,10 @@ def _format_tables() -> dict[str, bytes]:
 
 
 def _verify_page_tables() -> dict[str, bytes]:
+    from comity.api._messages import javascript_module
     from comity.nodes.docgen.verify_tables import tables_js
 
-    return {"api/verify/tables.js": tables_js().encode()}
+    return {"api/verify/tables.js": tables_js().encode(), "api/verify/words.js": javascript_module("verify")}
 
 
 def _limits() -> dict[str, bytes]:

@@ -24,6 +24,13 @@ def catalogue(*subjects: str) -> dict[str, list[str]]:
     return {code: texts for content in contents for code, texts in content.items()}
 
 
+def javascript_module(*subjects: str) -> bytes:
+    """Return some subjects as a script, because the verification page's security policy forbids loading JSON."""
+    texts = catalogue(*subjects)
+    lines = ",\n".join(f"  {json.dumps(code)}: {json.dumps(texts[code], ensure_ascii=False)}" for code in texts)
+    return f"// Generated from api/_messages. Do not edit.\nexport const WORDS = {{\n{lines}\n}};\n".encode()
+
+
 def render(language: str, code: str, params: Mapping[str, object]) -> str:
     """Return a text in a language. A parameter may be a `Message`, a tuple (joined by commas) or a list (by "and")."""
     values = {name: _rendered(language, value) for name, value in params.items()}

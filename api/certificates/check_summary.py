@@ -1,6 +1,6 @@
 """Lists, in the reader's language, the checks that a certificate passed and what it cannot prove.
 
-The texts come from the verification page (`api/verify/words.js`). The English ones match `comity verify`.
+The texts come from the verification page (`api/_messages/verify.json`). The English ones match `comity verify`.
 """
 
 from __future__ import annotations

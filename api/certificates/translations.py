@@ -1,6 +1,6 @@
 """Translates and formats the texts of a printed crossing certificate, in English, Russian, Kazakh and Chinese.
 
-The translations come from `api/verify/words.js`, which the verification page also uses.
+The translations come from `api/_messages/verify.json`, which the verification page also uses.
 
 Times are printed in UTC, as on the ledger, next to the official time of each country in `LOCAL_TIMES`. These offsets
 are constants, so the output will be the same in ten years. Text from statements is not escaped here; the layout does
@@ -9,20 +9,17 @@ that.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
-from importlib.resources import files
 from typing import Any
 
+from comity.api import _messages
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.proofs.certificate_check import CertificateReport
 from comity.contracts.proofs.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
 
-# In the order in which an entry of `words.js` has them.
-LANGUAGES = ("en", "ru", "kk", "zh")
-_SOURCE = (files("comity.api") / "verify" / "words.js").read_text("utf-8")
-WORDS: dict[str, list[str]] = json.loads(_SOURCE.partition("export const WORDS =")[2].strip().removesuffix(";"))
+LANGUAGES = _messages.LANGUAGES
+WORDS = _messages.catalogue("verify")
 
 # Official time by country: minutes ahead of UTC, and since when (Unix ms). Kazakhstan has had one time since 1 March
 # 2024; China, one for all of the country, no summer time since 1992.
@@ -43,8 +40,8 @@ _DAY_FIRST = ("ru", "kk")
 
 
 def translate(language: str, key: str, **values: object) -> str:
-    """Translate a key of `words.js`, and fill in its placeholders."""
-    return WORDS[key][LANGUAGES.index(language)].format_map(values)
+    """Translate a key of the catalogue, and fill in its placeholders."""
+    return _messages.render(language, key, values)
 
 
 def join_translations(languages: Sequence[str], said: Callable[[str], str]) -> str:

@@ -2,15 +2,12 @@
 
 import { health, refreshHealth } from "./core/gateway.js";
 import { html } from "./core/html.js";
-import { addWords } from "./core/i18n.js";
 import { migrate } from "./core/keyring.js";
 import { send } from "./core/outbox.js";
 import { theme } from "./core/preferences.js";
 import { session, startSession } from "./core/session.js";
-import { FOLDERS } from "./screens/index.js";
 import { App } from "./shell/app.js";
 import { startShortcuts } from "./shell/shortcuts.js";
-import { WORDS } from "./shell/words.js";
 import { render } from "./vendor/preact.js";
 
 const HEALTH_EVERY_MS = 2_000;
@@ -28,7 +25,6 @@ function applyTheme() {
   document.documentElement.dataset.theme = theme.value;
 }
 
-for (const words of [WORDS, ...FOLDERS.map((folder) => folder.WORDS)]) addWords(words);
 applyTheme();
 theme.subscribe(applyTheme);
 await Promise.all([migrate(), watchHealth()]);

@@ -53,7 +53,7 @@ def export_draft(name: str, ucr: str, content: Mapping[str, Any], options: Write
     )
     if not sealed:
         return draft
-    note = f"these fields are sealed and were not opened, so the draft lacks them: {', '.join(sealed)}"
+    note = Message("export.sealed", names=", ".join(sealed))
     return replace(draft, notes=(note, *draft.notes))
 
 

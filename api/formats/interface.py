@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
+from comity.api._messages import Message, message_json
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
@@ -59,7 +60,7 @@ class MissingField:
     """Something that the importer must still supply: the element of the national format, and what goes there."""
 
     element: str
-    what: str
+    what: Message
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,15 +69,18 @@ class DeclarationDraft:
 
     content: bytes
     missing: tuple[MissingField, ...] = ()
-    notes: tuple[str, ...] = ()  # values that the format has no place or code for, and conversions to check
+    notes: tuple[Message, ...] = ()  # values that the format has no place or code for, and conversions to check
     media_type: str = "application/xml"
 
     def as_dict(self) -> dict[str, Any]:
         return {
             "media_type": self.media_type,
             "draft": self.content.decode(),
-            "missing": [{"element": each.element, "what": each.what} for each in self.missing],
+            "missing": [
+                {"element": each.element, "what": each.what} | message_json(each.what) for each in self.missing
+            ],
             "notes": list(self.notes),
+            "note_messages": [message_json(note) for note in self.notes],
         }
 
 

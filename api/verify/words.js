@@ -1,8 +1,4 @@
-// All user-facing text of the console and the verification page, in four languages.
-//
-// The value after `=` is strict JSON, because other programs parse it. Each entry lists English,
-// Russian, Kazakh and Chinese. Numbers and names fill the {placeholders} and never take a case
-// ending. A language model wrote the translations.
+// Generated from api/_messages. Do not edit.
 export const WORDS = {
   "verify.title": ["Verify", "Проверка", "Тексеру", "核验"],
   "verify.intro": ["Drop proofs, receipts, passes or certificates here. Nothing leaves this device.", "Перетащите сюда доказательства, квитанции, пропуска или подтверждения перевозки. Файлы не покидают это устройство.", "Дәлелдерді, түбіртектерді, рұқсаттамаларды немесе тасымалдау растамаларын осы жерге сүйреп әкеліңіз. Файлдар осы құрылғыдан шықпайды.", "请将记录证明、回执、通行证或跨境运输证明拖放到此处。文件不会离开本设备。"],

@@ -22,7 +22,7 @@ from comity.api.formats.report import Report
 ROOT = Path(__file__).resolve().parents[2]
 FILES = sorted((ROOT / "api/_messages").glob("*.json"))
 # The subjects whose codes only Python names.
-PYTHON_SUBJECTS = ("importer",)
+PYTHON_SUBJECTS = ("importer", "export")
 
 
 def placeholders(text):

@@ -147,6 +147,22 @@ def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computer
     assert (len(goods), goods[276]["hs"]) == (300, "440712")
 
 
+def test_a_warning_and_a_refusal_of_the_importer_are_shown_in_the_readers_language(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"}, language="ru")
+    goods = b"Description,HS code,Quantity (pcs),Unit price (USD),Amount (USD)\nTea,090210,2,3,70\n"
+    upload(page, "#import", "goods.csv", goods)
+    expect(page.locator(".remarks li")).to_have_text(["E2: стоимость не равна количеству, умноженному на цену"])
+    speak(page, "zh")
+    expect(page.locator(".remarks li")).to_have_text(["E2：总价不等于数量乘以单价"])
+    for language, refusal in (
+        ("zh", "RAR压缩包：应为报关单或商品清单：请先解压"),
+        ("ru", "архив RAR: требуется декларация на товары или список товаров: сначала распакуйте его"),
+    ):
+        speak(page, language)
+        upload(page, "#import", f"goods-{language}.rar", b"Rar!\x1a\x07\x00")
+        expect(page.get_by_role("alert").filter(has_text="RAR")).to_contain_text(refusal)
+
+
 def test_the_quantities_and_gross_mass_of_a_national_file_are_corrected_in_the_goods_table(corridor, computers):
     page = computers.enter(corridor, "declarant", CN, link={"to": "lodge"}, language="ru")
     upload(page, "#import", "export.xml", (EXAMPLES / "cn-export.xml").read_bytes())

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import json
 import re
-from collections import Counter
 from collections.abc import Iterator
 from typing import Any, get_args
 
+from comity.api._messages import catalogue
 from comity.api.formats import _enrolment_list
-from comity.api.formats.decmessage import _writer
 from comity.api.gateway._models.network import StateCode
 from comity.api.gateway.routes._pages.static import pages_of
 from comity.contracts.catalogue import CONTRACTS
@@ -24,34 +23,17 @@ from comity.ledger.evidence.bundle import Claim
 
 FILES = {f"{page}/{name}": text for page in ("verify", "console") for name, text in pages_of(page).items()}
 SOURCES = {name: text.decode() for name, text in FILES.items() if name.endswith(".js") and "/vendor/" not in name}
-DICTIONARIES: list[dict[str, list[str]]] = [
-    json.loads(text.partition("export const WORDS =")[2].strip().removesuffix(";"))
-    for name, text in SOURCES.items()
-    if name.endswith("/words.js")
-]
-WORDS = {key: said for dictionary in DICTIONARIES for key, said in dictionary.items()}
+WORDS = catalogue("verify", "console", "export", "importer")
 # The contracts whose forms are generated, and the prefix of their buttons' names.
 SHOWN = {"escort": "movement", **{name: name for name in ("declaration", "registry", "document", "trip")}}
 # `accepted` is no refusal, and the others are outcomes of governance and of the example contract.
 ELSEWHERE = (range(1), range(400, 520))
 
 
-def test_no_key_is_in_two_files() -> None:
-    counts = Counter(key for dictionary in DICTIONARIES for key in dictionary)
-    assert [key for key, count in counts.items() if count > 1] == []
-
-
 def test_every_key_that_the_code_names_exists() -> None:
     named = {key for text in SOURCES.values() for key in re.findall(r'\bt\(\s*"([\w.]+)"', text)}
     assert len(named) > 300
     assert sorted(named - set(WORDS)) == []
-
-
-def test_every_translation_exists_and_has_the_same_placeholders() -> None:
-    for key, said in WORDS.items():
-        assert len(said) == 4, key
-        assert all(text.strip() for text in said), key
-        assert len({tuple(sorted(re.findall(r"\{(\w+)\}", text))) for text in said}) == 1, key
 
 
 def _of_fields(schema: dict[str, Any]) -> Iterator[str]:
@@ -119,6 +101,18 @@ def test_the_gateway_reads_the_enrolment_template_of_every_language() -> None:
         assert written <= set(_enrolment_list._HEADINGS[column])
 
 
-def test_everything_that_a_chinese_draft_can_lack_has_a_translation() -> None:
-    required = _writer._REQUIRED_IN_HEAD | _writer._REQUIRED_ON_IMPORT | _writer._REQUIRED_IN_ITEM
-    assert set(required.values()) <= {said[0] for key, said in WORDS.items() if key.startswith("sentence.")}
+def test_the_pages_are_given_the_catalogue_and_have_no_texts_of_their_own() -> None:
+    modules = {name: text.partition("export const WORDS =")[2] for name, text in SOURCES.items()}
+    given = {name: json.loads(text.strip().removesuffix(";")) for name, text in modules.items() if text}
+    assert set(given) == {"verify/words.js", "console/catalogue.js"}
+    assert given["verify/words.js"] | given["console/catalogue.js"] == WORDS
+
+
+def test_the_console_looks_up_a_message_by_its_code_and_never_by_its_english_text() -> None:
+    # Only a printed pass reads the English texts, to show them beside the translation.
+    readers = {name for name, text in SOURCES.items() if re.search(r"\b(WORDS|englishOf)\b", text)}
+    assert {name for name in readers if name.startswith("console/")} == {
+        "console/catalogue.js",
+        "console/core/i18n.js",
+        "console/screens/fleet/pass.js",
+    }

@@ -7,9 +7,9 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
+from comity.api._messages import catalogue
 from comity.contracts.queries.dwell import INTERVALS
 from comity.ledger.audit.report import AuditCheck
-from comity.nodes.cli.archives import _audit_words
 from tests.benchmarks.auditing import make_archives
 from tests.docs.documented_commands_support import documented_commands
 from tests.installed import ROOT
@@ -89,9 +89,10 @@ def test_the_audits_page_is_translated_and_links_to_the_tables(archives, tmp_pat
     assert all((tmp_path / link.replace("%20", " ")).is_file() for link in links)
 
 
-def test_every_text_of_the_page_has_translations_with_the_same_placeholders():
+def test_every_text_of_the_page_is_in_the_catalogue():
     source = (ROOT / "nodes/cli/archives/audit_html.py").read_text()
-    assert {*re.findall(r'say\(\s*"([^"]+)"', source), *INTERVALS} <= set(_audit_words._TEXTS)
-    assert set(_audit_words._CHECKS) == set(AuditCheck)
-    for english, translations in _audit_words._TEXTS.items():
-        assert len({frozenset(re.findall(r"{\w+}", text)) for text in (english, *translations)}) == 1, english
+    names = {*re.findall(r"""say\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
+    names |= {f"interval.{name}" for name in INTERVALS} | {f"check.{check.name.lower()}" for check in AuditCheck}
+    assert {f"audit_report.{name}" for name in names} == set(catalogue("audit"))
+    for check in AuditCheck:
+        assert catalogue()[f"audit_report.check.{check.name.lower()}"][0] == check.sentence.replace("`", "")

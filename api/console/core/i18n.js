@@ -1,8 +1,8 @@
-// The user's language and the translations. The terms that printed documents and the verification page share are
-// in verify/words.js; every other folder brings a words.js of its own.
+// The user's language, and the texts of the message catalogue (api/_messages) in it.
 
 import { LANGUAGES } from "../../verify/languages.js";
 import { WORDS } from "../../verify/words.js";
+import { WORDS as CONSOLE_WORDS } from "../catalogue.js";
 import { Observable } from "./observable.js";
 
 export { LANGUAGES };
@@ -10,7 +10,7 @@ export { LANGUAGES };
 const STORAGE_KEY = "comity.language";
 const CODES = Object.keys(LANGUAGES);
 /** @type {Map<string, string[]>} */
-const dictionary = new Map(Object.entries(WORDS));
+const dictionary = new Map(Object.entries({ ...WORDS, ...CONSOLE_WORDS }));
 
 const preferred = localStorage.getItem(STORAGE_KEY) ?? navigator.language.slice(0, 2);
 export const language = new Observable(CODES.includes(preferred) ? preferred : "en");
@@ -19,11 +19,6 @@ export const language = new Observable(CODES.includes(preferred) ? preferred : "
 export function setLanguage(code) {
   localStorage.setItem(STORAGE_KEY, code);
   language.set(code);
-}
-
-/** @param {Record<string, string[]>} words English, Russian, Kazakh and Chinese, by key */
-export function addWords(words) {
-  for (const [key, texts] of Object.entries(words)) dictionary.set(key, texts);
 }
 
 /** The keys that were asked for and have no translation. The tests of the screens expect none. */

@@ -1,4 +1,4 @@
-// Every folder of screens. Each exports `screens` (components by address), `navigation` and `WORDS`, and may
+// Every folder of screens. Each exports `screens` (components by address) and `navigation`, and may
 // export `preloaders` (by address too; see shell/preloading.js).
 
 import * as account from "./account/index.js";
@@ -15,7 +15,7 @@ import * as registrar from "./registrar/index.js";
 import * as reports from "./reports/index.js";
 import * as search from "./search/index.js";
 
-/** @type {{ screens: Record<string, any>, navigation: any[], WORDS: Record<string, string[]>, preloaders?: Record<string, any> }[]} */
+/** @type {{ screens: Record<string, any>, navigation: any[], preloaders?: Record<string, any> }[]} */
 export const FOLDERS = [
   account,
   audit,

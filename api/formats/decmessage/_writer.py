@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from xml.etree import ElementTree
 
+from comity.api._messages import Message
 from comity.api.formats import model
 from comity.api.formats.decmessage import _form as form
 from comity.api.formats.decmessage._form import CHINA, national_name
@@ -32,48 +33,48 @@ _MAX_CHARS = {
     "OverseasConsigneeEname": 100,
 }
 _REQUIRED_IN_HEAD = {
-    "CustomMaster": "the code of the customs office that receives the declaration",
-    "IEPort": "the code of China's customs office at the border",
-    "TradeMode": "the customs procedure, such as 0110 for general trade",
-    "CutMode": "the kind of levy or exemption",
-    "TradeName": "the name of the Chinese party",
-    "TradeCoScc": "the unified social credit code of the Chinese party",
-    "OwnerName": "the name of the Chinese user or producer of the goods",
-    "OwnerCodeScc": "the unified social credit code of that user or producer",
-    "AgentName": "the name of the declaring company",
-    "AgentCodeScc": "the unified social credit code of the declaring company",
-    "ContrNo": "the number of the contract",
-    "BillNo": "the number of the waybill, as in the manifest",
-    "TrafMode": "the mode of transport",
-    "TransMode": "the delivery terms",
-    "TradeCountry": "the country of dispatch or destination",
-    "TradeAreaCode": "the country of the other party to the sale",
-    "DistinatePort": "the code of the foreign port of call or destination",
-    "EntyPortCode": "the code of the Chinese port of entry or exit",
-    "PackNo": "the number of packages",
-    "WrapType": "the kind of packaging",
-    "GrossWet": "the gross mass in kilograms",
-    "NetWt": "the net mass in kilograms",
-    "MarkNo": "the shipping marks, or N/M",
-    "EntryType": "the kind of declaration, such as M for paperless",
-    "PromiseItmes": "the confirmations on related parties, price influence and royalties",
+    "CustomMaster": Message("export.office"),
+    "IEPort": Message("export.border_office"),
+    "TradeMode": Message("export.trade_mode"),
+    "CutMode": Message("export.levy"),
+    "TradeName": Message("export.chinese_party"),
+    "TradeCoScc": Message("export.credit_code"),
+    "OwnerName": Message("export.owner"),
+    "OwnerCodeScc": Message("export.owner_code"),
+    "AgentName": Message("export.agent"),
+    "AgentCodeScc": Message("export.agent_code"),
+    "ContrNo": Message("export.contract"),
+    "BillNo": Message("export.waybill"),
+    "TrafMode": Message("export.transport"),
+    "TransMode": Message("export.terms"),
+    "TradeCountry": Message("export.trade_country"),
+    "TradeAreaCode": Message("export.seller_country"),
+    "DistinatePort": Message("export.foreign_port"),
+    "EntyPortCode": Message("export.entry_port"),
+    "PackNo": Message("export.packages"),
+    "WrapType": Message("export.packaging"),
+    "GrossWet": Message("export.gross_kg"),
+    "NetWt": Message("export.net_kg"),
+    "MarkNo": Message("export.marks"),
+    "EntryType": Message("export.entry_type"),
+    "PromiseItmes": Message("export.promises"),
 }
 _REQUIRED_ON_IMPORT = {
-    "IEDate": "the date of arrival",
-    "DespPortCode": "the code of the port of departure",
-    "GoodsPlace": "where the goods are stored",
+    "IEDate": Message("export.arrival"),
+    "DespPortCode": Message("export.departure_port"),
+    "GoodsPlace": Message("export.storage"),
 }
 _REQUIRED_IN_ITEM = {
-    "CodeTS": "China's ten-digit tariff code",
-    "CiqCode": "the CIQ code",
-    "GName": "the name of the goods in Chinese",
-    "GModel": "the declaration elements that China's tariff asks for",
-    "GQty": "the quantity sold, with its unit in GUnit",
-    "FirstQty": "the quantity in the first unit of China's tariff, with that unit in FirstUnit",
-    "DeclPrice": "the unit price",
-    "DeclTotal": "the value, with its currency in TradeCurr",
-    "DutyMode": "the way in which duty is levied",
-    "DistrictCode": "the code of the Chinese district of destination or origin",
+    "CodeTS": Message("export.chinese_code"),
+    "CiqCode": Message("export.ciq"),
+    "GName": Message("export.chinese_name"),
+    "GModel": Message("export.elements"),
+    "GQty": Message("export.sold"),
+    "FirstQty": Message("export.first_quantity"),
+    "DeclPrice": Message("export.unit_price"),
+    "DeclTotal": Message("export.total"),
+    "DutyMode": Message("export.duty_mode"),
+    "DistrictCode": Message("export.district"),
 }
 _CERTIFICATE_KINDS = {
     "phytosanitary": model.PHYTOSANITARY_CERTIFICATE,
@@ -117,8 +118,8 @@ class _Writer:
             self._importing = declaration.dispatch_country != CHINA
         self._direction = form.DIRECTIONS["import" if self._importing else "export"]
         self._missing: list[MissingField] = []
-        self._notes: dict[str, None] = {}
-        self._hints: _Fields = {}  # what is known about the empty elements of the head or item being written
+        self._notes: dict[Message, None] = {}
+        self._hints: dict[str, Message] = {}  # what is known about the empty elements being written
         self._head_documents: _Fields = {}
         self._licences: list[_Fields] = []
         self._limits: dict[int, list[_Fields]] = {}
@@ -128,9 +129,9 @@ class _Writer:
         declaration = self._declaration
         national = declaration.national_fields
         if CHINA not in (declaration.dispatch_country, declaration.destination_country):
-            self._note("the goods neither leave nor enter China: check IEFlag and the countries")
+            self._note(Message("export.not_china"))
         if len(declaration.items) > _MAX_ITEMS:
-            self._note(f"the single window takes {_MAX_ITEMS} items in one declaration: split these into several")
+            self._note(Message("export.split", n=_MAX_ITEMS))
         for document in declaration.documents:
             self._place_document(document)
         root = ElementTree.Element(form.ROOT, xmlns=form.NAMESPACE)
@@ -148,14 +149,14 @@ class _Writer:
         ElementTree.SubElement(root, "DecUsers")
         self._add(root, "DecFreeTxt", form.FREE_TEXT, _restored(national, form.FREE_TEXT))
         self._add(root, "DecSign", form.SIGNATURE, self._signature)
-        self._missing.append(MissingField("DecSign", "operation, card and ClientSeqNo: the sending program adds them"))
+        self._missing.append(MissingField("DecSign", Message("export.sign")))
         for link in self._origin_links:
             self._add(root, "EcoRelation", form.ORIGIN_LINK, link)
         ElementTree.indent(root)
         content = ElementTree.tostring(root, encoding="UTF-8", xml_declaration=True) + b"\n"
         return DeclarationDraft(content, tuple(self._missing), tuple(self._notes))
 
-    def _note(self, message: str) -> None:
+    def _note(self, message: Message) -> None:
         self._notes[message] = None
 
     def _add(self, parent: ElementTree.Element, tag: str, names: Iterable[str], fields: _Fields) -> ElementTree.Element:
@@ -164,7 +165,7 @@ class _Writer:
             text = _NOT_XML.sub(" ", fields.get(name, ""))
             ElementTree.SubElement(element, name).text = text
             if len(text) > _MAX_CHARS.get(name, len(text)):
-                self._note(f"{name} is longer than the {_MAX_CHARS[name]} characters of the form: shorten it")
+                self._note(Message("export.too_long", name=name, n=_MAX_CHARS[name]))
         return element
 
     def _add_list(
@@ -178,13 +179,15 @@ class _Writer:
         """Return China's code. If there is none, remember why the element stays empty."""
         code = self._tables.get(table).to_national(standard)
         if standard and not code:
-            self._hints[element] = f"{standard} has no code in the table {table}"
+            self._hints[element] = Message("export.no_code", value=standard, table=table)
         return code.zfill(digits) if code else ""  # a spreadsheet may have dropped a table's leading zeros
 
-    def _list_missing(self, path: str, required: _Fields, fields: _Fields) -> None:
+    def _list_missing(self, path: str, required: dict[str, Message], fields: _Fields) -> None:
         for name in {**required, **self._hints}:
             if not fields.get(name):
-                what = "; ".join(filter(None, (required.get(name), self._hints.get(name))))
+                what = required.get(name) or self._hints[name]
+                if name in required and name in self._hints:
+                    what = Message("text.clauses", first=what, second=self._hints[name])
                 self._missing.append(MissingField(f"{path}/{name}", what))
         self._hints = {}
 
@@ -215,13 +218,13 @@ class _Writer:
             date = declaration.date.strftime("%Y%m%d") if declaration.date else ""
             fields |= {"EntryId": declaration.number, "TradeMode": declaration.procedure, "PDate": date}
         if len(declaration.vehicles) > 1:
-            self._note(f"TrafName has the first of {len(declaration.vehicles)} vehicles")
+            self._note(Message("export.first_vehicle", count=len(declaration.vehicles)))
         if declaration.incoterm_place:
-            self._note(f"the form has no element for the place of the delivery terms, {declaration.incoterm_place}")
+            self._note(Message("export.no_place", place=declaration.incoterm_place))
         fields = _merged(fields, _restored(declaration.national_fields, form.HEAD))
         if declaration.ucr:
             fields["NoteS"] = "; ".join(filter(None, (form.UCR_PREFIX + declaration.ucr, fields.get("NoteS"))))
-        required = _REQUIRED_IN_HEAD | {f"{direction.overseas}Ename": "the name of the foreign party"}
+        required = _REQUIRED_IN_HEAD | {f"{direction.overseas}Ename": Message("export.foreign_party")}
         self._list_missing("DecHead", required | (_REQUIRED_ON_IMPORT if self._importing else {}), fields)
         return fields
 
@@ -255,7 +258,7 @@ class _Writer:
         if not self._own and _CHINESE.search(other_name) and not _CHINESE.search(name):
             name, other_name = other_name, name
         if not self._own and name and not _CHINESE.search(name):
-            self._missing.append(MissingField("DecHead/TradeName", "the registered Chinese name, in place of this one"))
+            self._missing.append(MissingField("DecHead/TradeName", Message("export.registered_name")))
         usable = self._own or _CREDIT_CODE.fullmatch(domestic.business_number)
         address = overseas.address
         aeo_prefix = (
@@ -294,8 +297,9 @@ class _Writer:
             if mark == form.PERCENT or (currency and (mark == form.TOTAL or charge.unit == "TNE")):
                 fields |= {f"{prefix}Mark": mark, f"{prefix}Rate": _number(figure), f"{prefix}Curr": currency}
             else:
-                stated = f"{_number(figure)} {charge.currency}" + (f" per {charge.unit}" if charge.unit else "")
-                self._hints[f"{prefix}Rate"] = f"{name.replace('_', ' ')}: the form cannot express {stated}"
+                stated = f"{_number(figure)} {charge.currency}"
+                stated = Message("export.per_unit", amount=stated, unit=charge.unit) if charge.unit else stated
+                self._hints[f"{prefix}Rate"] = Message("export.charge", name=name.replace("_", " "), charge=stated)
         return fields
 
     # The items.
@@ -326,15 +330,15 @@ class _Writer:
             groups = {group: code for code, group in form.PACKING_GROUPS.items()}
             fields |= {"Uncode": item.dangerous.un_number, "DangPackType": groups.get(item.dangerous.packing_group, "")}
         if not code and item.hs6:
-            self._hints["CodeTS"] = f"it begins with {item.hs6}"
+            self._hints["CodeTS"] = Message("export.begins", code=item.hs6)
         elif 0 < len(code) < 10:
-            self._missing.append(MissingField(f"{path}/CodeTS", "the remaining digits of China's ten-digit code"))
+            self._missing.append(MissingField(f"{path}/CodeTS", Message("export.remaining_digits")))
         if item.net_mass_kg is not None:
-            self._hints["FirstQty"] = f"the net mass is {plain(item.net_mass_kg)} kg"
+            self._hints["FirstQty"] = Message("export.net_is", n=plain(item.net_mass_kg))
         if not self._own and item.description and not _CHINESE.search(item.description):
-            self._missing.append(MissingField(f"{path}/GName", "the name in Chinese, in place of the exporter's text"))
+            self._missing.append(MissingField(f"{path}/GName", Message("export.translated_name")))
         fields = _merged(fields, _restored(item.national_fields, form.ITEM))
-        self._list_missing(path, _REQUIRED_IN_ITEM | {direction.origin: "the country of origin"}, fields)
+        self._list_missing(path, _REQUIRED_IN_ITEM | {direction.origin: Message("export.origin")}, fields)
         return fields
 
     def _quantities(self, item: model.Item) -> dict[str, model.Quantity]:
@@ -343,7 +347,7 @@ class _Writer:
         usable = [each for each in item.quantities if units.to_national(each.unit)]
         for each in item.quantities:
             if each not in usable:
-                self._note(f"the unit {each.unit} has no code in the table cn-units: such quantities are left out")
+                self._note(Message("export.chinese_unit", unit=each.unit))
         if self._own:
             return {each.kind or "commercial": each for each in reversed(usable)}
         if item.net_mass_kg is not None:
@@ -352,7 +356,7 @@ class _Writer:
             return {}
         chosen = min(usable, key=lambda each: each.kind not in ("commercial", ""))
         if chosen.kind not in ("commercial", ""):
-            self._note("GQty is a quantity that the other country's tariff asks for: check it against the invoice")
+            self._note(Message("export.check_quantity"))
         return {"commercial": chosen}
 
     def _prices(self, item: model.Item, sold: model.Quantity | None) -> _Fields:
@@ -363,7 +367,7 @@ class _Writer:
         if not currency:
             if value:
                 stated = f"{plain(value.amount)} {standard}"
-                self._hints["DeclTotal"] = f"it is {stated}, and {standard} has no code in the table cn-currencies"
+                self._hints["DeclTotal"] = Message("export.chinese_currency", amount=stated, currency=standard)
             return {}
         fields = {"TradeCurr": currency, "DeclTotal": _number(value.amount if value else None)}
         if price and price.currency == standard and (self._own or (sold and price.unit == sold.unit)):
@@ -395,7 +399,7 @@ class _Writer:
                 self._limits.setdefault(position, []).append(limit | kept)
         else:
             name = document.kind or document.name or f"document {document.national_code}"
-            self._note(f"{name} {document.number} has no element in the form: upload its file to the single window")
+            self._note(Message("export.upload", document=f"{name} {document.number}"))
 
     def _covered(self, document: model.Document) -> list[tuple[int, model.Item]]:
         items = self._declaration.items
@@ -415,7 +419,7 @@ class _Writer:
             for number in item.containers:
                 loads.setdefault(number, []).append(str(position))
         rows = []
-        required = {"ContainerMd": "the container's size and type", "GoodsNo": "the numbers of the items in it"}
+        required = {"ContainerMd": Message("export.container_type"), "GoodsNo": Message("export.container_items")}
         for count, (number, positions) in enumerate(loads.items(), 1):
             kept = _restored(declaration.national_fields, form.CONTAINER, "Container", number)
             rows.append({"ContainerId": number, "GoodsNo": ",".join(positions)} | kept)

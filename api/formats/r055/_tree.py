@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from comity.api._messages import Message
 from comity.api.formats.errors import require
 from comity.api.formats.interface import MissingField
 from comity.api.formats.r055._schema import namespaces
@@ -57,7 +58,7 @@ class Node:
         step = name.partition(":")[2] + (f"[{position}]" if position else "")
         return Node(self._tree, self, name, f"{self._path}/{step}".lstrip("/"))
 
-    def add(self, name: str, value: object, needed: str = "", **attributes: str) -> bool:
+    def add(self, name: str, value: object, needed: Message | None = None, /, **attributes: str) -> bool:
         """Add a leaf, and return whether it was written. `needed` describes a value that the importer must supply."""
         text = "" if value is None else " ".join(str(value).split())
         local = name.partition(":")[2]
@@ -65,12 +66,12 @@ class Node:
             self._tree.etree.SubElement(self.element(), self._tree.qualified(name), attributes).text = text
             return True
         if text:
-            self.missing(local, f"a value that R.055 allows in this element, in place of {text!r:.400}")
+            self.missing(local, Message("export.allowed_value", text=f"{text!r:.400}"))
         elif needed:
             self.missing(local, needed)
         return False
 
-    def missing(self, path: str, what: str) -> None:
+    def missing(self, path: str, what: Message) -> None:
         self._tree.missing.append(MissingField(f"{self._path}/{path}".strip("/"), what))
 
     def element(self) -> Any:

@@ -12,6 +12,7 @@ import uuid
 from collections import defaultdict
 from decimal import Decimal
 
+from comity.api._messages import Message
 from comity.api.formats.interface import DeclarationDraft, WriteOptions
 from comity.api.formats.model import Declaration, Document, Item, Money, Party, Quantity, plain
 from comity.api.formats.r055 import _schema as schema
@@ -21,6 +22,12 @@ MAX_DOCUMENT_REFERENCES = 30_000
 _MAX_DESCRIPTION_LINES = 4
 _MAX_ADDITIONAL_QUANTITIES = 3
 _NUMBER = re.compile(r"(\d{5}|\d{8})/(\d\d)(\d\d)(\d\d)/(\w{5,7})", re.ASCII)
+_PARTIES = {
+    "declarant": Message("export.declarant"),
+    "consignor": Message("export.consignor"),
+    "consignee": Message("export.consignee"),
+    "payer": Message("export.payer"),
+}
 _KIND_CODES = {direction: code for code, direction in schema.DIRECTIONS.items()}
 
 
@@ -37,7 +44,7 @@ class _Writer:
         self._tree = Tree(options.version or next(iter(schema.WRITTEN_VERSIONS)))
         self._own = declaration.country in schema.MEMBER_STATES
         self._direction = self._draft_direction()
-        self._notes: dict[str, None] = {}
+        self._notes: dict[Message, None] = {}
         self._item_containers = {number for item in declaration.items for number in item.containers}
         self._documents = self._documents_by_item()
 
@@ -47,11 +54,11 @@ class _Writer:
         derived_id = uuid.uuid5(uuid.NAMESPACE_OID, f"R.055 {declaration.ucr} {self._created}")
         root.add("csdo:EDocId", self._reference or derived_id)
         created = self._created and self._created.isoformat(timespec="seconds")
-        root.add("csdo:EDocDateTime", created, "the time at which the file was made")
+        root.add("csdo:EDocDateTime", created, Message("export.created"))
         self._number(root)
-        root.add("casdo:DeclarationKindCode", _KIND_CODES.get(self._direction), "ЭК for export, or ИМ for import")
+        root.add("casdo:DeclarationKindCode", _KIND_CODES.get(self._direction), Message("export.declaration_kind"))
         procedure = declaration.procedure if self._own else ""
-        root.add("casdo:CustomsProcedureCode", procedure, "the customs procedure", **self._list("procedures"))
+        root.add("casdo:CustomsProcedureCode", procedure, Message("export.procedure"), **self._list("procedures"))
         root.add("casdo:DeclarationFeatureCode", self._national("DeclarationFeatureCode"), **self._list("features"))
         root.add("casdo:EDocIndicatorCode", "ЭД")
         root.add("casdo:GoodsQuantity", len(declaration.items) or None)
@@ -60,7 +67,7 @@ class _Writer:
         declarant.element()  # required, even if empty
         self._party(declarant, declaration.other_parties.get("declarant") if self._own else None, "declarant")
         self._shipment(root.child("cacdo:GDGoodsShipmentDetails"))
-        root.missing("SignatoryPersonV2Details", "the person who signs the declaration")
+        root.missing("SignatoryPersonV2Details", Message("export.signatory"))
         self._note_omissions()
         return DeclarationDraft(self._tree.to_bytes(), tuple(self._tree.missing), tuple(self._notes))
 
@@ -69,9 +76,7 @@ class _Writer:
         documents, every_item = self._declaration.documents, range(1, len(self._declaration.items) + 1)
         repeat = sum(len(each.items or every_item) for each in documents) <= MAX_DOCUMENT_REFERENCES
         if not repeat:
-            what = (
-                "each document under all items that it covers: there are too many, so it is under its first item only"
-            )
+            what = Message("export.documents_per_item")
             self._tree.root.missing("GDGoodsShipmentDetails/GDGoodsItemDetails/PresentedDocDetails", what)
         by_item: dict[int, list[Document]] = defaultdict(list)
         for document in documents:
@@ -109,16 +114,25 @@ class _Writer:
 
     def _shipment(self, node: Node) -> None:
         declaration = self._declaration
-        self._country(node, "DepartureCountryDetails", declaration.dispatch_country, "the country of dispatch")
-        self._country(node, "DestinationCountryDetails", declaration.destination_country, "the country of destination")
+        self._country(node, "DepartureCountryDetails", declaration.dispatch_country, Message("import.dispatch_country"))
+        self._country(
+            node, "DestinationCountryDetails", declaration.destination_country, Message("import.destination_country")
+        )
         # The trading country is the other party's, so the two sides name different ones.
         self._country(
-            node, "TradeCountryDetails", declaration.trade_country if self._own else "", "the trading country"
+            node,
+            "TradeCountryDetails",
+            declaration.trade_country if self._own else "",
+            Message("export.trading_country"),
         )
         terms = node.child("cacdo:DeliveryTermsDetails")
-        terms.add("casdo:DeliveryTermsCode", declaration.incoterm, "the Incoterm", **self._list("delivery terms"))
-        terms.add("casdo:PlaceName", declaration.incoterm_place, "the place of delivery")
-        self._money(node, "CAValueAmount", declaration.value or _total(declaration.items), "the invoice total")
+        terms.add(
+            "casdo:DeliveryTermsCode", declaration.incoterm, Message("export.incoterm"), **self._list("delivery terms")
+        )
+        terms.add("casdo:PlaceName", declaration.incoterm_place, Message("export.delivery_place"))
+        self._money(
+            node, "CAValueAmount", declaration.value or _total(declaration.items), Message("export.invoice_total")
+        )
         self._party(node.child("cacdo:ConsignorDetails"), declaration.consignor, "consignor")
         self._party(node.child("cacdo:ConsigneeDetails"), declaration.consignee, "consignee")
         payer = declaration.other_parties.get("payer") if self._own else None
@@ -126,41 +140,48 @@ class _Writer:
         self._customs_value(node, declaration.valuation.customs_value)
         nature = node.child("cacdo:TransactionNatureDetails")
         nature.add(
-            "casdo:TransactionNatureCode", self._national("TransactionNatureCode"), "the nature of the transaction"
+            "casdo:TransactionNatureCode", self._national("TransactionNatureCode"), Message("export.transaction")
         )
         nature.add("casdo:TransactionFeatureCode", self._national("TransactionFeatureCode"))
         self._consignment(node.child("cacdo:GDConsignmentDetails"))
-        node.missing("GoodsLocationDetails", "where the goods are")
+        node.missing("GoodsLocationDetails", Message("export.location"))
         for number, item in enumerate(declaration.items, 1):
             self._item(node.child("cacdo:GDGoodsItemDetails", number), item, number)
         if not declaration.items:
-            node.missing("GDGoodsItemDetails", "the goods items")
+            node.missing("GDGoodsItemDetails", Message("export.items"))
         if len(declaration.items) > 1 and not self._item_containers.issuperset(declaration.containers):
             unassigned = ", ".join(each for each in declaration.containers if each not in self._item_containers)
-            node.missing("GDGoodsItemDetails/ContainerListDetails", f"which items are in {unassigned}")
+            node.missing("GDGoodsItemDetails/ContainerListDetails", Message("export.which_items", container=unassigned))
 
     def _party(self, node: Node, party: Party | None, role: str) -> None:
         if party is None:
-            node.missing("", f"the {role}")
+            node.missing("", _PARTIES[role])
             return
         domestic = role != ("consignee" if self._direction == "export" else "consignor")
-        node.add("csdo:SubjectName", party.name or party.other_name, f"the {role}'s name")
+        node.add("csdo:SubjectName", party.name or party.other_name, Message("export.party_name", party=_PARTIES[role]))
         node.add("casdo:CAUniqueCustomsNumberId", party.customs_number if self._own else "")
-        node.add("csdo:TaxpayerId", party.business_number, f"the {role}'s BIN" if domestic else "")
+        node.add(
+            "csdo:TaxpayerId",
+            party.business_number,
+            Message("export.party_bin", party=_PARTIES[role]) if domestic else None,
+        )
         address = node.child("ccdo:SubjectAddressDetails")
         address.add(
-            "csdo:UnifiedCountryCode", party.address.country, f"the {role}'s country", **self._list("countries")
+            "csdo:UnifiedCountryCode",
+            party.address.country,
+            Message("export.party_country", party=_PARTIES[role]),
+            **self._list("countries"),
         )
         address.add("csdo:RegionName", party.address.region)
         address.add("csdo:CityName", party.address.city)
-        address.add("csdo:StreetName", party.address.street, f"the {role}'s address")
+        address.add("csdo:StreetName", party.address.street, Message("export.party_address", party=_PARTIES[role]))
         address.add("csdo:PostCode", party.address.postcode)
         if party.aeo_number and role != "payer" and fits("RegistrationNumberId", party.aeo_number):
             register = node.child("cacdo:RegisterDocumentIdDetails")
             register.add("csdo:UnifiedCountryCode", party.aeo_country, **self._list("countries"))
             register.add("casdo:RegistrationNumberId", party.aeo_number)
         elif party.aeo_number and role != "payer":
-            node.missing("RegisterDocumentIdDetails", f"the AEO number {party.aeo_number}, in a form that R.055 allows")
+            node.missing("RegisterDocumentIdDetails", Message("export.aeo_number", aeo_number=party.aeo_number))
 
     def _consignment(self, node: Node) -> None:
         declaration = self._declaration
@@ -168,13 +189,15 @@ class _Writer:
         transport = node.child("cacdo:BorderTransportDetails")
         modes = self._tables.get(schema.TRANSPORT_TABLE)
         mode = self._national("UnifiedTransportModeCode") or modes.to_national(declaration.transport_mode)
-        transport.add("csdo:UnifiedTransportModeCode", mode, "the mode of transport", **self._list("transport modes"))
+        transport.add(
+            "csdo:UnifiedTransportModeCode", mode, Message("export.transport"), **self._list("transport modes")
+        )
         for number, vehicle in enumerate(declaration.vehicles, 1):
             country = {"countryCode": vehicle.country, **self._list("countries", "countryCodeListId")}
             means = transport.child("cacdo:TransportMeansItemDetails", number)
             means.add("csdo:TransportMeansRegId", vehicle.id, **(country if vehicle.country else {}))
         if not declaration.vehicles:
-            transport.missing("TransportMeansItemDetails", "the vehicles")
+            transport.missing("TransportMeansItemDetails", Message("export.vehicles"))
         role = "exit" if self._direction == "export" else "entry"
         offices = [each for each in declaration.offices if each.role == role and each.country in schema.MEMBER_STATES]
         for office in offices:
@@ -182,7 +205,9 @@ class _Writer:
             details.add("csdo:CustomsOfficeCode", office.code)
             details.add("csdo:UnifiedCountryCode", office.country, **self._list("countries"))
         if not offices:
-            node.missing("BorderCustomsOfficeDetails", f"the customs office of {role}")
+            node.missing(
+                "BorderCustomsOfficeDetails", Message("export.exit_office" if role == "exit" else "export.entry_office")
+            )
 
     def _item(self, node: Node, item: Item, number: int) -> None:
         # Totals of the declaration are also those of its only item.
@@ -190,11 +215,13 @@ class _Writer:
         member = next((each for each in schema.MEMBER_STATES if each in item.tariff_codes), "")
         code = item.tariff_codes.get(member) or item.hs6
         node.add("casdo:ConsignmentItemOrdinal", number)
-        if node.add("csdo:CommodityCode", code, "the tariff code") and len(code) < 10:
-            node.missing("CommodityCode", f"the ten-digit EAEU tariff code that begins with {code}")
+        if node.add("csdo:CommodityCode", code, Message("export.tariff_code")) and len(code) < 10:
+            node.missing("CommodityCode", Message("export.eaeu_code", code=code))
         self._description(node, item.description)
-        self._mass(node, "UnifiedGrossMassMeasure", item.gross_mass_kg or whole.gross_mass_kg, "the gross mass")
-        self._mass(node, "UnifiedNetMassMeasure", item.net_mass_kg or self._net_mass(item, whole), "the net mass")
+        self._mass(node, "UnifiedGrossMassMeasure", item.gross_mass_kg or whole.gross_mass_kg, Message("export.gross"))
+        self._mass(
+            node, "UnifiedNetMassMeasure", item.net_mass_kg or self._net_mass(item, whole), Message("export.net")
+        )
         main, additional = self._quantities(item)
         for quantity in main:
             self._quantity(node.child("cacdo:GoodsMeasureDetails"), quantity)
@@ -207,16 +234,16 @@ class _Writer:
         producer = group.child("cacdo:CommodityGroupItemDetails").child("cacdo:ManufacturerDetails")
         producer.add("csdo:SubjectName", item.producer.name)
         self._packing(node, item, whole)
-        self._country(node, "OriginCountryDetails", item.origin, "the country of origin")
+        self._country(node, "OriginCountryDetails", item.origin, Message("export.origin"))
         self._procedure(node)
-        self._money(node, "CAValueAmount", item.value or whole.value, "the invoice value")
+        self._money(node, "CAValueAmount", item.value or whole.value, Message("export.invoice_value"))
         self._customs_value(node, item.valuation.customs_value)
         statistical = item.valuation.statistical_value if self._own else None
-        self._money(node, "StatisticValueAmount", statistical, "the statistical value")
+        self._money(node, "StatisticValueAmount", statistical, Message("export.statistical_value"))
         for position, document in enumerate(self._documents[number], 1):
             self._document(node.child("cacdo:PresentedDocDetails", position), document)
         if self._direction == "import":
-            node.missing("CustomsPaymentDetails", "duties and taxes")
+            node.missing("CustomsPaymentDetails", Message("export.duties"))
 
     def _net_mass(self, item: Item, whole: Declaration) -> Decimal | None:
         masses = [
@@ -228,12 +255,12 @@ class _Writer:
     def _description(self, node: Node, text: str) -> None:
         lines = schema.split_lines(text, _MAX_DESCRIPTION_LINES)
         if len(lines) > _MAX_DESCRIPTION_LINES:
-            node.missing("GoodsDescriptionText", f"a description of at most 1000 characters, in place of {text!r}")
+            node.missing("GoodsDescriptionText", Message("export.short_description", text=repr(text)))
             return
         for line in lines or [""]:
-            node.add("casdo:GoodsDescriptionText", line, "the description of the goods")
+            node.add("casdo:GoodsDescriptionText", line, Message("export.description"))
         if lines and not self._own:
-            self._notes["descriptions and names are not translated"] = None
+            self._notes[Message("export.not_translated")] = None
 
     def _quantities(self, item: Item) -> tuple[list[Quantity], list[Quantity]]:
         """Return the quantity in the tariff's supplementary unit, if it is known, and the additional ones."""
@@ -241,23 +268,23 @@ class _Writer:
         quantities: list[Quantity] = []
         for each in item.quantities:
             if not units.to_national(each.unit):
-                self._notes[f"quantities in {each.unit} are left out: the unit is not in the table {units.name}"] = None
+                self._notes[Message("export.eaeu_unit", unit=each.unit, table=units.name)] = None
             elif self._own or (
                 each.unit not in schema.KILOGRAMS and all(each.unit != other.unit for other in quantities)
             ):
                 quantities.append(each)
         main = [each for each in quantities if each.kind == "supplementary" or not self._own][:1]
         if main and not self._own:
-            self._notes["check that each GoodsMeasureDetails is in the unit that the EAEU tariff requires"] = None
+            self._notes[Message("export.check_unit")] = None
         additional = [each for each in quantities if not main or each is not main[0]]
         if len(additional) > _MAX_ADDITIONAL_QUANTITIES:
-            self._notes[f"an item has room for {_MAX_ADDITIONAL_QUANTITIES} additional quantities only"] = None
+            self._notes[Message("export.additional_quantities", limit=_MAX_ADDITIONAL_QUANTITIES)] = None
         return main, additional[:_MAX_ADDITIONAL_QUANTITIES]
 
     def _quantity(self, node: Node, quantity: Quantity) -> None:
         node.add("casdo:GoodsMeasure", plain(quantity.amount), **self._unit(quantity.unit))
 
-    def _mass(self, node: Node, name: str, mass_kg: Decimal | None, needed: str) -> None:
+    def _mass(self, node: Node, name: str, mass_kg: Decimal | None, needed: Message) -> None:
         node.add(f"csdo:{name}", None if mass_kg is None else plain(mass_kg), needed, **self._unit("KGM"))
 
     def _unit(self, unit: str) -> dict[str, str]:
@@ -267,7 +294,7 @@ class _Writer:
     def _packing(self, node: Node, item: Item, whole: Declaration) -> None:
         cargo = node.child("cacdo:CargoPackagePalletDetails")
         packages = whole.packages if item.packages is None else item.packages
-        cargo.add("casdo:CargoQuantity", packages, "the number of packages")
+        cargo.add("casdo:CargoQuantity", packages, Message("export.packages"))
         kind = item.package_kind or whole.package_kind
         cargo.child("cacdo:PackagePalletDetails").add("csdo:PackageKindCode", kind, **self._list("package kinds"))
         containers = node.child("cacdo:ContainerListDetails")
@@ -283,7 +310,7 @@ class _Writer:
             ("GoodsMoveFeatureCode", self._national("GoodsMoveFeatureCode"), "movement features"),
         )
         if not all(fits(name, code) for name, code, _ in codes):  # the schema requires all three
-            item.missing("CustomsProcedureDetails", "the procedure, the previous one and the movement feature")
+            item.missing("CustomsProcedureDetails", Message("export.procedures"))
             return
         node = item.child("cacdo:CustomsProcedureDetails")
         for name, code, code_list in codes:
@@ -292,21 +319,22 @@ class _Writer:
     def _document(self, node: Node, document: Document) -> None:
         code = document.national_code if self._own else ""
         code = code or self._tables.get(schema.DOCUMENT_TABLE).only_code(document.kind)
-        what = f"the EAEU code of {document.kind or 'document'} {document.number}"
+        name = f"{document.kind or 'document'} {document.number}"
+        what = Message("export.eaeu_document_code", document=name)
         node.add("csdo:DocKindCode", code, what, **self._list("documents"))
         node.add("csdo:DocName", document.name or ("" if code or self._own else document.kind))
         node.add("csdo:DocId", document.number)
-        node.add("csdo:DocCreationDate", document.date, f"the date of {document.kind or 'document'} {document.number}")
+        node.add("csdo:DocCreationDate", document.date, Message("export.document_date", document=name))
         node.add("csdo:DocValidityDate", document.valid_until)
 
-    def _country(self, node: Node, name: str, country: str, needed: str) -> None:
+    def _country(self, node: Node, name: str, country: str, needed: Message) -> None:
         node.child(f"cacdo:{name}").add("casdo:CACountryCode", country, needed, **self._list("countries"))
 
     def _customs_value(self, node: Node, value: Money | None) -> None:
-        needed = "the customs value" if self._direction == "import" else ""
+        needed = Message("export.customs_value") if self._direction == "import" else None
         self._money(node, "CustomsValueAmount", value if self._own else None, needed)
 
-    def _money(self, node: Node, name: str, money: Money | None, needed: str) -> None:
+    def _money(self, node: Node, name: str, money: Money | None, needed: Message | None) -> None:
         currency = {"currencyCode": money.currency if money else "", **self._list("currencies", "currencyCodeListId")}
         node.add(f"casdo:{name}", money and plain(money.amount), needed, **currency)
 
@@ -314,16 +342,16 @@ class _Writer:
         declaration, items = self._declaration, self._declaration.items
         charges = (declaration.valuation.freight, declaration.valuation.insurance, declaration.valuation.other_charges)
         omitted = {
-            "freight, insurance and other charges": any(charges),
-            "unit prices": any(item.valuation.unit_price for item in items),
-            "UN numbers of dangerous goods": any(item.dangerous for item in items),
-            "registration numbers of producers": any(item.producer.registration for item in items),
+            Message("export.charges"): any(charges),
+            Message("export.unit_prices"): any(item.valuation.unit_price for item in items),
+            Message("export.un_numbers"): any(item.dangerous for item in items),
+            Message("export.producer_numbers"): any(item.producer.registration for item in items),
         }
         for what, present in omitted.items():
             if present:
-                self._notes[f"{what} are on the ledger, but R.055 has no element for them"] = None
+                self._notes[Message("export.no_element", what=what)] = None
         if len(items) > 1 and declaration.gross_mass_kg and not all(item.gross_mass_kg for item in items):
-            self._notes[f"the gross masses of the items must add up to {plain(declaration.gross_mass_kg)} kg"] = None
+            self._notes[Message("export.gross_sum", n=plain(declaration.gross_mass_kg))] = None
 
 
 def _total(items: list[Item]) -> Money | None:

@@ -274,7 +274,7 @@ class ImportReport(Model):
     warning_messages: list[CodedMessage] = Field([], description="The same warnings, for translation.")
 
 
-class MissingElement(Model):
+class MissingElement(CodedMessage):
     """An element of the national format that the importer must still supply."""
 
     element: str
@@ -291,6 +291,7 @@ class NationalDraft(Model):
     draft: str = Field(description="The file, to be saved in UTF-8.")
     missing: list[MissingElement]
     notes: list[str] = Field(description="Fields that stayed sealed, values left out, and conversions to check.")
+    note_messages: list[CodedMessage] = Field([], description="The same notes, for translation.")
 
 
 class MovementPage(Model):

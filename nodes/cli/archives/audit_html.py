@@ -14,13 +14,13 @@ from datetime import timedelta
 from urllib.parse import quote
 from xml.etree.ElementTree import Element, SubElement, tostring
 
+from comity.api._messages import render
 from comity.contracts.queries.audit_figures import AuditStatistics
 from comity.contracts.queries.dwell import EPOCH, INTERVALS
 from comity.ledger.audit.report import AuditCheck, AuditReport
 from comity.ledger.safe_text import escape_controls
 from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.proof_check import Verdict
-from comity.nodes.cli.archives._audit_words import ReportWords
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500
@@ -68,16 +68,31 @@ class AuditPageHeader:
     tables: tuple[tuple[str, int], ...] = ()
 
 
+class _Texts:
+    """The report's texts in one language."""
+
+    def __init__(self, language: str) -> None:
+        self._language = language
+
+    def __call__(self, name: str, /, **params: object) -> str:
+        return render(self._language, f"audit_report.{name}", params)
+
+    def check(self, check: AuditCheck) -> str:
+        """Return what a check verifies, as a sentence."""
+        text = self(f"check.{check.name.lower()}")
+        return text[:1].upper() + text[1:] + ("。" if self._language == "zh" else ".")
+
+
 def audit_page(report: AuditReport, figures: AuditStatistics, heading: AuditPageHeader) -> bytes:
     """Render the report and its charts as an HTML document."""
-    say = ReportWords(heading.language)
+    say = _Texts(heading.language)
     page = Element("html", lang=heading.language)
     head = SubElement(page, "head")
     SubElement(head, "meta", charset="utf-8")
     policy = "default-src 'none'; style-src 'unsafe-inline'"
     SubElement(head, "meta", {"http-equiv": "Content-Security-Policy", "content": policy})
     SubElement(head, "meta", name="viewport", content="width=device-width, initial-scale=1")
-    _text(head, "title", say("Audit of {origin}", origin=report.origin or say("an archive")))
+    _text(head, "title", say("title", origin=report.origin or say("an_archive")))
     _text(head, "style", _STYLE)
     body = SubElement(page, "body")
     _verdict(body, say, report, heading)
@@ -87,8 +102,7 @@ def audit_page(report: AuditReport, figures: AuditStatistics, heading: AuditPage
     _volumes(body, say, figures)
     _dwell(body, say, figures)
     if report.before:
-        only = "Both sections cover only the entries that this audit read, and omit passages that began earlier."
-        _text(body, "p", say(only), kind="soft")
+        _text(body, "p", say("only_read"), kind="soft")
     _tables(body, say, report, heading.tables)
     _faults(body, say, report)
     _not_checked(body, say, report)
@@ -139,111 +153,111 @@ def _count_of_faults(report: AuditReport) -> int:
     return len(report.faults) + sum(report.uncounted.values())
 
 
-def _verdict(body: Element, say: ReportWords, report: AuditReport, heading: AuditPageHeader) -> None:
-    _text(body, "h1", say("Audit of a ledger archive"))
-    _text(body, "p", f"{report.origin or say('origin unknown')} · {heading.archive}", kind="soft")
+def _verdict(body: Element, say: _Texts, report: AuditReport, heading: AuditPageHeader) -> None:
+    _text(body, "h1", say("heading"))
+    _text(body, "p", f"{report.origin or say('origin_unknown')} · {heading.archive}", kind="soft")
     box = SubElement(body, "div", {"class": "verdict" if report.holds else "verdict bad"})
-    _text(box, "strong", say("The archive is valid.") if report.holds else say("The archive is invalid."))
+    _text(box, "strong", say("valid") if report.holds else say("invalid"))
     faults = _count_of_faults(report)
-    found = say("Faults found: {count}, listed below.", count=_number(faults)) if faults else say("No fault was found.")
+    found = say("faults_found", count=_number(faults)) if faults else say("no_fault")
     size = say(
-        "{size} entries: {statements} statements in {blocks} blocks.",
+        "size",
         size=_number(report.size),
         statements=_number(report.statements),
         blocks=_number(report.blocks),
     )
-    compared = say("Re-executed and compared up to block {height}.", height=_number(report.height_compared))
+    compared = say("executed", height=_number(report.height_compared))
     _text(box, "p", f"{found} {size} {compared}")
     if report.not_comparable_from is not None:
         entry, reason = _number(report.not_comparable_from), report.not_comparable_because
         _text(
             box,
             "p",
-            say("From entry {entry} on, execution could not be compared: {reason}", entry=entry, reason=reason),
+            say("not_compared", entry=entry, reason=reason),
         )
     rows = [
-        (say("Root"), "" if report.root is None else report.root.hex()),
-        (say("Policy"), heading.policy),
-        (say("SHA-256 of the policy"), heading.policy_sha256),
-        (say("Program"), heading.program),
+        (say("root"), "" if report.root is None else report.root.hex()),
+        (say("policy"), heading.policy),
+        (say("policy_hash"), heading.policy_sha256),
+        (say("program"), heading.program),
     ]
     if report.before:
-        before = say("the first {count} entries, without a fault; not read again", count=_number(report.before))
-        rows.append((say("Audited before"), before))
+        before = say("before_entries", count=_number(report.before))
+        rows.append((say("before"), before))
     _table(body, (), [[(name, ""), (text, "code")] for name, text in rows])
 
 
-def _checks(body: Element, say: ReportWords, report: AuditReport) -> None:
-    _text(body, "h2", say("What was checked"))
+def _checks(body: Element, say: _Texts, report: AuditReport) -> None:
+    _text(body, "h2", say("checked"))
     rows = []
     for check in AuditCheck:
         faults, found = report.fault_count(check), report.verdict(check)
-        verdict = (say("holds"), "good") if found is Verdict.HOLDS else (say("not reached"), "soft")
+        verdict = (say("holds"), "good") if found is Verdict.HOLDS else (say("not_reached"), "soft")
         if faults:
-            verdict = (say("{count} faults", count=_number(faults)) if faults > 1 else say("1 fault"), "bad")
+            verdict = (say("fault_count", count=_number(faults)) if faults > 1 else say("one_fault"), "bad")
         rows.append([(str(int(check)), "number"), (say.check(check), ""), verdict])
     _table(body, (), rows)
     if report.remarks:
-        _text(body, "p", say("These findings are not faults, but a person should review them:"))
+        _text(body, "p", say("remarks"))
         items = SubElement(body, "ul")
         for remark in report.remarks:
             _text(items, "li", f"{remark}.", lang="en")
 
 
-def _signers(body: Element, say: ReportWords, report: AuditReport) -> None:
-    _text(body, "h2", say("Signers"))
+def _signers(body: Element, say: _Texts, report: AuditReport) -> None:
+    _text(body, "h2", say("signers"))
     rows = [
-        [(name, ""), (_time(at_s) if at_s else say("no time given"), ""), (say("cosigned"), "good")]
+        [(name, ""), (_time(at_s) if at_s else say("no_time"), ""), (say("cosigned"), "good")]
         for name, at_s in report.signed.items()
     ]
-    rows += [[(name, ""), ("", ""), (say("did not cosign"), "soft")] for name in report.missing]
-    _table(body, (say("Validator"), say("Time by its own clock"), ""), rows)
+    rows += [[(name, ""), ("", ""), (say("not_cosigned"), "soft")] for name in report.missing]
+    _table(body, (say("validator"), say("validator_time"), ""), rows)
     if report.log_keys:
-        _text(body, "p", say("Log keys of the authorities, as recorded on the log:"), kind="soft")
+        _text(body, "p", say("log_keys"), kind="soft")
         _table(body, (), [[(str(each), "code")] for each in report.log_keys])
     if report.further_cosigners is not None:
-        agreed = say("Both authorities have agreed on extra cosigners: {names}", names=report.further_cosigners)
+        agreed = say("extra_cosigners", names=report.further_cosigners)
         _text(body, "p", agreed, kind="soft")
 
 
-def _membership(body: Element, say: ReportWords, report: AuditReport) -> None:
-    _text(body, "h2", say("Membership"))
+def _membership(body: Element, say: _Texts, report: AuditReport) -> None:
+    _text(body, "h2", say("membership"))
     if not report.membership and report.verdict(AuditCheck.GENESIS) is not Verdict.HOLDS:
-        _text(body, "p", say("Not established: see check {number}.", number=int(AuditCheck.GENESIS)))
+        _text(body, "p", say("membership_unknown", number=int(AuditCheck.GENESIS)))
         return
     if not report.membership:
-        _text(body, "p", say("The validators of the genesis record; no change since."))
+        _text(body, "p", say("membership_unchanged"))
         return
     _text(
         body,
         "p",
-        say("The validators of the genesis record, and these changes, each signed by the registrars of all sides."),
+        say("membership_changed"),
     )
     rows = [
         [(str(number), "number"), ("; ".join(steps), "code")]
         for number, steps in enumerate(report.membership[:MAX_SHOWN_CHANGES], 1)
     ]
-    _table(body, (say("No."), say("Change")), rows)
+    _table(body, (say("number"), say("change")), rows)
     if len(report.membership) > MAX_SHOWN_CHANGES:
         more = len(report.membership) - MAX_SHOWN_CHANGES
-        _text(body, "p", say("{count} more changes are in the archive.", count=more), kind="soft")
+        _text(body, "p", say("more_changes", count=more), kind="soft")
 
 
-def _tables(body: Element, say: ReportWords, report: AuditReport, tables: Sequence[tuple[str, int]]) -> None:
+def _tables(body: Element, say: _Texts, report: AuditReport, tables: Sequence[tuple[str, int]]) -> None:
     if not tables:
         return
-    _text(body, "h2", say("Tables"))
+    _text(body, "h2", say("tables"))
     size = _number(report.size)
-    _text(body, "p", say("Built from the first {size} entries. Each row names the entry that proves it.", size=size))
-    _table(body, (say("File"), say("Rows")), [[("", ""), (_number(rows), "number")] for _, rows in tables])
+    _text(body, "p", say("tables_built", size=size))
+    _table(body, (say("file"), say("rows")), [[("", ""), (_number(rows), "number")] for _, rows in tables])
     for cell, (path, _) in zip(body[-1].findall("tbody/tr/td[1]"), tables, strict=True):
         _text(cell, "a", path.rpartition("/")[2], href=quote(path))
 
 
-def _faults(body: Element, say: ReportWords, report: AuditReport) -> None:
-    _text(body, "h2", say("Faults"))
+def _faults(body: Element, say: _Texts, report: AuditReport) -> None:
+    _text(body, "h2", say("faults"))
     if not _count_of_faults(report):
-        _text(body, "p", say("None."))
+        _text(body, "p", say("none"))
         return
     rows = []
     for fault in report.faults[:MAX_SHOWN_FAULTS]:
@@ -251,18 +265,18 @@ def _faults(body: Element, say: ReportWords, report: AuditReport) -> None:
         rows.append(
             [(str(int(fault.check)), "number"), (entry, "number"), (fault.file or "", "code"), (fault.message, "")]
         )
-    _table(body, (say("Check"), say("Entry"), say("File"), say("What")), rows)
+    _table(body, (say("check"), say("entry"), say("file"), say("what")), rows)
     more = _count_of_faults(report) - len(rows)
     if more:
-        _text(body, "p", say("{count} more faults: see the JSON report.", count=_number(more)), kind="soft")
+        _text(body, "p", say("more_faults", count=_number(more)), kind="soft")
 
 
-def _not_checked(body: Element, say: ReportWords, report: AuditReport) -> None:
-    _text(body, "h2", say("What an audit of an archive cannot show"))
+def _not_checked(body: Element, say: _Texts, report: AuditReport) -> None:
+    _text(body, "h2", say("limits"))
     items = SubElement(body, "ul")
-    lines = ["whether there is a newer checkpoint", "whether a statement was kept off the log"]
+    lines = ["limit.newer_checkpoint", "limit.censorship"]
     if report.before:
-        lines.append("whether the earlier audit really ran as its saved file states: that file is the auditor's own")
+        lines.append("limit.earlier_audit")
     for line in lines:
         _text(items, "li", say(line))
 
@@ -270,12 +284,12 @@ def _not_checked(body: Element, say: ReportWords, report: AuditReport) -> None:
 # --- charts ----------------------------------------------------------------------------------------------------------
 
 
-def _volumes(body: Element, say: ReportWords, figures: AuditStatistics) -> None:
-    _text(body, "h2", say("Statements per day"))
+def _volumes(body: Element, say: _Texts, figures: AuditStatistics) -> None:
+    _text(body, "h2", say("volumes"))
     present = sorted(figures.days)
     days = _grouped(present)
     if not days:
-        _text(body, "p", say("The audited entries contain no statements."), kind="soft")
+        _text(body, "p", say("no_statements"), kind="soft")
         return
     totals: dict[str, int] = {}
     for counts in figures.days.values():
@@ -288,30 +302,32 @@ def _volumes(body: Element, say: ReportWords, figures: AuditStatistics) -> None:
         bars.append((_span(group), [sum(figures.days[day].get(name, 0) for day in inside) for name in shown]))
     figure = SubElement(body, "figure")
     _bar_chart(figure, bars, [_colour(number) for number in range(len(shown))], say)
-    caption = _text(figure, "figcaption", say("By contract:"))
+    caption = _text(figure, "figcaption", say("by_contract"))
     for number, name in enumerate(shown):
         key = SubElement(caption, "span", {"class": "key", "style": f"background:{_colour(number)}"})
         key.tail = escape_controls(f"{name} {_number(totals[name])}")
     if len(days[0]) > 1:
-        _text(body, "p", say("Each bar is {count} days.", count=len(days[0])), kind="soft")
+        _text(body, "p", say("bar_days", count=len(days[0])), kind="soft")
 
 
-def _dwell(body: Element, say: ReportWords, figures: AuditStatistics) -> None:
-    _text(body, "h2", say("How long passages took"))
+def _dwell(body: Element, say: _Texts, figures: AuditStatistics) -> None:
+    _text(body, "h2", say("dwell"))
     if not any(figures.times[name] for name in INTERVALS):
-        _text(body, "p", say("No interval of a passage ended in the audited entries."), kind="soft")
+        _text(body, "p", say("no_intervals"), kind="soft")
         return
     rows = []
     for name in INTERVALS:
         times = figures.all_times(name)
         if times.count:
             middle, late = (_duration(times.percentile_ms(share), say) for share in (50, 95))
-            rows.append([(say(name), ""), (_number(times.count), "number"), (middle, "number"), (late, "number")])
-    _table(body, (say("Interval"), say("Count"), say("Median"), say("95th percentile")), rows)
+            rows.append(
+                [(say(f"interval.{name}"), ""), (_number(times.count), "number"), (middle, "number"), (late, "number")]
+            )
+    _table(body, (say("interval"), say("count"), say("median"), say("percentile")), rows)
     _text(
         body,
         "p",
-        say("Accurate to three per cent; comity dwell is exact for each post. See dwell-times.md for the intervals."),
+        say("accuracy"),
         kind="soft",
     )
     for name in INTERVALS:
@@ -321,14 +337,14 @@ def _dwell(body: Element, say: ReportWords, figures: AuditStatistics) -> None:
             points = [(_date(day), days[day].percentile_ms(50), days[day].percentile_ms(95)) for day in shown]
             figure = SubElement(body, "figure")
             _line_chart(figure, points, say)
-            caption = _text(figure, "figcaption", say("{name}, per day: ", name=say(name)))
-            for colour, text in ((COLOURS[0], say("median")), (COLOURS[1], say("95th percentile"))):
+            caption = _text(figure, "figcaption", say("per_day", name=say(f"interval.{name}")))
+            for colour, text in ((COLOURS[0], say("median_legend")), (COLOURS[1], say("percentile"))):
                 SubElement(caption, "span", {"class": "key", "style": f"background:{colour}"}).tail = text
     if figures.forgotten:
         _text(
             body,
             "p",
-            say("{count} passages are omitted because they stayed open too long.", count=_number(figures.forgotten)),
+            say("omitted", count=_number(figures.forgotten)),
             kind="soft",
         )
 
@@ -350,15 +366,15 @@ def _colour(number: int) -> str:
     return COLOURS[min(number, len(COLOURS) - 1)]
 
 
-def _duration(took_ms: int, say: ReportWords) -> str:
+def _duration(took_ms: int, say: _Texts) -> str:
     seconds = took_ms // 1000
     if not took_ms:
         return "0"
     if seconds < 60:
-        return say("{seconds} s", seconds=f"{took_ms / 1000:.1f}" if took_ms < 10_000 else seconds)
+        return say("seconds", seconds=f"{took_ms / 1000:.1f}" if took_ms < 10_000 else seconds)
     if seconds < 172_800:
         return f"{seconds // 3600}:{seconds // 60 % 60:02}:{seconds % 60:02}"
-    return say("{days} d {hours} h", days=seconds // 86_400, hours=seconds // 3600 % 24)
+    return say("days_hours", days=seconds // 86_400, hours=seconds // 3600 % 24)
 
 
 def _chart(figure: Element, what: str) -> Element:
@@ -390,10 +406,8 @@ def _axis_maximum(highest: int) -> int:
     return step
 
 
-def _bar_chart(
-    figure: Element, bars: Sequence[tuple[str, Sequence[int]]], colours: Sequence[str], say: ReportWords
-) -> None:
-    svg = _chart(figure, say("Statements per day"))
+def _bar_chart(figure: Element, bars: Sequence[tuple[str, Sequence[int]]], colours: Sequence[str], say: _Texts) -> None:
+    svg = _chart(figure, say("volumes"))
     highest = _axis_maximum(max(sum(values) for _, values in bars))
     _scale(svg, highest, [label for label, _ in bars], _number)
     base, room = CHART_HEIGHT - BOTTOM, CHART_WIDTH - LEFT
@@ -416,8 +430,8 @@ def _bar_chart(
                 SubElement(group, "rect", {**size, "fill": colour})
 
 
-def _line_chart(figure: Element, points: Sequence[tuple[str, int, int]], say: ReportWords) -> None:
-    svg = _chart(figure, say("How long passages took"))
+def _line_chart(figure: Element, points: Sequence[tuple[str, int, int]], say: _Texts) -> None:
+    svg = _chart(figure, say("dwell"))
     highest = max(1000, *(late for _, _, late in points))
     _scale(svg, highest, [label for label, _, _ in points], lambda took_ms: _duration(took_ms, say))
     base, room = CHART_HEIGHT - BOTTOM, CHART_WIDTH - LEFT

@@ -7,8 +7,6 @@ import { Account, Renewal } from "./account.js";
 import { Help } from "./help.js";
 import { Signed } from "./signed.js";
 
-export { WORDS } from "./words.js";
-
 const unsent = new Observable(0);
 const countUnsent = () =>
   unsent.set(outbox.value.filter((entry) => isUnsettled(entry) && entry.by === session.value.caller?.id).length);

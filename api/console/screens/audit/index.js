@@ -4,8 +4,6 @@ import { Archive } from "./archive.js";
 import { Entry } from "./entry.js";
 import { Log, preloadLog } from "./log.js";
 
-export { WORDS } from "./words.js";
-
 export const screens = { log: Log, entry: Entry, archive: Archive };
 export const preloaders = { log: preloadLog };
 

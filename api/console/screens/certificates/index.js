@@ -15,8 +15,6 @@ import { amountText } from "./coverage.js";
 import { FORMS } from "./forms.js";
 import { KINDS_PATH, kindTitle, useKinds } from "./kinds.js";
 
-export { WORDS } from "./words.js";
-
 const link = (contract, subject) => subject && html`<${RecordLink} contract=${contract} subject=${subject} />`;
 
 function Standing({ record }) {

@@ -27,8 +27,6 @@ import { FORMS, loadBasis } from "./forms.js";
 import { Confidential, DangerNotice, Documents, GoodsTable, totalValue, useContent } from "./goods.js";
 import { Imports } from "./imports.js";
 
-export { WORDS } from "./words.js";
-
 // Members of the content that have a place of their own on the page, or that mean nothing to people.
 const LAID_OUT =
   /^(consign(or|ee)|origin|destination|(gross|net)_mass_g|goods(_list)?|containers|documents|value|delivery_terms)$/;

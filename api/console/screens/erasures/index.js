@@ -24,8 +24,6 @@ import {
 import { useState } from "../../vendor/hooks.js";
 import { erase, fetchErasure, refuse, remaining } from "./requests.js";
 
-export { WORDS } from "./words.js";
-
 export const mayErase = ({ isOfficer, isRegistrar }) => isOfficer || isRegistrar;
 const requester = ({ by }) => `${authorityName(by.split("/")[0])} (${by})`;
 

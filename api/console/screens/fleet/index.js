@@ -10,8 +10,6 @@ import { PlanButton, preloadRequests, RequestBody, Requests } from "./requests.j
 import { preloadFleet } from "./trips.js";
 import { troubleCount } from "./watch.js";
 
-export { WORDS } from "./words.js";
-
 export const screens = { trucks: Fleet, trips: Trips, pass: Pass, plan: Plan, request: Request, requests: Requests };
 export const preloaders = { trucks: preloadFleet, trips: preloadTrips, requests: preloadRequests };
 

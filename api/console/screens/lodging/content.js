@@ -91,7 +91,11 @@ export function imported(values, report, file, keepsSubject) {
       if (cell)
         Object.assign(item, name === "value" ? { value: { amount: cell.value } } : { [ITEM_FIELDS[name]]: cell.value });
     } else if (!HEAD_FIELDS.test(problem.field))
-      dropped.push([problem.path, problem.message].filter(Boolean).join(": "));
+      dropped.push({
+        path: problem.path,
+        english: problem.message,
+        message: { code: problem.code, params: problem.params },
+      });
   }
   // A goods list completes what was typed; a whole declaration replaces it. Attached files stay in any case.
   const { value: _value, net_mass_g: _net, packages: _packages, ...head } = values.content;
@@ -108,7 +112,10 @@ export function imported(values, report, file, keepsSubject) {
     content: merged,
     currency: currencyOf(merged),
     original: file,
-    remarks: [...dropped, ...report.warnings],
+    remarks: [
+      ...dropped,
+      ...report.warnings.map((english, at) => ({ english, message: report.warning_messages?.[at] })),
+    ],
   };
 }
 

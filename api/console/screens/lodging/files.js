@@ -16,11 +16,10 @@ import {
   html,
   ListField,
   Loaded,
+  messageSentence,
   Notice,
   Page,
-  Sentence,
   SignForm,
-  sentenceText,
   Table,
   Tabs,
   useForm,
@@ -61,8 +60,7 @@ function DraftOf({ ucr, country }) {
   const columns = [
     {
       title: t("draft.meaning"),
-      value: ({ what }) => sentenceText(what),
-      cell: ({ what }) => html`<${Sentence} text=${what} />`,
+      value: (element) => messageSentence(element, element.what),
     },
     {
       title: t("draft.element"),
@@ -71,12 +69,12 @@ function DraftOf({ ucr, country }) {
         html`<span class="draft-element small muted">${element.split(/(?<=\/)/).map((step) => html`${step}<wbr />`)}</span>`,
     },
   ];
-  const shown = ({ draft, media_type: type, missing, notes }) => {
+  const shown = ({ draft, media_type: type, missing, notes, note_messages: messages }) => {
     const save = () => saveBlob(new Blob([draft], { type }), `${ucr.replaceAll("/", "_")}-${format}.xml`);
     const button = html`<${Button} id="save-draft" variant="primary" icon="download" onClick=${save}>${t("draft.save", { format: formatName })}<//>`;
     return html`
       <div>${button}</div>
-      ${notes.length > 0 && html`<${Notice}>${notes.map((note) => html`<p><${Sentence} text=${note} /></p>`)}<//>`}
+      ${notes.length > 0 && html`<${Notice}>${notes.map((note, at) => html`<p>${messageSentence(messages?.[at], note)}</p>`)}<//>`}
       ${missing.length > 0 && html`<${Card} title=${t("draft.missing")} count=${missing.length} flush><${Table} label=${t("draft.missing")} csv="missing" columns=${columns} rows=${missing} /><//>`}
     `;
   };

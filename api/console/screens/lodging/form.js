@@ -19,6 +19,7 @@ import {
   Loaded,
   MassField,
   MoneyField,
+  messageText,
   Notice,
   NumberField,
   Page,
@@ -85,7 +86,7 @@ function FromFile({ form, kind }) {
     <${DropZone} id="import" class="sr-only" compact=${isFilled} accept=".xml,.xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
       <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
-    ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}><span lang="en">${error.message}</span><//>` : html`<${ErrorNotice} error=${error} />`}
+    ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageText(error.problem.detail_message, error.message)}<//>` : html`<${ErrorNotice} error=${error} />`}
     ${original && html`<${Notice} tone="success" title=${t("lodge.imported", { name: original.name })} action=${html`<${Button} small onClick=${forget}>${t("lodge.detach")}<//>`}>${t("lodge.imported.about")}<//>`}
     <${Remarks} remarks=${form.values.remarks} />
   `;

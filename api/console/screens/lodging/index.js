@@ -4,8 +4,6 @@ import { Attach, NationalDraft } from "./files.js";
 import { Amend, Copy, Lodge } from "./form.js";
 import { Declarations, preloadDeclarations } from "./list.js";
 
-export { WORDS } from "./words.js";
-
 export const screens = {
   declarations: Declarations,
   lodge: Lodge,

@@ -1,9 +1,9 @@
 // What a declarant checks before signing: the open content that was sealed, and for an amendment what changes.
 
 import { fileSize, mass, money } from "../../core/format.js";
-import { hasWord, t } from "../../core/i18n.js";
+import { hasWord, pair, t } from "../../core/i18n.js";
 import { authorityName, countryName } from "../../core/terms.js";
-import { Card, Facts, html, Icon, Notice, Payload, plainLabel, Table, Value } from "../../ui/index.js";
+import { Card, Facts, html, Icon, messageText, Notice, Payload, plainLabel, Table, Value } from "../../ui/index.js";
 import { CoverageCard } from "../certificates/coverage.js";
 import { quantityText } from "../clearance/goods.js";
 import { changesOf } from "./content.js";
@@ -24,10 +24,17 @@ const SHOWN_FIELDS = [
 
 export const documentName = (kind) => (hasWord(`lodge.kind.${kind}`) ? t(`lodge.kind.${kind}`) : kind);
 
-/** Values of the file that are not part of the declaration, or are doubtful. The importer words them in English. */
+function remarkText(remark) {
+  // Drafts of release 0.3.0 have only the English text.
+  if (typeof remark === "string") return remark;
+  const text = messageText(remark.message, remark.english);
+  return remark.path ? pair(remark.path, text) : text;
+}
+
+/** Values of the file that are not part of the declaration, or are doubtful. */
 export const Remarks = ({ remarks }) =>
   remarks?.length > 0 &&
-  html`<${Notice} tone="warning" title=${t("lodge.remarks")}><ul class="remarks" lang="en" tabindex="0">${remarks.map((text) => html`<li>${text}</li>`)}</ul><//>`;
+  html`<${Notice} tone="warning" title=${t("lodge.remarks")}><ul class="remarks" tabindex="0">${remarks.map((remark) => html`<li>${remarkText(remark)}</li>`)}</ul><//>`;
 
 function Changes({ before, after }) {
   const label = (path) =>

@@ -3,7 +3,7 @@
 import { payloadOf } from "../../core/bytes.js";
 import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { FormError } from "../../ui/index.js";
+import { FormError, messageText } from "../../ui/index.js";
 import { contentOf, withBytes, withHex } from "./content.js";
 
 export const LODGE = "declaration.lodge";
@@ -63,7 +63,7 @@ export async function sealedStatement(kind, values, refuse) {
     const json = { kind, subject, payload: { ...head, content }, check_only, leave_open };
     const answer = await get("v1/seal/declaration", { method: "POST", json, timeout_ms: SLOW_MS });
     if (answer.problems.length)
-      refuse(answer.problems.map(({ field, message }) => ({ field: fieldOf(field), message })));
+      refuse(answer.problems.map((each) => ({ field: fieldOf(each.field), message: messageText(each, each.message) })));
     return answer;
   };
   const checked = contentOf(values);

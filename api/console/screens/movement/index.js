@@ -33,8 +33,6 @@ import { capitalised, movementHeadline, whereabouts } from "./describe.js";
 import { Amendments, Findings, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
 
-export { WORDS } from "./words.js";
-
 // A declaration can be corrected while its truck is under way.
 const DECLARATIONS_MAX_AGE_MS = 30_000;
 const STAGES = ["planned", "started", "at_border", "handed_over", "arrived", "discharged"];

@@ -35,8 +35,6 @@ import { StateBadges } from "../records/record.js";
 import { Gates } from "./gates.js";
 import { hasQueue, isUrgent, work, workCount } from "./work.js";
 
-export { WORDS } from "./words.js";
-
 const SOON_S = 15 * 60;
 const MOVING = ["started", "at_border", "offered", "handed_over"];
 const ICONS = { escort: "truck", declaration: "file-text", document: "badge-check", governance: "vote" };

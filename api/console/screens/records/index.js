@@ -5,8 +5,6 @@ import { RecordList } from "./list.js";
 import { preloadRecord } from "./profiles.js";
 import { RecordPage, Sign } from "./record.js";
 
-export { WORDS } from "./words.js";
-
 export const screens = {
   records: ({ params: [contract], query }) => html`<${RecordList} contract=${contract} filter=${query} />`,
   record: ({ params: [contract, subject = ""], caller }) =>

@@ -21,12 +21,12 @@ import {
   FormError,
   failureText,
   html,
+  messageSentence,
   Notice,
   Page,
   Review,
   SelectField,
   Stat,
-  sentenceText,
   Table,
   TextField,
   useAction,
@@ -165,10 +165,10 @@ function Start({ onRows }) {
 }
 
 function Rows({ rows }) {
-  const faults = ({ problems }) =>
+  const faults = ({ problems, problem_messages: messages }) =>
     Object.entries(problems).map(([column, text]) => [
       t("enrol.check_column", { what: t(COLUMN_NAMES[column] ?? column) }),
-      sentenceText(text),
+      messageSentence(messages?.[column], text),
     ]);
   const status = (row) => html`
     <${Badge} tone=${TONES[row.status]}>${t(`enrol.status.${row.status}`)}<//>

@@ -6,8 +6,6 @@ import { Keys, preloadKeys } from "./keys.js";
 import { Participant } from "./participant.js";
 import { Proposal, Proposals, Propose, preloadProposals, summaryOf } from "./proposals.js";
 
-export { WORDS } from "./words.js";
-
 export const screens = {
   keys: Keys,
   participant: Participant,

@@ -1,13 +1,10 @@
 // The screens of a head of post: the live overview, statistics, mirror statistics and the network.
 
-import { WORDS as CHAPTERS } from "./chapters/words.js";
 import { Counted, Mirror, preloadMirror } from "./mirror.js";
 import { Network } from "./network.js";
 import { Overview, preloadOverview } from "./overview.js";
 import { Passages, preloadStatistics, Statistics } from "./statistics.js";
-import { WORDS as OWN } from "./words.js";
 
-export const WORDS = { ...OWN, ...CHAPTERS };
 export const screens = {
   overview: Overview,
   post: Statistics,

@@ -8,8 +8,6 @@ import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
 
-export { WORDS } from "./words.js";
-
 const STEP = 50;
 
 /** A page can be short or empty although more follow, if the user may see few of the records. */

@@ -12,6 +12,7 @@ from typing import Any
 from fastapi import Request
 from fastapi.responses import Response
 
+from comity.api._messages import javascript_module
 from comity.api.gateway.routes._log.log import etag_response
 from comity.api.problems import Problem
 
@@ -39,7 +40,10 @@ FILE_OF_PAGE: dict[int | str, dict[str, Any]] = {
 @cache
 def pages_of(folder: str) -> dict[str, bytes]:
     """Return the files of a static page by their paths within its folder."""
-    return dict(_walk(files("comity.api") / folder, ""))
+    pages = dict(_walk(files("comity.api") / folder, ""))
+    if folder == "console":
+        pages["catalogue.js"] = javascript_module("console", "export", "importer")
+    return pages
 
 
 def _walk(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from comity.api._messages import catalogue
 from comity.api.bridge import alerts
 from comity.api.bridge._drivers.indicators.driver import Weighing
 from comity.api.bridge._drivers.weighbridge import TcpLineSource, Weighbridge
@@ -402,5 +403,4 @@ def test_invalid_readings_are_refused(reading: ReaderConfig, payload: bytes) -> 
 
 
 def test_the_console_has_a_sentence_for_each_reason() -> None:
-    words = (Path(__file__).resolve().parents[4] / "api/verify/words.js").read_text()
-    assert [why for why in (*alerts.HALT_REASONS, *alerts.DEVICE_REASONS) if f'"gate.why.{why}": [' not in words] == []
+    assert [why for why in (*alerts.HALT_REASONS, *alerts.DEVICE_REASONS) if f"gate.why.{why}" not in catalogue()] == []

@@ -1,0 +1,2 @@
+// The gateway makes catalogue.js from api/_messages.
+export const WORDS: Record<string, string[]>;

@@ -1,0 +1,46 @@
+// Shows a message of the gateway, which comes as a code with parameters, in the user's language.
+
+import { hasWord, t } from "../core/i18n.js";
+
+/**
+ * @typedef {{ code: string, params: Record<string, Parameter> }} Message
+ * @typedef {string | Message | { separator: string, items: Parameter[] }} Parameter
+ */
+
+/**
+ * @param {Parameter} value
+ * @returns {boolean} whether the catalogue has every code in it
+ */
+function isKnown(value) {
+  if (typeof value === "string") return true;
+  return "items" in value
+    ? value.items.every(isKnown)
+    : hasWord(value.code) && Object.values(value.params).every(isKnown);
+}
+
+/**
+ * @param {Parameter} value
+ * @returns {string}
+ */
+function rendered(value) {
+  if (typeof value === "string") return value;
+  if ("items" in value) return value.items.map(rendered).join(t(value.separator));
+  return t(value.code, Object.fromEntries(Object.entries(value.params).map(([name, each]) => [name, rendered(each)])));
+}
+
+/**
+ * A draft saved by another release, or a page left open during an upgrade, may meet unknown codes.
+ * @param {Message | undefined} message
+ * @param {string} english shown if the message cannot be translated
+ */
+export const messageText = (message, english) => (message && isKnown(message) ? rendered(message) : english);
+
+/**
+ * Like `messageText`, with a capital first letter.
+ * @param {Message | undefined} message
+ * @param {string} english
+ */
+export function messageSentence(message, english) {
+  const text = messageText(message, english);
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
