@@ -30,7 +30,7 @@ from tests.contracts.replay.in_release.block_runner import (
 
 FOLDER = Path(__file__).parents[1] / "released"
 # Release -> commit.
-RELEASES = {"0.1.0": "52e1408", "0.2.0": "3ab2e4ef", "0.3.0": "215a4bf7"}
+RELEASES = {"0.1.0": "52e1408", "0.2.0": "3ab2e4ef", "0.3.0": "215a4bf7", "0.3.0-extra": "215a4bf7"}
 
 
 def path_of(release: str) -> Path:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import argparse
 import io
 import os
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -21,7 +22,7 @@ from tests.unpacking import take_out
 ROOT = Path(__file__).resolve().parents[3]
 SCRIPTS = Path(__file__).resolve().with_name("in_release")
 # Steps and random days. A later release runs the earlier versions too, so it needs more.
-SIZES = {"0.1.0": (4_000, 400), "0.2.0": (5_000, 200)}
+SIZES = {"0.1.0": (4_000, 400), "0.2.0": (5_000, 200), "0.3.0-extra": (1_000, 0)}
 DEFAULT_SIZE = (15_000, 600)
 # Tests of proofs, views and parsers: they take long, and take no path through the rules that the others miss.
 IGNORED = (
@@ -49,7 +50,10 @@ def record(release: str, output: Path, folder: Path) -> None:
         subprocess.run([sys.executable, "-S", *map(str, arguments)], cwd=folder, env=environment, check=True)
 
     ignored = [f"--ignore-glob={pattern}" for pattern in IGNORED.split()]
-    run("-m", "pytest", "-p", "block_capture", "-q", "--assert=plain", "tests/contracts", *ignored)
+    tests = ["tests/contracts", *ignored]
+    if release.endswith("-extra"):
+        tests = [shutil.copy(SCRIPTS / "extra_days.py", folder / "tests" / "contracts")]
+    run("-m", "pytest", "-p", "block_capture", "-q", "--assert=plain", *tests)
     run(SCRIPTS / "day_selection.py", capture, output, *SIZES.get(release, DEFAULT_SIZE))
     if release not in SIZES:  # the corpus of 0.3.0 fills the gaps of the earlier versions too
         run(SCRIPTS / "gap_days.py", output)
