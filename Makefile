@@ -35,6 +35,7 @@ node_modules/.package-lock.json: package-lock.json
 web-check: web-tools
 	node_modules/.bin/biome ci --error-on-warnings
 	node_modules/.bin/tsc
+	node_modules/.bin/tsc --project tsconfig.strict.json
 	node tests/browser/vendor.mjs --check
 
 web-format: web-tools

@@ -32,7 +32,7 @@ def timeline_sections(story: RecordedHistory, language: str) -> list[tuple[str, 
         "notes": [(utc(each.recorded_ms), _joined(_note(each, language))) for each in timeline.notes],
         "documents": [(each.use.document, _joined(_document(each, language))) for each in story.documents or ()],
     }
-    return [(translate(language, f"course.{name}"), rows) for name, rows in sections.items() if rows]
+    return [(translate(language, f"timeline.{name}"), rows) for name, rows in sections.items() if rows]
 
 
 def _joined(parts: Iterator[str]) -> str:
@@ -43,7 +43,7 @@ def _dated(entry: Reading | Finding | Amendment | Ruling | Breach, parts: Iterat
     """Return a row under the time at which something happened, saying so if it was recorded later."""
     text = _joined(parts)
     if is_delayed(entry.happened_ms, entry.recorded_ms):
-        text += "; " + translate(language, "course.recorded_at", time=utc(entry.recorded_ms))
+        text += "; " + translate(language, "timeline.recorded_at", time=utc(entry.recorded_ms))
     return utc(entry.happened_ms), text
 
 
@@ -75,10 +75,10 @@ def _ruling(ruling: Ruling, language: str) -> Iterator[str]:
 def _finding(finding: Finding, language: str) -> Iterator[str]:
     yield f"{finding.number}. {_kind(finding.kind, finding.subject, language)}"
     if finding.line is not None:
-        yield translate(language, "course.line", n=finding.line)
+        yield translate(language, "timeline.line", n=finding.line)
     if (finding.expected, finding.seen) != (None, None):
         expected, seen = _amount(finding.expected, language), _amount(finding.seen, language)
-        yield translate(language, "course.compared", expected=expected, seen=seen)
+        yield translate(language, "timeline.compared", expected=expected, seen=seen)
     yield word(language, "verdict", finding.verdict or "open")
     if finding.answered_by:
         yield labelled(language, finding.answered_by, finding.reason or word(language, "reason", finding.reason_code))
@@ -109,12 +109,12 @@ def _amendment(amendment: Amendment, language: str) -> Iterator[str]:
 
 
 def _note(note: Note, language: str) -> Iterator[str]:
-    yield f"{word(language, 'course.note', note.kind)}, {note.by}"
+    yield f"{word(language, 'timeline.note', note.kind)}, {note.by}"
     yield word(language, "value", note.result)
     if note.status == "pending":
-        yield translate(language, "course.pending")
+        yield translate(language, "timeline.pending")
     if note.line is not None:
-        yield translate(language, "course.line", n=note.line)
+        yield translate(language, "timeline.line", n=note.line)
     yield from (note.text, f"{note.ledger} {note.record}".strip())
     if note.sha256 is not None:
         yield f"SHA-256 {note.sha256.hex()}"
@@ -127,9 +127,9 @@ def _document(document: SupportingDocument, language: str) -> Iterator[str]:
         yield translate(language, "paper.not_part")
         return
     yield f"{record.number}, {record.issuer}, {record.valid_from} – {record.valid_until}"
-    yield ", ".join(word(language, "course.document", each) for each in (record.state, record.recognition))
+    yield ", ".join(word(language, "timeline.document", each) for each in (record.state, record.recognition))
     if use.amount:
         amount = mass(use.amount, language) if record.unit == "mass" else str(use.amount)
-        yield translate(language, "course.written_off", amount=amount)
+        yield translate(language, "timeline.written_off", amount=amount)
     if record.waived:
-        yield translate(language, "course.waived")
+        yield translate(language, "timeline.waived")

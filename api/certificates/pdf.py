@@ -108,7 +108,7 @@ COMMITTED = translate("en", "paper.committed")
 # Key prefixes of the document's own texts, whose characters the Chinese font subset must include.
 _OWN_WORDS = (
     *("paper.", "event.", "incident", "field.", "value.", "unit.", "role.", "receiver", "seal", "post."),
-    *("movement", "declaration", "recognition.state.", "check.", "course.", "finding.", "verdict.", "reason."),
+    *("movement", "declaration", "recognition.state.", "check.", "timeline.", "finding.", "verdict.", "reason."),
 )
 
 
@@ -503,9 +503,9 @@ class _Document:
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
         what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
         if is_delayed(told.time_ms, told.block_time_ms):
-            what.append(make_paragraph(self._t("course.happened_at", time=f"{utc(told.time_ms)} UTC"), 8))
+            what.append(make_paragraph(self._t("timeline.happened_at", time=f"{utc(told.time_ms)} UTC"), 8))
         if told.void:
-            what.append(make_paragraph(self._t("course.void"), 8, color=BAD))
+            what.append(make_paragraph(self._t("timeline.void"), 8, color=BAD))
         if detail:
             what.append(make_paragraph(detail, 7.5, color=FAINT))
         times = [

@@ -133,7 +133,7 @@ def event_details(told: HistoryEvent, language: str = "en") -> list[str]:
     """Return the details of a timeline event. The list has the same length in every language."""
     parts = payload_details(told.payload, language)
     if told.happened_ms is not None and told.event in _OPEN_OUTCOME:
-        parts.append(translate(language, "course.then", state=word(language, "movement.state", told.state)))
+        parts.append(translate(language, "timeline.then", state=word(language, "movement.state", told.state)))
     if told.lapsed:
         parts.insert(0, translate(language, "paper.lapsed", state=word(language, "movement.state", told.lapsed)))
     return parts

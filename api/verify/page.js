@@ -228,8 +228,8 @@ function written(shown, name, found, matches) {
   if (found.documents?.length)
     shown.append(
       list(
-        t("course.documents"),
-        found.documents.map((each) => t("course.one", { each })),
+        t("timeline.documents"),
+        found.documents.map((each) => t("timeline.one", { each })),
       ),
     );
   if (found.notChecked.length)

@@ -53,7 +53,7 @@ export function checkStatements(certificate, timeline) {
 }
 
 const word = (prefix, name) => new Said(`${prefix}.${name}`, {}, undefined);
-const text = (key, values) => new Said(`course.${key}`, values);
+const text = (key, values) => new Said(`timeline.${key}`, values);
 const kilograms = (grams) => new Said("unit.kg", { n: Number(grams) / 1000 });
 const amount = (value) => (value === null ? "–" : typeof value === "string" ? value : kilograms(value));
 const kindOf = ({ kind, subject }) =>
@@ -97,8 +97,8 @@ export function supportingDocuments(mrn, states) {
     const { state, recognition, waived } = named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
     const described = text("document", {
       id,
-      state: word("course.document", state),
-      recognition: word("course.document", recognition),
+      state: word("timeline.document", state),
+      recognition: word("timeline.document", recognition),
     });
     return waived ? [described, text("waived")] : described;
   });

@@ -73,7 +73,7 @@ def test_the_page_reads_certificates_of_escort_4_as_the_command_line_does(node: 
     for case, report, text in zip(cases, reports, shown.values(), strict=False):
         assert report["notChecked"] == list(case.expected().not_checked)
         assert any(text in line for line in report["said"]["en"]), report["said"]["en"]
-        assert not any("{" in line or "course." in line for said in report["said"].values() for line in said)
+        assert not any("{" in line or "timeline." in line for said in report["said"].values() for line in said)
 
 
 def test_all_findings_are_translated(node: str, tmp_path: Path) -> None:

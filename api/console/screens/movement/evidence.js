@@ -40,7 +40,7 @@ export function Findings({ record }) {
     const line = (text) => html`<div>${differenceText(text) || html`<${Reason} text=${text} />`}</div>`;
     return (
       texts.length > 0 &&
-      html`<div id="findings"><${Notice} tone="danger" title=${t("course.findings")}>${texts.map(line)}<//></div>`
+      html`<div id="findings"><${Notice} tone="danger" title=${t("timeline.findings")}>${texts.map(line)}<//></div>`
     );
   }
   const what = (finding) => html`
@@ -54,8 +54,8 @@ export function Findings({ record }) {
     { title: t("finding.answer"), cell: (finding) => html`<${Answer} finding=${finding} />` },
   ];
   return html`
-    <${Card} id="findings" flush title=${t("course.findings")} count=${rows.length}>
-      <${Table} plain label=${t("course.findings")} columns=${columns} pageSize=${10} rowTone=${({ open }) => open && "danger"}
+    <${Card} id="findings" flush title=${t("timeline.findings")} count=${rows.length}>
+      <${Table} plain label=${t("timeline.findings")} columns=${columns} pageSize=${10} rowTone=${({ open }) => open && "danger"}
         rows=${rows.toSorted((one, other) => other.open - one.open || other.number - one.number)} />
     <//>
   `;
@@ -134,7 +134,7 @@ export function Rulings({ record }) {
       <div class="field-row">${signatures.map(signature)}</div>
     </div>
   `;
-  return html`<${Card} id="rulings" flush title=${t("course.rulings")}>${proposed.map(proposal)}${record.rulings.map(ruling)}<//>`;
+  return html`<${Card} id="rulings" flush title=${t("timeline.rulings")}>${proposed.map(proposal)}${record.rulings.map(ruling)}<//>`;
 }
 
 export function Amendments({ record }) {
@@ -153,5 +153,5 @@ export function Amendments({ record }) {
     { title: t("amendment.after"), cell: (row) => shown(row.field, row.new) },
     { title: t("entry.time"), type: "time", value: ({ recorded_ms }) => recorded_ms },
   ];
-  return html`<${Card} flush title=${t("course.amendments")}><${Table} plain label=${t("course.amendments")} columns=${columns} rows=${rows} /><//>`;
+  return html`<${Card} flush title=${t("timeline.amendments")}><${Table} plain label=${t("timeline.amendments")} columns=${columns} rows=${rows} /><//>`;
 }

@@ -97,7 +97,7 @@ const answerable = ({ record, caller }) =>
 
 function FindingsToAnswer(context) {
   const compared = (each) =>
-    t("course.compared", {
+    t("timeline.compared", {
       expected: findingValue(each, each.expected) || "—",
       seen: findingValue(each, each.seen) || "—",
     });
@@ -106,7 +106,7 @@ function FindingsToAnswer(context) {
     label: findingText(each),
     hint: compared(each),
   }));
-  return html`<${CheckboxesField} form=${context.form} name="findings" label=${t("course.findings")} options=${options} />`;
+  return html`<${CheckboxesField} form=${context.form} name="findings" label=${t("timeline.findings")} options=${options} />`;
 }
 
 function Verdict({ form }) {

@@ -114,7 +114,7 @@ function Body({ view: { record, history }, caller }) {
   const breach = ({ kind, subject }) => html`<div>${capitalised(word("finding", kind))} ${subject}</div>`;
   return html`
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
-    ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("course.breaches")}>${record.breaches.map(breach)}<//>`}
+    ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
     <${Journey} record=${record} />
     <${Findings} record=${record} />
     <${Rulings} record=${record} />

@@ -218,7 +218,7 @@ function ProposalPage({ view: { record: proposal, possible }, caller }) {
       ${isOurs && needsCommand && html`<${Notice}>${t("proposals.by_command")}<//>`}
       <div class="split">
         <${Card} title=${t("lodge.changes")} class="changes" flush><${Changes} changes=${proposal.changes} /><//>
-        <${Card} title=${t("proposals.course")}><${Facts} items=${facts} /><//>
+        <${Card} title=${t("proposals.decisions")}><${Facts} items=${facts} /><//>
       </div>
       ${decision && html`<${Decision} ...${decision} onClose=${() => setDecision(null)} />`}
     <//>
