@@ -26,6 +26,7 @@ from comity.ledger.tlog.entry import Genesis
 
 _AMENDMENT_REASON = "changed in the national system"
 _SHOWN_PROBLEMS = 5
+_SHOWN_PARTS = ("field", "path", "line", "message")
 
 
 class ExportPlanner:
@@ -81,7 +82,7 @@ class ExportPlanner:
             raise BadMessageError(str(error)) from error
         if not result.ready and result.fits:
             shown = (each.as_dict() for each in result.problems[:_SHOWN_PROBLEMS])
-            problems = "; ".join(": ".join(str(value) for value in each.values() if value) for each in shown)
+            problems = "; ".join(": ".join(str(each[name]) for name in _SHOWN_PARTS if each[name]) for each in shown)
             raise BadMessageError(f"{problems}. `comity import --report` shows the whole report")
         return result
 
