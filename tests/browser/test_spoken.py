@@ -42,7 +42,7 @@ def english(said: str) -> list[str]:
 def _context(seals: list[dict[str, str]], mass_g: int, before_g: int | None, *, empty: bool = False) -> Any:
     offer = None if before_g is None else SimpleNamespace(mass_g=before_g)
     more = SimpleNamespace(empty=empty, tare_g=None)
-    record = SimpleNamespace(seals_in_force=lambda: ("HS1", "HS2"), offer=offer, loaded_mass_g=before_g, more=more)
+    record = SimpleNamespace(seals_in_force=lambda: ("HS1", "HS2"), offer=offer, loaded_mass_g=before_g, extension=more)
     parameters = SimpleNamespace(mass_within_tolerance=lambda one, other: one == other)
     return SimpleNamespace(record=record, payload={"seals": seals, "mass_g": mass_g}, parameters=parameters)
 
