@@ -13,10 +13,14 @@ from contextlib import suppress
 from functools import cache
 from typing import Any
 
+from comity.contracts.declaration._v4.contract import declaration_4
 from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.declaration.v2.contract import DECLARATION_2
 from comity.contracts.declaration.v3.contract import DECLARATION_3
+from comity.contracts.document._v2 import DOCUMENT_2
 from comity.contracts.document.v1.contract import DOCUMENT
+from comity.contracts.escort._v5 import queries as movements
+from comity.contracts.escort._v5.contract import ESCORT_5
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.escort.v4.contract import ESCORT_4
@@ -56,15 +60,18 @@ CONTRACTS = _catalogue(
     DECLARATION,
     DECLARATION_2,
     DECLARATION_3,
+    declaration_4(movements.write_off_again, movements.uncovered_crossing),
     ESCORT,
     ESCORT_2,
     ESCORT_3,
     ESCORT_4,
+    ESCORT_5,
     GOVERNANCE,
     GOVERNANCE_2,
     GOVERNANCE_3,
     GOVERNANCE_4,
     DOCUMENT,
+    DOCUMENT_2,
     TRIP,
     PHYTOSANITARY,
     PHYTOSANITARY_2,

@@ -619,6 +619,7 @@ export const TIMELINE = [
   "rulings",
   "breaches",
   "notes",
+  "supplement",
   "encoded",
   "encoded_lists",
   "frame",

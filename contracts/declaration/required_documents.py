@@ -99,7 +99,13 @@ def direction_of(record: Declaration) -> Direction:
 
 
 def declaration_coverage(
-    working: WorkingSet, parameters: Parameters, time_ms: int, record: Declaration, *, for_release: bool = False
+    working: WorkingSet,
+    parameters: Parameters,
+    time_ms: int,
+    record: Declaration,
+    *,
+    for_release: bool = False,
+    kind: type[Matcher] = Matcher,
 ) -> list[Coverage]:
     """Return the coverage of the goods that no truck has taken yet: nothing once all are on their way.
 
@@ -110,7 +116,7 @@ def declaration_coverage(
     if has_trucks and rest_g is not None and rest_g <= tolerance_g(record.content.gross_mass_g, parameters):
         return []
     goods = declared_goods(record.ucr, record.declarant, record.content, rest_g)
-    matcher = Matcher(
+    matcher = kind(
         working,
         direction_of(record),
         time_ms,
@@ -123,10 +129,16 @@ def declaration_coverage(
 @refuses(*_REFUSALS)
 def required_documents_are_present(ctx: Context) -> Outcome | None:
     """Every document that both authorities require of these goods is valid, and has enough quantity left."""
+    return release_refusal(ctx, Matcher)
+
+
+def release_refusal(ctx: Context, kind: type[Matcher]) -> Outcome | None:
     record: Declaration = ctx.record
     if not requirements(ctx.working, record.home, record.partner):
         return None
-    found = first_shortfall(declaration_coverage(ctx.working, ctx.parameters, ctx.time_ms, record, for_release=True))
+    found = first_shortfall(
+        declaration_coverage(ctx.working, ctx.parameters, ctx.time_ms, record, for_release=True, kind=kind)
+    )
     if found is None:
         return None
     position, ctx.detail = found

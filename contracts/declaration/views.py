@@ -175,7 +175,11 @@ def declaration_view(record: Declaration) -> View:
         "since": {"time_ms": record.since_ms, "statement": record.since_statement.hex(), "by": record.by},
         "amendment": None
         if record.amendment is None
-        else {"reason": record.amendment_reason, "content": _content_view(record.amendment)},
+        else {
+            "reason": record.amendment_reason,
+            "content": _content_view(record.amendment),
+            "statement": hex_view(record.additions.amendment_statement),
+        },
         "invalidation_requested": record.invalidation_reason or None,
         "control": record.control or None,
         "control_result": record.control_result or None,

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from comity.contracts.declaration.record import Declaration, load_declaration
+from comity.contracts.document._recall import sides_to_tell
 from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reservation_status
+from comity.contracts.governance.changes import contract_version
 from comity.contracts.kernel.listing import Listing, Summary, Task
 from comity.contracts.kernel.machine import AGENCY, OFFICER, SYSTEM
 from comity.contracts.kernel.working_set import WorkingSet
-from comity.contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, OfficialDocument
+from comity.contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, VALID, OfficialDocument
 from comity.contracts.official_documents.standing import load_standing
 from comity.contracts.official_documents.trusted import trusted_status
 from comity.contracts.official_documents.write_offs import movement_documents
@@ -55,7 +57,9 @@ def _tasks(record: OfficialDocument, working: WorkingSet) -> Iterator[Task]:
         events = "recognise, waive or refuse" if "inspection" in record.details() else "recognise or refuse"
         # A truck that is on the road with a replacement cannot cross until it is recognised.
         yield Task(events, record.partner, (*_CUSTOMS, AGENCY), urgent=bool(record.under_way))
-    for authority in record.unaware_authorities():
+    # Version 1 takes an acknowledgement only while trucks are under way.
+    recalls = record.state != VALID and contract_version(working, "document") >= 2
+    for authority in sides_to_tell(record) if recalls else record.unaware_authorities():
         yield _alert(record.subject, record.standing(), authority)
 
 

@@ -42,6 +42,7 @@ def timeline_view(timeline: Timeline) -> View:
         "manifest": None
         if manifest is None
         else {"sha256": manifest[0].hex(), "lines": manifest[1], "mass_g": manifest[2]},
+        "load_number": timeline.supplement.load_number,
         "awaiting_consent": _maps(("role", "party"), timeline.nominees),
         "goods_g": None if mass is None else mass.latest,
         "quantities": [

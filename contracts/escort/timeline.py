@@ -59,15 +59,19 @@ BREACH = "breach"  # a joint ruling found that the goods crossed against the rul
 # Verdicts on a finding.
 CONFIRMED = "confirmed"
 MISREAD = "misread"
+# Stored instead of an officer's id when the contract closed a finding by itself.
+BY_RULE = "rule"
 
 # The unit of the measure for the mass of the goods, in grams. Other measures are in millionths of their unit.
 GRAMS = "g"
 # Where a declaration's goods are.
 ABOARD, DELIVERED, TAKEN_OFF, MISSING = "aboard", "delivered", "taken_off", "missing"
+DESTROYED = "destroyed"
 # How a declaration counts them.
 FREE, UNDER_WAY, EXPORTED, BREACHED = "free", "under_way", "exported", "breached"
 
-FINDING_KINDS = {
+# Those of version 4, which never change.
+FINDING_KINDS_4 = {
     "mass": "the mass of the goods differs from an earlier weighing",
     "quantity": "a count or volume differs from an earlier reading or from the declarations",
     "excess": "more goods than the declarations have left",
@@ -88,6 +92,11 @@ FINDING_KINDS = {
     "document": "a required document is missing or not valid",
     "goods_missing": "all goods of a declaration are missing",
     "reported": "a difference that was reported in words",
+}
+FINDING_KINDS = {
+    **FINDING_KINDS_4,
+    "inspection": "an inspection or a control found something",
+    "left": "the other side saw the vehicle or a container leave on another journey",
 }
 
 
@@ -237,6 +246,33 @@ class Undo(NamedTuple):
     deadline_s: int | None
 
 
+class Removal(NamedTuple):
+    """Goods that left the vehicle before the rest of their lot. A lot's mass includes those that left it abroad."""
+
+    ucr: str
+    container: str
+    mass_g: int
+    fate: str  # `delivered` or `destroyed`
+    abroad: int
+
+
+class Supplement(NamedTuple):
+    """What version 5 adds to a timeline. It comes last, and is left out of the encoding while it has its defaults."""
+
+    load_number: int = 0  # rises whenever an inspection would no longer be of this load
+    load_changed_ms: int = 0
+    request: str = ""  # the reference of the trip request that the plan answers
+    stowage: tuple[tuple[str, str, int], ...] = ()  # container, UCR and mass, by the documents
+    removed: tuple[Removal, ...] = ()
+    list_rulings: tuple[bytes, ...] = ()  # statements that are about other movements too
+
+    def removed_g(self, ucr: str, *, abroad: bool) -> int:
+        return sum(each.mass_g for each in self.removed if each.ucr == ucr and each.abroad == abroad)
+
+
+NO_SUPPLEMENT = Supplement()
+
+
 @dataclass(slots=True)
 class Timeline:
     """The timeline of one movement. A statement changes a `copy`, and nothing changes after `freeze`."""
@@ -268,6 +304,7 @@ class Timeline:
     rulings: tuple[Ruling, ...] = ()
     breaches: tuple[Breach, ...] = ()
     notes: tuple[Note, ...] = ()
+    supplement: Supplement = NO_SUPPLEMENT
     # Caches, which are not stored.
     encoded: bytes = field(default=b"", compare=False, repr=False)
     encoded_lists: tuple[bytes, ...] = field(default=(), compare=False, repr=False)
@@ -293,7 +330,8 @@ class Timeline:
         before, after = _encode_settings(_settings(self))
         undo = _NULL if self.undo is None else encode(tuple(self.undo))
         self.encoded_lists = tuple(lists)
-        self.encoded = b"".join((before, head(0, self.moved_ms), after, undo, *lists))
+        start, supplement = _encode_supplement(self.supplement)
+        self.encoded = b"".join((start, before, head(0, self.moved_ms), after, undo, *lists, supplement))
         return self
 
     def open_findings(self) -> tuple[Finding, ...]:
@@ -335,7 +373,6 @@ _SCALAR_COUNT = _NAMES.index("undo")
 _values = attrgetter(*_NAMES)
 _settings = attrgetter(*(name for name in _NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
 _lists = attrgetter(*_LIST_TYPES)
-_START = head(4, len(_NAMES))
 _NULL = encode(None)
 _STEP_END = struct.Struct(">2s32sBQBQB")
 _LIST_HEADS = tuple(head(4, length) for length in range(256))
@@ -344,7 +381,16 @@ _LIST_HEADS = tuple(head(4, length) for length in range(256))
 @lru_cache(ENCODING_CACHE_SIZE)
 def _encode_settings(values: tuple[Any, ...]) -> tuple[bytes, bytes]:
     """Encode the fields before and after `moved_ms`. Most movements have the same values."""
-    return _START + encode_sequence(values[:2]), encode_sequence(values[2:])
+    return encode_sequence(values[:2]), encode_sequence(values[2:])
+
+
+@lru_cache(ENCODING_CACHE_SIZE)
+def _encode_supplement(supplement: Supplement) -> tuple[bytes, bytes]:
+    """Return the head of the timeline's array, and its last element if it has a supplement."""
+    if supplement == NO_SUPPLEMENT:
+        return head(4, len(_NAMES) - 1), b""
+    plain = supplement._replace(removed=tuple(map(tuple, supplement.removed)))  # type: ignore[arg-type]
+    return head(4, len(_NAMES)), encode(tuple(plain))
 
 
 @lru_cache(ENCODING_CACHE_SIZE)
@@ -374,9 +420,13 @@ def _as_tuples(value: Any) -> Any:
 def decode_timeline(values: list[Any]) -> Timeline:
     """Build a timeline from its decoded CBOR array."""
     values = list(map(_as_tuples, values))
+    supplement = NO_SUPPLEMENT
+    if len(values) == len(_NAMES):
+        supplement = Supplement(*values.pop())
+        supplement = supplement._replace(removed=tuple(Removal(*each) for each in supplement.removed))
     undo, *lists = values[_SCALAR_COUNT:]
     entries = [tuple(kind(*each) for each in found) for kind, found in zip(_LIST_TYPES.values(), lists, strict=True)]
-    arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]
+    arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries, supplement]
     return Timeline(*arguments).freeze()
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from comity.contracts.escort import record as states
+from comity.contracts.escort._account import account_of
 from comity.contracts.escort._timeline_views import timeline_view
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Reading
@@ -48,8 +49,10 @@ def movement_pending(record: Movement) -> list[View]:
     if timeline is None or not (timeline.flags or timeline.proposals or timeline.nominees):
         return _next_steps(record)
     plan, found = record.plan, timeline.open_findings()
-    sides = dict.fromkeys(each.authority for each in found if each.kind != "out_of_place")
-    pending = [pending_view("answer", side, "officer") for side in sides] if timeline.phase != CLOSED else []
+    # A cancelled plan keeps its findings unanswered. Only an inspection's still matters after the end.
+    due = [each for each in found if timeline.phase != CLOSED or each.kind == "inspection"]
+    sides = dict.fromkeys(each.authority for each in due if each.kind != "out_of_place")
+    pending = [pending_view("answer", side, "officer") for side in sides]
     proposed = [each.authority for each in timeline.proposals if each.event == "rule"]
     if proposed or any(each.kind == "out_of_place" for each in found):
         unsigned = [side for side in (plan.departure, plan.destination) if side not in proposed]
@@ -180,6 +183,7 @@ def movement_view(record: Movement) -> View:
         "pending": movement_pending(record),
         **_particulars_view(record),
         **timeline_view(timeline_of(record)),
+        "account": [{**each._asdict(), "container": each.container or None} for each in account_of(record)],
     }
 
 

@@ -30,6 +30,8 @@ RESERVED_NAMES = frozenset(
         "legal_basis",
         "number",
         "parameter",
+        "recognised",
+        "scale",
         "seal",
         "struck",
         "successor",

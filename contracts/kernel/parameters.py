@@ -176,6 +176,23 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
     "empty_tolerance_g": IntegerParameter(
         500_000, 0, 10_000_000, "how much an empty vehicle may differ from its tare, as fuel does", ("escort", 4)
     ),
+    "second_scale": IntegerParameter(
+        1,
+        0,
+        1,
+        "1: a mass finding closes by itself when another scale of the same side agrees with the record",
+        ("escort", 5),
+    ),
+    "outvoted_scale_limit": IntegerParameter(
+        3, 1, 100, "a scale that is outvoted this often within a week reaches the work queue", ("escort", 5)
+    ),
+    "named_decisions": IntegerParameter(
+        0,
+        0,
+        1,
+        "1: a release, a control and the answer to an amendment must name the version or amendment",
+        ("declaration", 4),
+    ),
 }
 # The original parameters. Every genesis state has a record for each, so that existing ledgers replay unchanged.
 GENESIS_PARAMETERS = (
@@ -273,6 +290,9 @@ class Parameters:
     bound_roles: str = NO_ROLES
     goods_tolerances: str = NO_TOLERANCES
     empty_tolerance_g: int = 0
+    second_scale: int = 0
+    outvoted_scale_limit: int = 1
+    named_decisions: int = 0
 
     def mass_within_tolerance(self, one_g: int, other_g: int) -> bool:
         """Return whether two masses differ by at most the relative or the fixed tolerance, using only integers."""

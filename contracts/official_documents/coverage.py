@@ -292,7 +292,7 @@ class Matcher:
         else:
             lacking = self._assign_one(int(kind.unit == kinds.TRIPS), in_force, amounts)
         if lacking and overdraw and kind.unit == kinds.MASS:
-            self._assign((in_force or covering)[0], lacking, amounts)
+            self._overdraw((in_force or covering)[0], lacking, amounts)
             return None
         if not lacking:
             return None
@@ -322,6 +322,9 @@ class Matcher:
     def _assign(self, record: OfficialDocument, amount: int, amounts: Counter[str]) -> None:
         amounts[record.subject] += amount
         self._assigned[record.subject] += amount
+
+    def _overdraw(self, record: OfficialDocument, amount: int, amounts: Counter[str]) -> None:
+        self._assign(record, amount, amounts)
 
     def _assign_one(self, amount: int, documents: list[OfficialDocument], amounts: Counter[str]) -> int:
         """Use one document for the whole truck. Return 1 if there is none, else 0."""

@@ -4,6 +4,8 @@ The contract's transitions write what they did into the record's timeline, so no
 custody and times are read from the timeline. The statements add who signed what, and are matched to it by id.
 
 Guarantee: unless the certificate is abridged, a statement that the record names cannot be left out unnoticed.
+The exception is a ruling on a list of movements under `escort` 5. It would show the others, so the record stands in
+for it.
 """
 
 from __future__ import annotations
@@ -32,6 +34,7 @@ from comity.contracts.proofs.crossing_history import (
     SealHistory,
 )
 from comity.ledger.errors import Untrue
+from comity.ledger.statement import Statement
 
 _CODE = "story_breaks"
 States = Mapping[str, bytes | None]
@@ -59,7 +62,9 @@ def documents_of(mrn: str, states: States) -> list[DocumentUse]:
 
 
 def named_statements(record: Movement) -> list[bytes]:
-    """Return the ids of the statements that a movement's record names, the most important first."""
+    """Return the ids of the statements that a movement's record names, and that a certificate must have, the most
+    important first.
+    """
     timeline = timeline_of(record)
     named: list[bytes | None] = [
         record.plan.planned_statement,
@@ -77,17 +82,43 @@ def named_statements(record: Movement) -> list[bytes]:
         named += [each.statement for each in entries]
     named += [each.answer_statement for each in timeline.findings]
     named += [each.statement for each in record.incidents]
-    return list(dict.fromkeys(filter(None, named)))
+    return [each for each in dict.fromkeys(named) if each and each not in timeline.supplement.list_rulings]
+
+
+def _list_rulings(record: Movement, index: int) -> Iterator[HistoryEvent]:
+    """Yield an unsigned event for each ruling on a list. `index` is the entry that proves the record."""
+    timeline = timeline_of(record)
+    # By the statement that brought it into effect. The rulings are bounded, and may lack one that dates the custody.
+    known: dict[bytes, tuple[str, str, int, Any]] = {
+        each.statement: (each.authority, "", each.recorded_ms, {}) for each in timeline.custody
+    }
+    for ruling in timeline.rulings:
+        authority, by, statement_id, _, _ = ruling.signatures[-1]
+        terms = {"result": ruling.result, "happened_ms": ruling.happened_ms}
+        known[statement_id] = (authority, by, ruling.recorded_ms, terms)
+    for statement_id, (authority, by, time_ms, payload) in known.items():
+        if statement_id in timeline.supplement.list_rulings:
+            claims = ("escort.rule", by, record.plan.mrn, time_ms // 1000)
+            statement = Statement(b"", 0, b"", *claims, b"", payload, b"", 0, statement_id)
+            yield HistoryEvent(index, time_ms, statement, authority)
 
 
 class RecordedHistory(CrossingHistory):
     """A crossing's history as its record has it. `documents` is None if the certificate does not list them."""
 
-    def __init__(self, record: Movement, states: States, events: Iterable[HistoryEvent], time_ms: int) -> None:
-        """Build the history as of block time `time_ms`. Raises Untrue if a statement is foreign or repeated."""
+    def __init__(
+        self, record: Movement, states: States, events: Iterable[HistoryEvent], time_ms: int, index: int = 0
+    ) -> None:
+        """Build the history as of the block record `index`, with the time `time_ms`.
+
+        Raises Untrue if a statement is foreign or repeated.
+        """
         super().__init__(record.plan.mrn)
         self.record, self.timeline, self.time_ms = record, timeline_of(record), time_ms
-        self.told = list(self._with_steps(events))
+        events = list(events)
+        given = {told.statement.id for told in events}
+        events += [told for told in _list_rulings(record, index) if told.statement.id not in given]
+        self.told = list(self._with_steps(sorted(events, key=lambda told: told.block_time_ms)))
         self._by_id = {told.statement.id: told for told in self.told}
         self._check_statements()
         self._read_movement()
@@ -134,7 +165,7 @@ class RecordedHistory(CrossingHistory):
         if len(self._by_id) != len(self.told):
             raise Untrue(_CODE, "a statement occurs twice")
         # A ruling on a list of movements is signed on only one of them.
-        named, ucrs = set(named_statements(self.record)), self.record.came_with()
+        named, ucrs = {*named_statements(self.record), *self.timeline.supplement.list_rulings}, self.record.came_with()
         for told in self.told:
             statement = told.statement
             if statement.id not in named and not belongs_in_certificate(statement, self.mrn, ucrs):
@@ -173,10 +204,14 @@ class RecordedHistory(CrossingHistory):
         put_on: dict[str, HistoryEvent] = {}
         readings: dict[str, list[tuple[HistoryEvent, str]]] = {}
         ended: dict[str, HistoryEvent] = {}
+        put_on_by = {each.id: each.by for each in self.record.seals}
         for told in self.told:
-            for seal in (*told.payload.get("seals", ()), *told.payload.get("new_seals", ())):
+            for seal in (each for name in ("seals", "new_seals", "add_seals") for each in told.payload.get(name, ())):
                 if "class" in seal:
-                    put_on[seal["id"]] = told
+                    # An amendment also names the seals that stay. The record knows who put each one on.
+                    is_new = seal["id"] not in put_on or seal["id"] in ended or told.event == "seal"
+                    if told.statement.iss == put_on_by.get(seal["id"]) and is_new:
+                        put_on[seal["id"]] = told
                 else:
                     readings.setdefault(seal["id"], []).append((told, seal["state"]))
                     ended |= {seal["id"]: told} if told.event == "unload" else {}

@@ -391,7 +391,11 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
     )
     try:
         story = RecordedHistory(
-            record, {key: value for key, value, _ in certificate.states or ()}, events, last.time_ms
+            record,
+            {key: value for key, value, _ in certificate.states or ()},
+            events,
+            last.time_ms,
+            checkpoint.size - 1,
         )
         if certificate.abridgement is None and (missing := story.missing_statements()):
             raise Untrue(

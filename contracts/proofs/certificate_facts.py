@@ -30,6 +30,7 @@ _OF_THE_TIMELINE = {
             "flags",
             "trailer",
             "lots",
+            "account",
             "steps",
             "readings",
             "amendments",
@@ -127,6 +128,7 @@ def _when(told: HistoryEvent) -> Facts:
         "signed_at_s": told.statement.iat_s,
         "by": told.statement.iss,
         "authority": told.authority or None,
+        **({"withheld": True} if told.is_withheld else {}),
     }
 
 

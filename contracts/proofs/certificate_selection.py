@@ -266,11 +266,12 @@ class TimelineSelector(StatementSelector):
         super().__init__(record.plan.mrn, [each.ucr for each in declarations], genesis, log_size)
         self._story = None
         self._room_bytes -= len(record.encode()) + sum(len(raw or b"") + len(proof) for _, raw, proof in states)
-        needed = (record.plan.planned_statement, record.custody.since_statement)
+        statements = named_statements(record)
+        needed = [
+            each for each in (record.plan.planned_statement, record.custody.since_statement) if each in statements
+        ]
         contents = filter(None, (each.content_statement for each in declarations))
-        self._named: dict[bytes, SelectedStatement | None] = dict.fromkeys(
-            (*needed, *contents, *named_statements(record))
-        )
+        self._named: dict[bytes, SelectedStatement | None] = dict.fromkeys((*needed, *contents, *statements))
 
     @property
     def subjects(self) -> tuple[str, ...]:
@@ -295,4 +296,5 @@ class TimelineSelector(StatementSelector):
         return replace(selection, abridgement=selection.abridgement and replace(selection.abridgement, listed=()))
 
     def _belongs(self, statement: Statement) -> bool:
-        return statement.id in self._named or super()._belongs(statement)
+        # A ruling on a list shows the other movements. Only a record of `escort` 4 can need one.
+        return statement.id in self._named or (super()._belongs(statement) and "also" not in statement.payload)

@@ -80,6 +80,11 @@ class HistoryEvent:
         return self.block_time_ms if self.happened_ms is None else self.happened_ms
 
     @property
+    def is_withheld(self) -> bool:
+        """Whether only the movement's record proves it, because the statement is about other movements too."""
+        return not self.statement.raw
+
+    @property
     def event(self) -> str:
         return kind_parts(self.statement.kind)[1]
 

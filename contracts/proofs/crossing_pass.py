@@ -148,6 +148,8 @@ class PassFacts:
     dangerous: tuple[tuple[str, str, str], ...] = ()
     # The UCRs whose declarant is a trusted trader that both sides recognise. None in form 1, which does not say.
     trusted: tuple[str, ...] | None = None
+    # Why the goods may not cross. It is never encoded, because no pass is signed while there is a reason.
+    obstacles: tuple[str, ...] = ()
 
     @property
     def form(self) -> int:
@@ -207,7 +209,7 @@ def goods_objections(facts: PassFacts) -> list[str]:
     """Return the reasons why the movement's declarations prevent it from passing."""
     if facts.state == GOING_BACK:
         return []
-    return [why for each in facts.declarations if (why := each.objection()) is not None]
+    return [why for each in facts.declarations if (why := each.objection()) is not None] or list(facts.obstacles)
 
 
 def pass_message(payload: bytes, kid: bytes) -> bytes:

@@ -9,8 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from comity.contracts.declaration.record import RECOGNISED, declaration_key, decode_declaration
-from comity.contracts.escort.record import Plan, decode_movement, movement_key
-from comity.contracts.kernel.parameters import parameter_value
+from comity.contracts.escort._v5.queries import crossing_obstacles, is_in_force
+from comity.contracts.escort.record import Movement, Plan, decode_movement, movement_key
+from comity.contracts.escort.timeline import FINDING_KINDS
+from comity.contracts.kernel.parameters import parameter_value, read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.trusted import trusted_status
 from comity.contracts.proofs.crossing_pass import MAX_DANGERS, MAX_TRUCK_KEYS, PassDeclaration, PassFacts
@@ -51,6 +53,17 @@ def pass_facts(
         declarations=tuple(_passed(get, ucr, version) for ucr, version in plan.declarations),
         dangerous=_dangerous(get, plan.declarations),
         trusted=_trusted(get, plan, as_of_s * 1000) if form >= 2 else None,
+        obstacles=_obstacles(get, movement, as_of_s * 1000),
+    )
+
+
+def _obstacles(get: Callable[[str], bytes | None], movement: Movement, time_ms: int) -> tuple[str, ...]:
+    """Return why the goods may not cross, in words that the truck and every party may read."""
+    working = WorkingSet(TrackedState(get))
+    found = crossing_obstacles(working, read_parameters(get), time_ms, movement) if is_in_force(working) else []
+    return tuple(
+        f"{FINDING_KINDS.get(each.kind, 'a finding is open')}: {each.subject} {each.summary}".strip(": ")
+        for each in found
     )
 
 

@@ -597,9 +597,32 @@ ADVICE: dict[Outcome, Advice] = {
         "Some of its goods crossed in breach of the rules. They can never be cleared.",
         "To clear the goods that left lawfully, give `rest` and no other evidence.",
     ),
+    O.AMENDMENT_DIFFERS: Advice(
+        "The answer names an amendment that is not the pending one.",
+        "Read the declaration again, and decide on the amendment that is pending now.",
+    ),
+    O.DECISION_SUBJECT_MISSING: Advice(
+        "Both authorities require this decision to name the version or amendment that it is about.",
+        "Add the field that `detail` names, with the value that was examined.",
+    ),
+    O.VEHICLE_WITH_OTHER_SIDE: Advice(
+        "Only the side that has the vehicle may restate its load, seals or vehicle.",
+        "Report what you saw with `read`, or lift your hold without other fields.",
+    ),
+    O.RULING_CONTRADICTS_RECORD: Advice(
+        "The time of the crossing contradicts a report that is on record.",
+        "`detail` names it. Correct `handed_over_ms`, state that report's true time, or list it in `denies`.",
+    ),
+    O.GOODS_NOT_ABOARD: Advice(
+        "It names goods or a container that the movement does not have, or delivers goods before the handover.",
+        "Compare `removed` and `shares` with the movement's `account`.",
+    ),
+    O.INSPECTED_LOAD_DIFFERS: Advice(
+        "The movement's load, seals or vehicle have changed since the inspection.", "Inspect the present load."
+    ),
     O.TRIP_NOT_REQUESTED: Advice(
-        "This carrier has no open request with this reference to this authority.",
-        "Check the reference and the carrier, or plan the movement without `request`.",
+        "This carrier has no open request with this reference to this authority, or it is for other goods.",
+        "Check the reference, the carrier and the declarations, or plan the movement without `request`.",
     ),
     O.TRIP_UNKNOWN: Advice("No trip was requested with this reference.", "Check the reference."),
     O.TRIP_ALREADY_REQUESTED: Advice("This reference is taken.", "Choose another one."),

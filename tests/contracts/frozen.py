@@ -19,7 +19,7 @@ from typing import Any
 from comity import contracts
 from comity.contracts.catalogue import CONTRACTS, MANDATORY_CONTRACTS
 from comity.contracts.declaration import field_forms, quantities
-from comity.contracts.escort.timeline import FINDING_KINDS
+from comity.contracts.escort.timeline import FINDING_KINDS_4
 from comity.contracts.escort.v4 import _quantities
 from comity.contracts.kernel import _released_tables, canonical, container_types, identifiers
 from comity.contracts.kernel.machine import Contract, Machine, refusals
@@ -178,7 +178,7 @@ def table_lines() -> list[str]:
         "dry_container_tares": (container_types._DRY_G, container_types._DRY_HIGH_G, container_types._DRY_45_FEET_G),
         "sealable_fields": field_forms.SEALABLE_FIELDS,
         "sealable_item_fields": field_forms.SEALABLE_ITEM_FIELDS,
-        "finding_kinds": sorted(FINDING_KINDS),
+        "finding_kinds": sorted(FINDING_KINDS_4),
         "invisible_characters": sorted(map(ord, canonical._INVISIBLE)),
         "document_number_folding": sorted({**ids._FULL_WIDTH, **ids._CAPITALS}.items()),
         "document_kinds": [astuple(kind) for kind in DEFAULT_KINDS],

@@ -1,4 +1,4 @@
-"""The permission tables of `escort` 4 and `trip`, for `test_matrix`.
+"""The permission tables of `escort` 4 and 5, and of `trip`, for `test_matrix`.
 
 Each movement reached its state under version 3, so the table also says what can be done with it after the changeover.
 """
@@ -69,6 +69,10 @@ give_up       {_OPEN}                                  decision_still_awaited
 answer        {_OPEN}                                  finding_not_open
 answer        disputed@home disputed+decided@home      finding_of_other_side
 """
+# Version 5 lets a terminal become liable, and has `answer` in every phase.
+TAKEN_5 = TAKEN.replace("carrier@nobody", "carrier@nobody terminal@nobody")
+FACTS_5 = FACTS + "answer refused discharged finding_not_open\n"
+
 PAYLOADS = {
     "read": {"mass_g": c.MASS},
     "answer": {"findings": [1], "verdict": "misread", "reason_code": "data_error"},

@@ -274,13 +274,16 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("registry", 3): (PARTICIPANT_STATES, partial(participant_in, version=3)),
     ("registry", 4): (PARTICIPANT_STATES, partial(participant_in, version=4)),
     ("document", 1): (words(matrix_document.STATES), document_in),
+    ("document", 2): (words(matrix_document.STATES), lambda state: document_in(state).under("document", 2)),
     ("declaration", 1): (DECLARATION_STATES, declaration_in),
     ("declaration", 2): (DECLARATION_2_STATES, partial(declaration_in, version=2)),
     ("declaration", 3): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=3)),
+    ("declaration", 4): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=4)),
     ("escort", 1): (MOVEMENT_STATES, partial(movement_in, version=1)),
     ("escort", 2): (MOVEMENT_STATES, movement_in),
     ("escort", 3): (MOVEMENT_STATES, partial(movement_in, version=3)),
     ("escort", 4): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 4)),
+    ("escort", 5): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 5)),
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),
     ("governance", 2): (PROPOSAL_STATES, partial(proposal_in, version=2)),
@@ -410,7 +413,11 @@ def test_the_whole_matrix_is_as_the_tables_say(contract: tuple[str, int]) -> Non
         for event in table.taken:
             payload = _payload(name, event, state, ledger)
             for sender in EVERYBODY:
-                on_behalf = contract == ("declaration", 3) and event in ON_BEHALF and sender.role == "customs.system"
+                on_behalf = (
+                    contract in (("declaration", 3), ("declaration", 4))
+                    and event in ON_BEHALF
+                    and sender.role == "customs.system"
+                )
                 sent = {**payload, "declarant": "kz/declarant/agro"} if on_behalf else payload
                 for validity in KEYS:
                     key = key_of(sender, validity)

@@ -24,6 +24,7 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     Post,
 )
+from tests.contracts.today import versions_with
 
 HOUR_MS = 3_600_000
 
@@ -53,7 +54,10 @@ class ChainedPost(Post):
     """A `Post` whose statements are signed, and each put in a block of its own, 61 seconds apart."""
 
     def __init__(self, escort=4):
-        self.book = IndexedLedger(contracts={**default_versions(), "escort": escort})
+        versions = versions_with(escort)
+        self.book = IndexedLedger(
+            contracts={name: min(versions[name], most) for name, most in default_versions().items()}
+        )
         self.detail, self.last = None, None
         self._numbers, self._keys, self._steps = itertools.count(1), {}, {}
 
@@ -84,9 +88,9 @@ class ChainedPost(Post):
 
 
 @cache
-def eventful_day():
+def eventful_day(escort=4):
     """Return the post, and its movements by what happened to them. Do not change it."""
-    post = ChainedPost()
+    post = ChainedPost(escort)
     plain = post.trip(post.declare(), "discharged", truck=T1, manned=None)
 
     # Ten tonnes are missing at the far gate. Nobody has answered that yet.

@@ -32,6 +32,12 @@ class Today(c.Ledger):
         return Today(c.DictState(self.state.records), self.now_ms, self.height)
 
 
+def versions_with(escort: int) -> dict[str, int]:
+    """The newest versions that were released together with a version of `escort`."""
+    earlier = {} if escort >= 5 else {"declaration": 3, "document": 1}
+    return {**newest_versions(), **earlier, "escort": escort}
+
+
 def ledger(**parameters: int | str) -> Today:
     begun = c.Ledger.of_corridor(**parameters)
     for name, version in newest_versions().items():

@@ -36,7 +36,18 @@ from comity.contracts.escort.v4._readings import answer, read, take_tare
 _OF_THE_PLAN = ("containers", "exit_post", "entry_post", "route")
 # An offer is about these, so it lapses when one of them changes.
 _OFFERED = frozenset(
-    ("vehicle", "trailer", "containers", "seals", "declarations", "manifest", "tare_g", "goods_g", "shares")
+    (
+        "vehicle",
+        "trailer",
+        "containers",
+        "seals",
+        "declarations",
+        "manifest",
+        "tare_g",
+        "goods_g",
+        "shares",
+        "removed_g",
+    )
 )
 
 
@@ -51,6 +62,8 @@ def _particulars(draft: MovementDraft) -> dict[str, Any]:
         "goods_g": None if mass is None else mass.reference,
         "vehicle": draft.vehicle,
         "truck": draft.truck,
+        "manned": int(draft.extension.manned),
+        "removed_g": sum(each.mass_g for each in draft.timeline.supplement.removed),
         "trailer": draft.timeline.trailer,
         "seals": tuple(seal.id for seal in draft.seals if seal.state == states.INTACT),
         "unsealed": shortened(draft.extension.unsealed),
@@ -67,6 +80,7 @@ def _particulars(draft: MovementDraft) -> dict[str, Any]:
 def restate(draft: MovementDraft, terms: Mapping[str, Any]) -> None:
     """Apply the terms, and record what they changed. A weighing among them is a reading that the sender confirms."""
     timeline, before = draft.timeline, _particulars(draft)
+    terms = draft.before_restating(terms)
     _restate_vehicle(draft, terms)
     draft.plan = replace(draft.plan, **{name: _frozen(terms[name]) for name in _OF_THE_PLAN if name in terms})
     if draft.plan.containers != before["containers"]:

@@ -48,7 +48,19 @@ def _texts(findings: Sequence[Finding]) -> tuple[str, ...]:
 
 def commit(draft: MovementDraft) -> Movement:
     """Write everything that follows from the changes, and return the new record."""
-    record, timeline, changes = draft.record, draft.timeline, draft.changes
+    record_progress(draft)
+    # Both write into the timeline, so they must run before it is frozen.
+    book_goods(draft)
+    update_claims(draft)
+    after = new_record(draft)
+    if _may_affect_documents(draft):
+        update_documents(draft.working, draft.parameters, draft.time_ms, draft.record, after)
+    return after
+
+
+def record_progress(draft: MovementDraft) -> None:
+    """Record the new steps, run the time limit, and fill the fields that follow from the timeline."""
+    record, timeline = draft.record, draft.timeline
     if timeline.findings:  # the flag is derived here, so that no event can forget to set or clear it
         draft.set_flag(FINDING, bool(timeline.open_findings()))
     if timeline.nominees and timeline.custody[-1].authority != draft.before.custody[-1].authority:
@@ -60,22 +72,19 @@ def commit(draft: MovementDraft) -> Movement:
     if timeline.milestone in _TIMED or record.deadline_s is not None or record.remaining_s is not None:
         _run_time_limit(draft)
     _fill_version_3_fields(draft, state)
-    # Both write into the timeline, so they must run before it is frozen.
-    book_goods(draft)
-    update_claims(draft)
-    after = record.amended(
+
+
+def new_record(draft: MovementDraft) -> Movement:
+    return draft.record.amended(
         plan=draft.plan,
         seals=draft.seals,
         truck=draft.truck,
         vehicle=draft.vehicle,
         # An extension that was never set is left out of the encoding.
         particulars=None if draft.extension is EMPTY_EXTENSION else draft.extension,
-        timeline=timeline.freeze(draft.before),
-        **changes,
+        timeline=draft.timeline.freeze(draft.before),
+        **draft.changes,
     )
-    if _may_affect_documents(draft):
-        update_documents(draft.working, draft.parameters, draft.time_ms, record, after)
-    return after
 
 
 def _may_affect_documents(draft: MovementDraft) -> bool:

@@ -1,6 +1,7 @@
 """The working copy of a movement, which a statement or a deadline changes and then commits.
 
-Changing a draft writes nothing, so a guard can check the result before it is accepted.
+Changing a draft writes nothing, so a guard can check the result before it is accepted. The last methods of the class
+are the rules of version 4 that a later version replaces.
 """
 
 from __future__ import annotations
@@ -21,12 +22,16 @@ from comity.contracts.escort.timeline import (
     PHASE_OF,
     VEHICLE_CHANGED,
     CustodyPeriod,
+    Finding,
     Lot,
+    Reading,
     appended,
     shortened,
 )
 from comity.contracts.kernel.machine import DEADLINE, Context, DeadlineContext
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.parameters import Parameters
+from comity.contracts.kernel.working_set import WorkingSet
 
 
 class Violation(NamedTuple):
@@ -36,12 +41,22 @@ class Violation(NamedTuple):
     subject: str
     outcome: Outcome
     detail: str = ""
+    summary: str = ""  # what every party of the movement may know of the detail; since version 5
+
+
+class RecordContext(NamedTuple):
+    """The input of a draft that no statement about the movement causes."""
+
+    working: WorkingSet
+    parameters: Parameters
+    time_ms: int
+    record: Movement
 
 
 class MovementDraft:
     """A movement while it is being changed. `record` stays as it was; `changes` has its new fields."""
 
-    def __init__(self, ctx: Context | DeadlineContext, record: Movement | None = None) -> None:
+    def __init__(self, ctx: Context | DeadlineContext | RecordContext, record: Movement | None = None) -> None:
         self.working, self.parameters, self.time_ms = ctx.working, ctx.parameters, ctx.time_ms
         self.record: Movement = record or ctx.record
         self.before = timeline_of(self.record)
@@ -64,8 +79,8 @@ class MovementDraft:
                 self.happened_ms = max(ctx.statement.iat_s * 1000, self.timeline.moved_ms)
 
     @property
-    def stamp(self) -> tuple[str, bytes, int, int]:
-        return self.by, self.statement, self.happened_ms, self.time_ms
+    def stamp(self) -> tuple[str, Any, int, int]:
+        return self.by, self.statement or None, self.happened_ms, self.time_ms
 
     @property
     def reason(self) -> tuple[str, str]:
@@ -123,3 +138,27 @@ class MovementDraft:
         """Return the record with the load and the vehicle of this draft, for checks that take a record."""
         parts = {"plan": self.plan, "seals": self.seals, "truck": self.truck, "vehicle": self.vehicle}
         return self.record.amended(timeline=self.timeline, particulars=self.extension, **parts)
+
+    def removed_abroad_g(self) -> int:
+        """Return the mass that the lots aboard count, and that has left the vehicle since they crossed."""
+        supplement = self.timeline.supplement
+        return sum(supplement.removed_g(lot.ucr, abroad=True) for lot in self.aboard()) if supplement.removed else 0
+
+    def explains_new_tare(self) -> bool:
+        """Return whether the statement may state another tare after the start without a finding."""
+        before = (self.record.vehicle, self.before.trailer, self.record.plan.containers)
+        return before != (self.vehicle, self.timeline.trailer, self.plan.containers)
+
+    def before_weighing(self, mass_g: int) -> None:
+        """Prepare for the comparison of a weighing."""
+
+    def after_reading(self, reading: Reading) -> None:
+        """Draw further conclusions from a reading that has been recorded and compared."""
+
+    def before_following(self, finding: Finding) -> bool:
+        """Return whether the record is to follow a confirmed finding in the usual way."""
+        return True
+
+    def before_restating(self, terms: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Return the terms of an amendment as they are to be applied."""
+        return terms

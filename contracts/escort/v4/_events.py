@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from comity.contracts.escort import incidents
@@ -37,7 +38,7 @@ from comity.contracts.escort.v3 import effects as v3
 from comity.contracts.escort.v3.guards import reports_for_truck
 from comity.contracts.escort.v4._amendments import end_seals, manifest_of, restate, restate_declarations, restate_seals
 from comity.contracts.escort.v4._commit import commit
-from comity.contracts.escort.v4._draft import MovementDraft
+from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._invariants import crossing_violations, missing_documents, violations
 from comity.contracts.escort.v4._quantities import divide
 from comity.contracts.escort.v4._readings import (
@@ -52,6 +53,8 @@ from comity.contracts.escort.v4._readings import (
 from comity.contracts.kernel.deadlines import ceil_s
 from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, DeadlineContext
 from comity.contracts.kernel.notes import add_note
+
+Check = Callable[[MovementDraft], Iterable[Violation]]
 
 # Before the start.
 
@@ -145,18 +148,18 @@ def _read_as(draft: MovementDraft, field: str) -> None:
     draft.changes[field] = Reading(seen.seals or (), seen.mass_g, draft.by, draft.time_ms, draft.statement)
 
 
-def offer(ctx: Context, draft: MovementDraft) -> None:
+def offer(ctx: Context, draft: MovementDraft, check: Check = missing_documents) -> None:
     _read_as(draft, "offer")
-    find_violations(draft, missing_documents(draft))
+    find_violations(draft, check(draft))
     if DISPUTED not in draft.timeline.flags:
         draft.limit_s = draft.parameters.offer_lapse_s
         draft.move(states.OFFERED, "offered")
 
 
-def accept(ctx: Context, draft: MovementDraft) -> None:
+def accept(ctx: Context, draft: MovementDraft, check: Check = crossing_violations) -> None:
     timeline = draft.timeline
     _read_as(draft, "acceptance")
-    find_violations(draft, crossing_violations(draft))
+    find_violations(draft, check(draft))
     signed_ms = (ctx.statement.iat_s + draft.parameters.iat_skew_soft_s) * 1000
     if timeline.amendments and signed_ms < timeline.amendments[-1].happened_ms:
         find(draft, "reported", seen="the acceptance was signed before the movement was amended")
@@ -165,15 +168,20 @@ def accept(ctx: Context, draft: MovementDraft) -> None:
     if draft.event == "accept_with_differences" and FINDING not in timeline.flags:
         find(draft, "reported", seen=ctx.payload.get("note"))
     if timeline.flags in ((), (BREACH,)):
-        timeline.count_is_final = int(timeline.weighed_by == draft.plan.destination)
-        draft.pass_custody(draft.plan.destination, draft.plan.receiver)
-        draft.move(states.HANDED_OVER, "handed_over")
-        if draft.extension.empty and not draft.plan.limit_to_destination_s and not timeline.flags:
-            draft.move(states.DISCHARGED, "discharged")
+        hand_over(draft)
     elif DISPUTED not in timeline.flags and any(each.authority == draft.authority for each in timeline.open_findings()):
         draft.changes.update(departure_decision="", destination_decision="")
         draft.set_flag(DISPUTED)
         draft.step("disputed")
+
+
+def hand_over(draft: MovementDraft) -> None:
+    timeline = draft.timeline
+    timeline.count_is_final = int(timeline.weighed_by == draft.plan.destination)
+    draft.pass_custody(draft.plan.destination, draft.plan.receiver)
+    draft.move(states.HANDED_OVER, "handed_over")
+    if draft.extension.empty and not draft.plan.limit_to_destination_s and not timeline.flags:
+        draft.move(states.DISCHARGED, "discharged")
 
 
 def accept_without_offer(ctx: Context, draft: MovementDraft) -> None:
@@ -384,6 +392,11 @@ def undo(ctx: Context, draft: MovementDraft) -> None:
 def lapse(ctx: DeadlineContext) -> Movement:
     """An offer or a dispute lapses, and the goods stay where they are. A leg becomes late."""
     draft = MovementDraft(ctx)
+    pass_limit(ctx, draft)
+    return commit(draft)
+
+
+def pass_limit(ctx: DeadlineContext, draft: MovementDraft) -> None:
     draft.changes["reason"] = ctx.rule.reason
     if draft.timeline.phase == OFFERED:
         draft.move(states.AT_BORDER, "offer_lapsed")
@@ -391,7 +404,6 @@ def lapse(ctx: DeadlineContext) -> Movement:
         draft.timeline.late_since_ms = ctx.due_s * 1000
         draft.set_flag(LATE)
         draft.step("late", ctx.due_s * 1000)
-    return commit(draft)
 
 
 # The mechanisms as events of their own.

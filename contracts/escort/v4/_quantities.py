@@ -73,6 +73,9 @@ def _smallest_first(left: list[int], goods_g: int) -> list[int]:
 
 
 def divide(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) -> None:
+    """Divide the mass of the goods that are on the vehicle between the lots."""
+    if goods_g is not None:
+        goods_g += draft.removed_abroad_g()
     others = [lot for lot in draft.timeline.lots if lot.place != ABOARD]
     draft.timeline.lots = (*divided(draft, goods_g, anew=anew), *others)
 

@@ -80,15 +80,16 @@ def find_reported(draft: MovementDraft) -> None:
         find(draft, "reported", seen=each["found"], line=each["line"])
 
 
-def read(draft: MovementDraft, *, with_identity: bool = True) -> None:
+def read(draft: MovementDraft, *, with_identity: bool = True, compares: bool = True) -> None:
     """Record the statement's reading and compare it. `with_identity` is false where the statement restates the load."""
     payload, timeline = draft.payload, draft.timeline
     mass_g, goods_g = payload.get("mass_g"), None
     # After a movement is closed, its vehicle is on other journeys.
-    compares = timeline.phase != CLOSED
+    compares = compares and timeline.phase != CLOSED
     if compares:
         _take_particulars(draft)
         if mass_g is not None:
+            draft.before_weighing(mass_g)
             goods_g = _compare_mass(draft, mass_g)
         for each in payload.get("quantities", ()):
             _compare_quantity(draft, each["unit"], to_millionths(each["amount"]))
@@ -104,14 +105,13 @@ def read(draft: MovementDraft, *, with_identity: bool = True) -> None:
     seen = (mass_g, payload.get("tare_g"), goods_g, quantities, seals, containers, vehicle, trailer, remark)
     reading = Reading(draft.event, *seen, draft.authority, *draft.stamp)
     timeline.readings = appended(timeline.readings, reading, MAX_READINGS_KEPT)
+    draft.after_reading(reading)
 
 
 def take_tare(draft: MovementDraft, tare_g: int) -> None:
     """Take a stated tare. After the start, another tare for the same vehicle could hide a loss, so it is a finding."""
-    known_g, record = draft.extension.tare_g, draft.record
-    before = (record.vehicle, draft.before.trailer, record.plan.containers)
-    is_same_vehicle = before == (draft.vehicle, draft.timeline.trailer, draft.plan.containers)
-    if known_g is None or draft.timeline.phase == PLANNED or not is_same_vehicle:
+    known_g = draft.extension.tare_g
+    if known_g is None or draft.timeline.phase == PLANNED or draft.explains_new_tare():
         draft.amend_extension(tare_g=tare_g)
     elif not draft.parameters.mass_within_tolerance(tare_g, known_g):
         find(draft, "tare", _STATED_TARE, known_g, tare_g)
@@ -235,7 +235,9 @@ def take_amount(
     if earlier is None or (not timeline.count_is_final and (confirmed or received)):
         divide(draft, seen, anew=earlier is None and not any(lot.booked_g for lot in timeline.lots))
         timeline.count_is_final |= int(received and draft.has_crossed)
-    elif confirmed and draft.has_crossed and seen > sum(lot.mass_g for lot in draft.aboard()):
+    elif (
+        confirmed and draft.has_crossed and seen + draft.removed_abroad_g() > sum(lot.mass_g for lot in draft.aboard())
+    ):
         divide(draft, seen)
 
 
@@ -249,7 +251,8 @@ def answer(draft: MovementDraft, findings: Iterable[Finding], verdict: str) -> N
     if verdict == CONFIRMED:
         # The receiving side's readings come last, because they decide what is exported.
         for each in sorted(answered.values(), key=lambda each: (each.authority == draft.plan.destination, each.number)):
-            _follow(draft, each)
+            if draft.before_following(each):
+                _follow(draft, each)
     draft.set_flag(FINDING, bool(timeline.open_findings()))
     if FINDING not in timeline.flags:
         draft.set_flag(DISPUTED, False)

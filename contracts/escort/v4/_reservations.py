@@ -5,6 +5,8 @@ Both follow from the record alone, so every transition, undo and ruling is cover
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration, declaration_key
 from comity.contracts.escort import record as states
@@ -131,7 +133,15 @@ def due_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:
         # An overloaded truck cannot cross, so it must not take what other trucks have loaded.
         most_g = consignment.loadable_g(draft.declaration(lot.ucr), draft.parameters, draft.plan.mrn)
         return UNDER_WAY, lot.mass_g if most_g is None else min(lot.mass_g, most_g)
-    if draft.has_crossed:
+    return final_booking(draft, lot)
+
+
+def final_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:
+    """Return how a lot counts once its movement has ended and nothing about it is open."""
+    if lot.place in (TAKEN_OFF, MISSING):
+        return FREE, 0
+    crossed = BREACHED if lot.breached else EXPORTED
+    if draft.has_crossed or lot.place == DELIVERED:
         return crossed, lot.mass_g
     stayed_g = _stayed_abroad_g(draft, lot)
     return (crossed, stayed_g) if stayed_g else (FREE, 0)
@@ -142,11 +152,12 @@ def _stayed_abroad_g(draft: MovementDraft, lot: Lot) -> int:
     measure = draft.timeline.measure(GRAMS)
     if not draft.timeline.count_is_final or measure is None:
         return 0
-    crossed_g = sum(each.mass_g for each in draft.aboard())
+    removed_g = draft.timeline.supplement.removed_g(lot.ucr, abroad=True)
+    crossed_g, own_g = sum(each.mass_g for each in draft.aboard()) - draft.removed_abroad_g(), lot.mass_g - removed_g
     missing_g = crossed_g - max(measure.reference, measure.latest)
     if missing_g * 1000 <= crossed_g * draft.parameters.explained_mass_permille:
-        return 0
-    return min(lot.mass_g, lot.mass_g * missing_g // max(1, crossed_g))
+        return removed_g
+    return removed_g + min(own_g, own_g * missing_g // max(1, crossed_g))
 
 
 def _is_same_journey(draft: MovementDraft) -> bool:
@@ -163,8 +174,14 @@ def book_goods(draft: MovementDraft) -> None:
     timeline = draft.timeline
     if timeline.phase == PLANNED == draft.before.phase or _is_same_journey(draft):
         return
+    book_lots(draft, due_booking)
+
+
+def book_lots(draft: MovementDraft, due: Callable[[MovementDraft, Lot], tuple[str, int]]) -> None:
+    """Make each lot, and its declaration, count as is `due`."""
+    timeline = draft.timeline
     for at, lot in enumerate(timeline.lots):
-        status, mass_g = due_booking(draft, lot)
+        status, mass_g = due(draft, lot)
         if status != lot.booked or mass_g != lot.booked_g:
             draft.working.put(declaration_key(lot.ucr), _rebooked(draft, lot, status, mass_g))
             timeline.lots = (*timeline.lots[:at], Lot(*lot[:4], status, mass_g), *timeline.lots[at + 1 :])

@@ -7,7 +7,7 @@ exported.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from itertools import pairwise
 from typing import Any, cast
 
@@ -49,6 +49,8 @@ _REPORTED = ("truck_at_border", "gate_at_border", "offered", "offer_lapsed", "la
 _MILESTONES = {"delivered": states.UNLOADED, "returned": states.RETURNED, "lost": states.ABORTED}
 
 Terms = Mapping[str, Any]
+# Returns the breaches of a ruled movement. The time is that of the crossing, if the ruling states one.
+Judge = Callable[[MovementDraft, int | None], list[Violation]]
 
 
 def _entries(ctx: Context) -> list[tuple[Movement, Terms]]:
@@ -129,17 +131,17 @@ def rule(ctx: Context) -> Movement:
     signatures = _sign(draft, [record for record, _ in entries])
     if signatures is None:
         return commit(draft)
-    _apply(draft, ctx.payload["result"], ctx.payload, signatures)
+    _apply(draft, ctx.payload["result"], ctx.payload, signatures, breaches_of)
     after = commit(draft)
     ctx.working.put(movement_key(after.plan.mrn), after)  # the next movement may need what this one has released
     for record, entry in entries[1:]:
         listed = MovementDraft(ctx, record)
-        _apply(listed, ctx.payload["result"], entry, signatures, ctx.statement.sub)
+        _apply(listed, ctx.payload["result"], entry, signatures, breaches_of, ctx.statement.sub)
         ctx.working.put(movement_key(record.plan.mrn), commit(listed))
     return after
 
 
-def resolve(draft: MovementDraft) -> None:
+def resolve(draft: MovementDraft, judge: Judge) -> None:
     """The short form of a ruling for a dispute at the border. It happens now, and it cannot record a breach."""
     payload = draft.payload
     if "seals" in payload or "unsealed" in payload:
@@ -152,7 +154,7 @@ def resolve(draft: MovementDraft) -> None:
         draft.changes[f"{other}_decision"] = ""  # one from before version 4 must be signed again
     signatures = _sign(draft, [draft.record])
     if signatures is not None:
-        _apply(draft, payload["decision"], {"happened_ms": draft.time_ms}, signatures)
+        _apply(draft, payload["decision"], {"happened_ms": draft.time_ms}, signatures, judge)
 
 
 def _crossed_ms(draft: MovementDraft, entry: Terms) -> int | None:
@@ -164,7 +166,7 @@ def _crossed_ms(draft: MovementDraft, entry: Terms) -> int | None:
 
 
 def _apply(
-    draft: MovementDraft, result: str, entry: Terms, signatures: tuple[Proposal, ...], signed_on: str = ""
+    draft: MovementDraft, result: str, entry: Terms, signatures: tuple[Proposal, ...], judge: Judge, signed_on: str = ""
 ) -> None:
     timeline, payload, crossed_ms = draft.timeline, draft.payload, _crossed_ms(draft, entry)
     draft.happened_ms, draft.undoable = entry["happened_ms"], False
@@ -178,7 +180,8 @@ def _apply(
     if "goods_g" in entry:
         _rule_mass(draft, entry["goods_g"])
     _rule_steps(draft, result, entry, crossed_ms)
-    _record_breaches(draft, crossed_ms)
+    stated = [Violation(payload["breach"], "", Outcome.ACCEPTED)] if "breach" in payload else []
+    record_breaches(draft, judge(draft, crossed_ms) + stated)
     is_complete = result == "delivered" or (draft.extension.empty and not draft.plan.limit_to_destination_s)
     differs = any(each.verdict == CONFIRMED and each.kind != "out_of_place" for each in timeline.findings)
     if is_complete and draft.has_crossed and not timeline.flags and not differs:
@@ -265,18 +268,17 @@ def _rule_steps(draft: MovementDraft, result: str, entry: Terms, crossed_ms: int
     draft.move(milestone)
 
 
-def _record_breaches(draft: MovementDraft, crossed_ms: int | None) -> None:
-    timeline = draft.timeline
+def breaches_of(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
     if crossed_ms is not None:
-        found = [
+        return [
             each for each in crossing_violations(draft, crossed_ms) if each.kind != "liable" or draft.event != "rule"
         ]
-    else:
-        kinds = ("in_use", "excess") if draft.has_crossed else ("in_use",)
-        found = [each for each in violations(draft) if each.kind in kinds]
-    if "breach" in draft.payload:
-        found.append(Violation(draft.payload["breach"], "", Outcome.ACCEPTED))
-    draft.breaches = found
+    kinds = ("in_use", "excess") if draft.has_crossed else ("in_use",)
+    return [each for each in violations(draft) if each.kind in kinds]
+
+
+def record_breaches(draft: MovementDraft, found: list[Violation]) -> None:
+    timeline, draft.breaches = draft.timeline, found
     for each in found:
         if not any(known[:2] == each[:2] for known in timeline.breaches):
             breach = Breach(each.kind, each.subject, draft.statement, draft.happened_ms, draft.time_ms)

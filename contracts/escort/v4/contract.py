@@ -62,34 +62,35 @@ from comity.contracts.kernel.machine import (
 from comity.contracts.kernel.outcome import Outcome
 
 _Change = Callable[[Context, MovementDraft], None]
+_Commit = Callable[[MovementDraft], Movement]
 
 
-def _drafted(ctx: Context, change: _Change) -> MovementDraft:
+def _drafted(ctx: Context, change: _Change, kind: type[MovementDraft] = MovementDraft) -> MovementDraft:
     """Return the draft after the change. A guard and then the effect get the same one."""
     if ctx.looked_up is None:
-        draft = MovementDraft(ctx, ctx.record or do.planned_record(ctx))
+        draft = kind(ctx, ctx.record or do.planned_record(ctx))
         change(ctx, draft)
         ctx.looked_up = draft
     found: MovementDraft = ctx.looked_up
     return found
 
 
-def _effect(change: _Change) -> Effect:
+def _effect(change: _Change, kind: type[MovementDraft], write: _Commit) -> Effect:
     def effect(ctx: Context) -> Movement:
         if "request" in ctx.payload:
             mark_planned(ctx)
-        return commit(_drafted(ctx, change))
+        return write(_drafted(ctx, change, kind))
 
     return effect
 
 
-def _invariants_after(change: _Change) -> Guard:
+def _invariants_after(change: _Change, kind: type[MovementDraft]) -> Guard:
     @refuses(*OUTCOMES, Outcome.AMENDMENT_CHANGES_NOTHING)
     def invariants_hold(ctx: Context) -> Outcome | None:
         """The result breaks no invariant that held before: goods are released, recognised and within what was declared,
         the liable parties can act, and vehicle, containers and seals are on no other movement.
         """
-        draft = _drafted(ctx, change)
+        draft = _drafted(ctx, change, kind)
         if draft.event == "amend" and draft.timeline == draft.before:
             return Outcome.AMENDMENT_CHANGES_NOTHING
         found = [] if ctx.payload.get("on_paper") else list(violations(draft))
@@ -113,7 +114,7 @@ def no_breach_follows(ctx: Context) -> Outcome | None:
 
 
 def _resolve(ctx: Context, draft: MovementDraft) -> None:
-    _rulings.resolve(draft)
+    _rulings.resolve(draft, _rulings.breaches_of)
 
 
 def _consent(ctx: Context, draft: MovementDraft) -> None:
@@ -217,8 +218,18 @@ _TABLE: dict[str, tuple[Any, ...]] = {
 _AT_ANY_POST = ("incident", "seen", "read", "note")
 
 
-def _rows(event: str, phases: tuple[str, ...], who: Any, change: _Change, to: Any, *named: Any) -> Transitions:
-    guards = [_invariants_after(change) if each is _CHECKED else each for each in named]
+def _rows(
+    event: str,
+    phases: tuple[str, ...],
+    who: Any,
+    change: _Change,
+    to: Any,
+    *named: Any,
+    kind: type[MovementDraft] = MovementDraft,
+    write: _Commit = commit,
+) -> Transitions:
+    """Return the rows of an event, whose `change` is made on a draft of this `kind` and committed by `write`."""
+    guards = [_invariants_after(change, kind) if each is _CHECKED else each for each in named]
     if event in REASONED:
         guards.insert(0, guard.reason_is_given)
     if event in guard.EVENTS_WITH_OCCASION:
@@ -230,7 +241,7 @@ def _rows(event: str, phases: tuple[str, ...], who: Any, change: _Change, to: An
         targets = [each or phase for each in to]
         if phase == OFFERED and event in ("amend", "resume"):  # a changed load must be offered again
             targets.append(DEPARTING)
-        rows[phase, event] = Transition(who, _effect(change), tuple(targets), tuple(guards))
+        rows[phase, event] = Transition(who, _effect(change, kind, write), tuple(targets), tuple(guards))
     return rows
 
 

@@ -76,7 +76,8 @@ def test_a_later_parameter_is_unknown_until_its_version_is_in_force(name: str) -
     contract_name, version = rule.since
     ledger = Governed.begin()
     texts = {"zones": "CN+0800 KZ+0600", "bound_roles": "truck", "goods_tolerances": "none"}
-    change = parameter(name, rule.highest if isinstance(rule, IntegerParameter) else texts[name])
+    limits = (rule.highest, rule.lowest) if isinstance(rule, IntegerParameter) else (texts[name],)
+    change = parameter(name, next(each for each in limits if each != rule.default))
     assert ledger.propose("kz-kgd/1", change) is Outcome.PARAMETER_UNKNOWN
     present = contract_version(WorkingSet(ledger.state), contract_name)
     ledger.agree("kz-kgd/2", contract(contract_name, present, version))

@@ -19,6 +19,7 @@ from tests.contracts import corridor as c
 from tests.contracts import governing, today
 
 T = 1_000_000
+ESCORT = 5  # the version of a border by default
 KZ, CN = "kz-kgd", "cn-gacc"
 OFFICER, PARTNER = "kz-kgd/officer", "cn-gacc/officer"
 DECLARANT, OTHER_DECLARANT, CARRIER = "kz/declarant/agro", "kz/declarant/other", "kz/carrier/steppe"
@@ -179,6 +180,9 @@ def _prepared():
     return ledger
 
 
-def border() -> Border:
-    ledger = _prepared()
-    return Border(c.DictState(ledger.state.records), ledger.now_ms, ledger.height)
+def border(escort: int | None = None) -> Border:
+    prepared = _prepared()
+    ledger = Border(c.DictState(prepared.state.records), prepared.now_ms, prepared.height)
+    for name, version in today.versions_with(escort or ESCORT).items():
+        ledger.under(name, version)
+    return ledger

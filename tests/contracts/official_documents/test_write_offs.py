@@ -76,7 +76,7 @@ def test_a_truck_does_not_start_before_the_partner_has_recognised(ledger):
     assert ledger.start(mrn) is O.ACCEPTED
 
 
-def test_a_suspended_plant_alerts_both_sides_and_blocks_the_handover_until_resumed(ledger):
+def test_a_suspended_plant_alerts_both_sides_and_blocks_the_handover_until_resumed(ledger, escort):
     plant = ledger.issue("producer", "P1", s.VETS)
     mrn = ledger.started(1, [ledger.released(goods=[s.item(s.BEEF, 75, "P1")])])
     assert alerted(ledger, "escort", ledger.movement(mrn)) == set()
@@ -87,7 +87,7 @@ def test_a_suspended_plant_alerts_both_sides_and_blocks_the_handover_until_resum
         alerted(ledger, "escort", ledger.movement(mrn)) == alerted(ledger, "document", ledger.document(plant)) == {s.KZ}
     )
     assert not try_to_cross(ledger, mrn)
-    assert plant in str(ledger.movement(mrn).timeline.findings)
+    assert (plant in str(ledger.movement(mrn).timeline.findings)) == (escort == 4)
     ledger.must("document.resume_recognition", s.PARTNER, plant, s.WHY)
     assert alerted(ledger, "escort", ledger.movement(mrn)) == set()
     for finding in ledger.open_findings(mrn):
@@ -242,8 +242,9 @@ def test_a_document_that_is_not_required_is_written_off_and_stays_so():
     assert ledger.document(name).used == 25 * T
 
 
-def test_the_partner_waives_only_a_clean_inspection_of_that_truck():
-    ledger = s.border().require(inspection="all")
+@pytest.mark.parametrize("escort_version", [4])  # since version 5 the result that differs holds the truck
+def test_the_partner_waives_only_a_clean_inspection_of_that_truck(escort_version):
+    ledger = s.border(escort_version).require(inspection="all")
     mrn = ledger.started(1, [ledger.released()])
     found = {**s.SCAN, "result": "differs", "findings": [{"code": "concealment"}]}
     bad = ledger.issue("inspection", "1", s.OFFICER, mrn=mrn, inspection=found, recognised=False)

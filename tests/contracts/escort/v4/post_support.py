@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import itertools
 
-from comity.contracts.catalogue import newest_versions
+import pytest
+
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.escort.views import movement_view
 from comity.contracts.kernel.deadlines import next_deadline_ms
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
+from tests.contracts.today import versions_with
 
 KZ, CN, KZ_SYSTEM, CN_SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system", "cn-gacc/system"
 KZ_REGISTRAR, CN_REGISTRAR = "kz-kgd/registrar", "cn-gacc/registrar"
@@ -20,6 +22,8 @@ T, MINUTE, HOUR, DAY = 1_000_000, 60, 3600, 86_400
 WHY = {"reason_code": "checked"}
 MACHINES = "843351"  # goods without a tolerance of their own
 box = c.make_container
+# Marks a test of a rule that version 5 replaces.
+only_version_4 = pytest.mark.parametrize("escort", [4])
 
 
 def grams(tonnes):
@@ -42,7 +46,7 @@ class Post(c.Ledger):
     def __init__(self, escort=4, **parameters):
         begun = c.Ledger.of_corridor(**parameters)
         super().__init__(begun.state, c.NUMBERS_MS)
-        for name, version in {**newest_versions(), "escort": escort}.items():
+        for name, version in versions_with(escort).items():
             self.under(name, version)
         self._numbers = itertools.count(1)
         self._keys = {}

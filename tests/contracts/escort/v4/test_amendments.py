@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import (
     CN,
@@ -27,12 +25,8 @@ from tests.contracts.escort.v4.post_support import (
     box,
     grams,
     intact,
+    only_version_4,
 )
-
-
-@pytest.fixture
-def p():
-    return Post()
 
 
 def test_a_navigation_seal_is_locked_again_after_a_control(p):
@@ -69,6 +63,7 @@ def test_a_kazakh_carrier_stays_liable_into_china(p):
     assert (p.movement(m).custody.authority, p.movement(m).custody.liable) == ("cn-gacc", STEPPE)
 
 
+@only_version_4
 def test_two_trucks_swap_their_containers(p):
     one = p.trip(p.declare(30, [box(1)]), "at_border", containers=[box(1)], truck=T1, vehicle="fleet/A")
     two = p.trip(p.declare(30, [box(2)]), "at_border", containers=[box(2)], truck=T2, vehicle="fleet/B")
@@ -139,6 +134,7 @@ def test_a_truck_a_trailer_and_a_seal_are_on_one_movement_at_a_time(p):
     assert p.say("start", KZ, waiting[2]) == "started"
 
 
+@only_version_4
 def test_what_was_seen_leaving_after_the_handover_is_free(p):
     u = p.declare(60, [box(1)])
     m = p.trip(u, "handed_over", containers=[box(1)], truck=T1)
@@ -158,8 +154,8 @@ def test_a_convoy_of_forty_crosses_and_leaves_nothing_reserved(p):
     assert not [key for key in p.state.records if key.startswith(("vehicle/", "truck/", "container/", "due"))]
 
 
-def test_a_rerouted_truck_reaches_the_border_again():
-    p = Post(posts="CNBKT KZ/BAKHTY KZDOS CNALS")
+def test_a_rerouted_truck_reaches_the_border_again(escort):
+    p = Post(escort, posts="CNBKT KZ/BAKHTY KZDOS CNALS")
     m = p.trip(p.declare(), "at_border")
     assert (
         p.say("reroute", KZ_SYSTEM, m, {"exit_post": "KZDOS", "entry_post": "CNALS", "limit_s": DAY, **WHY})

@@ -7,6 +7,7 @@ import random
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS
+from comity.contracts.escort._account import account_of
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import decode_movement
 from comity.contracts.escort.v4._reservations import claims
@@ -32,8 +33,8 @@ from tests.contracts.escort.v4.post_support import (
     box,
     intact,
 )
+from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Border
 
-SCHEMAS = CONTRACTS["escort", 4].schemas
 SENDERS = (KZ, CN, GATE, FAR, T1, STEPPE, MILL)
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived", "discharged")
 EXIT = c.plan()["exit_post"]
@@ -77,16 +78,20 @@ def values(dice, post, mrn, mrns, ucrs):
         "reason": "because",
         "unsealed": "bulk",
         "found": ["wet"],
+        "add_seals": [bolt(f"A{dice.randint(1, 3)}")],
+        "removed": [
+            {"ucr": some[0], "mass_g": dice.choice((1, 10)) * T, "fate": dice.choice(("delivered", "destroyed"))}
+        ],
         "findings": ["wet"],
     }
 
 
-def payload_of(dice, event, post, mrn, mrns, ucrs):
+def payload_of(dice, schema, event, post, mrn, mrns, ucrs):
     known = values(dice, post, mrn, mrns, ucrs)
     if event == "answer":
         known["findings"] = [each.number for each in timeline_of(post.movement(mrn)).open_findings()][:2] or [1]
     payload = {}
-    for field in SCHEMAS[event].fields:
+    for field in schema.fields:
         described = field.type.json_schema
         if field.name == "seals":
             is_new = field.type.maps[0][0] == "new seal"
@@ -117,24 +122,35 @@ def check(post, mrns, ucrs):
             assert decode_movement(record.encode()) == record
 
 
-def wander(seed, taken):
-    dice = random.Random(seed)
-    post = Post(dice.choice((3, 4)))
-    ucrs = [post.declare(90, [box(1), box(2)]) for _ in range(2)]
+def check_write_offs(post, mrns, certificate):
+    entries = [each for mrn in mrns for each in account_of(post.movement(mrn))]
+    assert all(each.mass_g > 0 for each in entries)
+    using = [each for each in entries if each.status in ("under_way", "crossed", "destroyed")]
+    assert post.used(certificate) == pytest.approx(sum(each.mass_g for each in using) / T, abs=0.001)
+
+
+def wander(seed, taken, escort):
+    dice, schemas = random.Random(seed), CONTRACTS["escort", escort].schemas
+    began = dice.choice((3, escort))
+    post = Border(began, phytosanitary="10")
+    certificate = post.certificate(900)
+    ucrs = [post.declare(200, [box(1), box(2)], hs=WHEAT, **CITES) for _ in range(2)]
     mrns = [
         post.trip(ucrs[:1], dice.choice(STATES), truck=T1, containers=[box(1)]),
         post.trip(ucrs, dice.choice(STATES)),
     ]
     for step in range(70):
         if step == 12:
-            post.under("escort", 4)
-        mrn, event = dice.choice(mrns), dice.choice([*SCHEMAS, "undo", "answer", "resolve", "accept", "offer"])
-        payload = payload_of(dice, event, post, mrn, mrns, ucrs)
+            post.under("escort", escort)
+        mrn, event = dice.choice(mrns), dice.choice([*schemas, "undo", "answer", "resolve", "accept", "offer"])
+        payload = payload_of(dice, schemas[event], event, post, mrn, mrns, ucrs)
         for who in dice.sample(SENDERS, len(SENDERS)):
             outcome = post.send(f"escort.{event}", who, mrn, payload, age_s=dice.choice((0, 0, 0, HOUR)))
             if outcome is Outcome.ACCEPTED:
                 taken.add(event)
                 check(post, mrns, ucrs)
+                if began == 5:
+                    check_write_offs(post, mrns, certificate)
             if outcome not in (Outcome.ROLE_NOT_ALLOWED, Outcome.SIDE_NOT_ALLOWED) and event not in ("rule", "resolve"):
                 break
         if dice.random() < 0.06:
@@ -144,15 +160,16 @@ def wander(seed, taken):
         assert post.rule(mrn, "returned") == "returned"
         assert post.say("discharge", KZ, mrn, WHY) == "discharged"
     check(post, mrns, ucrs)
+    post.say("document.withdraw", PLANTS, certificate, {"reason": "ends its deadline"})
     assert not [key for key in post.state.records if key.startswith(("vehicle/", "truck/", "container/", "due"))]
 
 
 @pytest.mark.parametrize("walks", [15, pytest.param(3000, marks=pytest.mark.soak)])
-def test_no_sequence_of_statements_breaks_the_counts_or_leads_to_a_dead_end(walks):
+def test_no_sequence_of_statements_breaks_the_counts_or_leads_to_a_dead_end(walks, escort):
     taken = set()
     for seed in range(walks):
         print(f"seed {seed}")  # noqa: T201
-        wander(seed, taken)
+        wander(seed, taken, escort)
     assert len(taken) >= 26
 
 
@@ -197,8 +214,8 @@ def test_an_amount_that_no_record_can_hold_is_rejected():
     assert post.say("read", GATE, mrn, huge) == "payload_identifier_invalid"
 
 
-def test_a_record_that_is_filled_with_the_longest_texts_can_still_be_ended():
-    post = Post()
+def test_a_record_that_is_filled_with_the_longest_texts_can_still_be_ended(escort):
+    post = Post(escort)
     mrn = post.trip(post.declare(), "started")
     for n in range(70):
         text = f"{n:03}" + "𠀀" * 497

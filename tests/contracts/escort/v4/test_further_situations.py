@@ -2,14 +2,7 @@
 
 from __future__ import annotations
 
-import pytest
-
-from tests.contracts.escort.v4.post_support import CN, DAY, FAR, GATE, KZ, STEPPE, WHY, Post, T, bolt, grams, intact
-
-
-@pytest.fixture
-def p():
-    return Post()
+from tests.contracts.escort.v4.post_support import CN, DAY, FAR, GATE, KZ, STEPPE, WHY, T, bolt, grams, intact
 
 
 def test_half_of_a_load_moves_to_a_second_truck(p):

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from comity.contracts.catalogue import contract_of, default_versions, read_record
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.official_time import date_of
@@ -19,13 +17,7 @@ from tests.contracts.escort.v4.post_support import (
     SILK,
     STEPPE,
     WHY,
-    Post,
 )
-
-
-@pytest.fixture
-def p():
-    return Post()
 
 
 def notes_of(p, contract, subject):

@@ -4,12 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, SILK, T1, WHY, Post, T, bolt
-
-
-@pytest.fixture
-def p():
-    return Post()
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, SILK, T1, WHY, T, bolt, only_version_4
 
 
 def test_a_lower_tare_does_not_hide_a_loss(p):
@@ -22,6 +17,7 @@ def test_a_lower_tare_does_not_hide_a_loss(p):
 
 
 @pytest.mark.parametrize("tonnes", [45, 25])
+@only_version_4
 def test_the_departure_side_cannot_change_what_was_accepted(p, tonnes):
     u = p.declare(30)
     m = p.trip(u, "handed_over", mass=35)

@@ -135,7 +135,7 @@ class Border(RuleBasedStateMachine):
         if really and self.post.say("turn_back", KZ, truck.mrn, WHY) == "returned":
             truck.place = "home"
 
-    @precondition(lambda self: self.version == 4 and self.trucks and not self.offline)
+    @precondition(lambda self: self.version >= 4 and self.trucks and not self.offline)
     @rule()
     def answer_findings(self):
         """Officers check the scale, and say whether it was right."""
@@ -266,8 +266,8 @@ def play(machine, days, steps=30):
     run_state_machine_as_test(machine, settings=options)
 
 
-def test_the_record_stays_true_on_random_days():
-    play(Border, days=25)
+def test_the_record_stays_true_on_random_days(escort):
+    play(type("Border", (Border,), {"version": escort}), days=25)
 
 
 @pytest.mark.soak

@@ -20,12 +20,6 @@ from tests.contracts.escort.v4.post_support import (
     intact,
 )
 
-
-@pytest.fixture
-def p():
-    return Post()
-
-
 WHEAT, COAL, DIESEL = "100199", "270112", "271019"
 
 
@@ -50,8 +44,8 @@ def test_rain_on_coal_is_within_the_tolerance_of_coal_but_not_of_machines(p):
     assert p.say("offer", GATE, m, p.weighed(m, 44.8)) == "held"
 
 
-def test_the_tolerances_are_governed():
-    p = Post(goods_tolerances="27:30 2701:0")
+def test_the_tolerances_are_governed(escort):
+    p = Post(escort, goods_tolerances="27:30 2701:0")
     m = p.trip(p.declare(29, hs=COAL), "at_border", mass=44)
     assert p.say("offer", GATE, m, p.weighed(m, 43.4)) == "held"
     m = p.trip(p.declare(29, hs=DIESEL), "at_border", mass=44)

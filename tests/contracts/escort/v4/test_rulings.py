@@ -17,16 +17,11 @@ from tests.contracts.escort.v4.post_support import (
     MINUTE,
     T1,
     WHY,
-    Post,
     T,
     bolt,
     box,
+    only_version_4,
 )
-
-
-@pytest.fixture
-def p():
-    return Post()
 
 
 def minutes_after(began_ms, **minutes):
@@ -64,6 +59,7 @@ def test_statements_that_were_signed_offline_keep_their_times(p):
     assert view["late_s"] == 0
 
 
+@only_version_4
 def test_a_truck_that_an_offline_gate_let_through_waits_for_a_ruling(p):
     u = p.declare()
     m = p.trip(u, "offered")
@@ -76,7 +72,7 @@ def test_a_truck_that_an_offline_gate_let_through_waits_for_a_ruling(p):
     assert (p.deliver(m, 44.9), p.exported(u)) == ("discharged", 29.9)
 
 
-def test_one_ruling_settles_a_list_also_after_a_holiday_and_without_earlier_plans(p):
+def test_one_ruling_settles_a_list_also_after_a_holiday_and_without_earlier_plans(p, escort):
     u = p.declare(90, [box(7)])
     started = p.trip(u, "started", containers=[box(7)])
     began_ms = p.now_ms
@@ -91,7 +87,7 @@ def test_one_ruling_settles_a_list_also_after_a_holiday_and_without_earlier_plan
         p.rule(started, "delivered", also=also, **minutes_after(began_ms, handed_over=70, happened=99)) == "discharged"
     )
     assert [p.movement(m).state for m in later] == ["discharged"] * 2
-    assert p.view(later[0])["rulings"][0]["signed_on"] == started
+    assert p.view(later[0])["rulings"][0]["signed_on"] == (started if escort == 4 else None)
     assert (p.exported(u), p.clear(u)) == (90, "accepted")
 
 

@@ -1,0 +1,103 @@
+"""Matches a movement's goods with their documents, as of a given time.
+
+Goods need documents both as the partner recognised them and as they are declared now, so an amendment can neither
+escape a document nor use less of one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from comity.contracts.declaration._recognised_content import recognised_content
+from comity.contracts.declaration.record import Content
+from comity.contracts.declaration.required_documents import declared_goods
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort.required_documents import _load_changed_ms
+from comity.contracts.escort.timeline import ABOARD, DELIVERED
+from comity.contracts.escort.v4._draft import MovementDraft
+from comity.contracts.governance._requirement_history import requirements_at
+from comity.contracts.official_documents import kinds
+from comity.contracts.official_documents._allocation import AllocatingMatcher, Allocation, load_allocation
+from comity.contracts.official_documents.coverage import Coverage, Direction
+from comity.contracts.official_documents.requirements import requirements
+from comity.contracts.registry.record import load_authority
+
+
+class Match(NamedTuple):
+    """How documents cover one version of the goods. `net_g` is the net mass of each declaration's part."""
+
+    coverage: list[Coverage]
+    allocation: Allocation
+    net_g: dict[str, int]
+
+
+def rules_at(draft: MovementDraft, time_ms: int) -> dict[str, str]:
+    sides = (draft.plan.departure, draft.plan.destination)
+    return (
+        requirements_at(draft.working, *sides, time_ms)
+        if time_ms < draft.time_ms
+        else requirements(draft.working, *sides)
+    )
+
+
+def carried_g(draft: MovementDraft) -> dict[str, int]:
+    """Return the mass of each declaration that needs documents to cross. Destroyed goods keep their part of them."""
+    timeline = draft.timeline
+    return {
+        lot.ucr: lot.mass_g + timeline.supplement.removed_g(lot.ucr, abroad=False)
+        for lot in timeline.lots
+        if lot.place in (ABOARD, DELIVERED)
+    }
+
+
+def _changed_ms(draft: MovementDraft) -> int:
+    """Return the time from which an inspection that names no load is of the present one."""
+    timeline = draft.timeline
+    if timeline.supplement.load_number:
+        return timeline.supplement.load_changed_ms + 1  # within one block the order is not known
+    # It was last loaded under an earlier version, or never.
+    loadings = [each.recorded_ms for each in timeline.readings if each.event == "load"]
+    openings = [each.time_ms for each in draft.record.incidents if each.seal]
+    return max(_load_changed_ms(draft.preview()), *loadings, *openings, 0)
+
+
+def matches(
+    draft: MovementDraft, masses_g: Mapping[str, int], time_ms: int, *, overdraw: bool = False
+) -> Iterator[Match]:
+    """Yield the match of the present contents, and then that of the recognised ones if they differ."""
+    declarations = [draft.declaration(ucr) for ucr in masses_g]
+    present = [each.content for each in declarations]
+    recognised = [recognised_content(draft.working, each) or each.content for each in declarations]
+    for contents in (present,) if recognised == present else (present, recognised):
+        yield _match(draft, masses_g, contents, time_ms, overdraw)
+
+
+def _match(
+    draft: MovementDraft, masses_g: Mapping[str, int], contents: list[Content], time_ms: int, overdraw: bool
+) -> Match:
+    working, plan = draft.working, draft.plan
+    authorities = (load_authority(working, name) for name in (plan.departure, plan.destination))
+    matcher = AllocatingMatcher(
+        working,
+        Direction(plan.departure, plan.destination, tuple(each.country for each in authorities if each)),
+        time_ms,
+        rules=rules_at(draft, time_ms),
+        earlier=load_allocation(working, plan.mrn),
+        have_left=crossed_at_ms(plan, draft.timeline) is not None,
+        load_number=draft.timeline.supplement.load_number,
+        load_changed_ms=_changed_ms(draft),
+        mrn=plan.mrn,
+        tolerance_permille=draft.parameters.mass_tolerance_permille,
+        crossed=overdraw,
+    )
+    coverage: list[Coverage] = []
+    codes: list[str] = []
+    net_g = {}
+    for (ucr, mass_g), content in zip(masses_g.items(), contents, strict=True):
+        goods = declared_goods(ucr, draft.declaration(ucr).declarant, content, mass_g)
+        codes += [line.code for line in goods.lines]
+        net_g[ucr] = sum(line.mass_g for line in goods.lines)
+        coverage += matcher.cover_goods(goods)
+    coverage += matcher.cover_trip(plan.carrier, list(dict.fromkeys(codes)), (kinds.CARRIER, kinds.MOVEMENT))
+    return Match(coverage, matcher.allocation, net_g)

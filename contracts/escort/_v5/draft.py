@@ -1,0 +1,74 @@
+"""The draft of version 5: that of version 4, with the rules that replace its own."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._v5 import amendments, reports, scales, settlement
+from comity.contracts.escort._v5.crossing import as_findings, uncovered_gain
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import GRAMS, Finding, Reading
+from comity.contracts.escort.v3.sides import terminal_is_on_route
+from comity.contracts.escort.v4._draft import MovementDraft
+from comity.contracts.escort.v4._readings import find_violations
+from comity.contracts.kernel.machine import TERMINAL, Context
+from comity.contracts.registry.record import load_participant
+
+
+class MovementDraft5(MovementDraft):
+    """A movement while a statement changes it."""
+
+    outvoted: str | None = None  # the scale that this statement's weighing has outvoted
+
+    def __init__(self, ctx: Context, record: Movement | None = None) -> None:
+        super().__init__(ctx, record)
+        self._ctx = ctx
+        if "shares" in self.payload:
+            shares, stowage = amendments.split_shares(self.payload["shares"])
+            self.payload = {**self.payload, "shares": shares}
+            self.timeline.supplement = self.timeline.supplement._replace(stowage=stowage)
+
+    def explains_new_tare(self) -> bool:
+        """Only a weighing of other equipment does. A trailer that is named for the first time was there before."""
+        record, trailer = self.record, self.before.trailer
+        exchanged = (record.vehicle, record.plan.containers) != (self.vehicle, self.plan.containers)
+        return "mass_g" in self.payload and (exchanged or trailer not in ("", self.timeline.trailer))
+
+    def before_weighing(self, mass_g: int) -> None:
+        """The tare of a container type is an upper bound, so the first weighing tells what empty containers weigh."""
+        extension = self.extension
+        if extension.empty and extension.tare_g is not None and self.plan.containers:
+            most_g = extension.containers_g or len(self.plan.containers) * self.parameters.container_tare_g
+            if self.timeline.measure(GRAMS) is None or not extension.containers_g:
+                self.amend_extension(containers_g=max(1, min(most_g, mass_g - extension.tare_g)))
+
+    def after_reading(self, reading: Reading) -> None:
+        timeline, issuer = self.timeline, self._ctx.issuer
+        if reading.goods_g is None or reading.authority != issuer.authority:  # not weighed, or from afar
+            return
+        is_scale = timeline.findings and TERMINAL in issuer.roles and terminal_is_on_route(self._ctx) is None
+        if is_scale and self.parameters.second_scale:
+            self.outvoted = scales.outvote(self, reading)
+        if timeline.lots is not self.before.lots and self.has_crossed:
+            crossed_ms = crossed_at_ms(self.plan, timeline) or self.time_ms
+            find_violations(self, as_findings(uncovered_gain(self, crossed_ms)))
+
+    def before_following(self, finding: Finding) -> bool:
+        if self.event == "give_up" and finding.authority != self.authority:
+            reporter = load_participant(self.working, finding.by)
+            if reporter is not None and reporter.authority == self.authority:
+                return False  # a side cannot confirm what it reported from afar
+        if finding.kind == reports.LEFT:
+            reports.follow_departure(self, finding)
+        return True
+
+    def before_restating(self, terms: Mapping[str, Any]) -> Mapping[str, Any]:
+        return amendments.prepare(self, terms)
+
+
+def commit(draft: MovementDraft) -> Movement:
+    if isinstance(draft, MovementDraft5) and draft.outvoted is not None:
+        scales.count_outvoted(draft, draft.outvoted)
+    return settlement.commit(draft)

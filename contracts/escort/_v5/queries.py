@@ -1,0 +1,75 @@
+"""What `declaration` 4, the crossing pass and the gateway ask about movements, if version 5 of `escort` is in force."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.escort._account import account, crossed_at_ms
+from comity.contracts.escort._v5.crossing import DOCUMENT, missing_documents, obstacles
+from comity.contracts.escort._v5.documents import carried_g, matches
+from comity.contracts.escort._v5.settlement import movements_key, used_g, write_off
+from comity.contracts.escort.changeover import timeline_of
+from comity.contracts.escort.record import Movement, load_movement
+from comity.contracts.escort.required_documents import _REFUSALS, movement_coverage
+from comity.contracts.escort.timeline import DEPARTING, OFFERED
+from comity.contracts.escort.v4._draft import MovementDraft, RecordContext, Violation
+from comity.contracts.governance.changes import contract_version
+from comity.contracts.kernel.machine import Context
+from comity.contracts.kernel.parameters import Parameters
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.coverage import Coverage, documents_matter
+
+VERSION = 5
+
+
+def is_in_force(working: WorkingSet) -> bool:
+    return contract_version(working, "escort") >= VERSION
+
+
+def crossing_obstacles(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Violation]:
+    """Return why a movement on its way to the handover may not cross at this time. It only reads the state."""
+    if not is_in_force(working) or timeline_of(record).phase not in (DEPARTING, OFFERED):
+        return []
+    return obstacles(MovementDraft(RecordContext(working, parameters, time_ms, record)))
+
+
+def required_documents(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Coverage]:
+    """Return the coverage on which the version in force decides. Of two contents, it is the one that falls short."""
+    if not is_in_force(working):
+        return movement_coverage(working, parameters, time_ms, record)
+    draft = MovementDraft(RecordContext(working, parameters, time_ms, record))
+    judged_ms = crossed_at_ms(draft.plan, draft.timeline) or time_ms
+    found = [match.coverage for match in matches(draft, carried_g(draft), judged_ms)]
+    return next((coverage for coverage in found if any(each.shortfalls for each in coverage)), found[0])
+
+
+def _movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft]:
+    working, count = ctx.working, declaration.consignment
+    if not is_in_force(working) or not documents_matter(working, declaration.home, declaration.partner):
+        return
+    # The declaration's own lists add the movements from before this version.
+    counted = () if count is None else (*count.gone, *count.under_way)
+    for mrn in dict.fromkeys((*(working.row(movements_key(declaration.ucr)) or ()), *(mrn for mrn, _ in counted))):
+        if (record := load_movement(working, str(mrn))) is not None:
+            yield MovementDraft(RecordContext(working, ctx.parameters, ctx.time_ms, record))
+
+
+def write_off_again(ctx: Context, declaration: Declaration) -> None:
+    """Make the write-offs of a declaration's movements follow its contents."""
+    for draft in _movements(ctx, declaration):
+        write_off(draft)
+
+
+def uncovered_crossing(ctx: Context, declaration: Declaration) -> tuple[int, str] | None:
+    """Return the first shortfall of goods that crossed lawfully as an earlier version, as `first_shortfall` does."""
+    ucr = declaration.ucr
+    for draft in _movements(ctx, declaration) if declaration.version > 1 else ():
+        planned = dict((*draft.plan.declarations, *(each[:2] for each in draft.extension.parted)))
+        entries = [each for each in account(draft.plan, draft.timeline) if each.ucr == ucr]
+        if planned.get(ucr) == declaration.version or not any(each.crossed and not each.breach for each in entries):
+            continue
+        for each in missing_documents(draft, crossed_at_ms(draft.plan, draft.timeline), masses_g=used_g(draft)):
+            if each[:2] == (DOCUMENT, ucr):
+                return _REFUSALS.index(each.outcome), f"movement {draft.plan.mrn}: {each.detail}"
+    return None

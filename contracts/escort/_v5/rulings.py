@@ -1,0 +1,125 @@
+"""Joint rulings that judge a crossing as of its time, agree with the gates, and show no party another's terms."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from hashlib import sha256
+
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._v5.crossing import INSPECTION, OPEN_FINDING, obstacles, uncovered_gain
+from comity.contracts.escort._v5.draft import MovementDraft5, commit
+from comity.contracts.escort._v5.inspections import take_up_inspections
+from comity.contracts.escort.record import Movement, movement_key
+from comity.contracts.escort.timeline import BREACH, MISREAD, Proposal
+from comity.contracts.escort.v4 import _rulings as v4
+from comity.contracts.escort.v4._draft import MovementDraft, Violation
+from comity.contracts.escort.v4._invariants import excesses
+from comity.contracts.escort.v4._readings import answer
+from comity.contracts.escort.v4._rulings import Terms
+from comity.contracts.kernel.machine import Context, refuses
+from comity.contracts.kernel.outcome import Outcome
+from comity.ledger.cbor import encode
+
+_BEFORE_CROSSING = ("truck_at_border", "gate_at_border", "offered")
+_DENIABLE = (*_BEFORE_CROSSING, "arrived")
+
+
+def _contradictions(draft: MovementDraft, entry: Terms, crossed_ms: int) -> Iterator[tuple[str, bytes | None, int]]:
+    """Yield what the record has on the wrong side of a crossing at this time, beyond the tolerance of clocks."""
+    timeline, skew_ms = draft.timeline, draft.parameters.iat_skew_soft_s * 1000
+    for step in timeline.steps:
+        too_late = step.what in _BEFORE_CROSSING and step.happened_ms > crossed_ms + skew_ms
+        too_early = step.what == "arrived" and step.happened_ms < crossed_ms - skew_ms
+        if (too_late or too_early) and not step.void and f"{step.what}_ms" not in entry:
+            yield step.what, step.statement, step.happened_ms
+    for each in timeline.open_findings() if draft.payload.get("verdict") != MISREAD else ():
+        is_abroad = each.kind == "out_of_place" and each.authority == draft.plan.destination
+        if is_abroad and each.happened_ms < crossed_ms - skew_ms:
+            yield each.kind, each.statement, each.happened_ms
+
+
+@refuses(Outcome.RULING_CONTRADICTS_RECORD)
+def ruling_agrees_with_the_record(ctx: Context) -> Outcome | None:
+    """The time of each crossing fits what was reported at the border, unless the ruling restates or denies that."""
+    for record, entry in v4._entries(ctx):
+        draft = MovementDraft(ctx, record)
+        crossed_ms = v4._crossed_ms(draft, entry)
+        for what, statement, happened_ms in () if crossed_ms is None else _contradictions(draft, entry, crossed_ms):
+            if statement not in entry.get("denies", ()):
+                by = f" (statement {statement.hex()})" if statement else ""
+                ctx.detail = f"movement {record.plan.mrn}: {what} at {happened_ms}{by}, but handed over at {crossed_ms}"
+                return Outcome.RULING_CONTRADICTS_RECORD
+    return None
+
+
+def breaches_of(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
+    """Return the breaches of a crossing that the ruling dates or judges again; otherwise those of a greater mass."""
+    known_ms = crossed_at_ms(draft.plan, draft.timeline)
+    if crossed_ms is None and not draft.payload.get("lift_breaches"):
+        if known_ms is None or not draft.has_crossed:
+            return []
+        return [*excesses(draft, draft.aboard()), *uncovered_gain(draft, known_ms)]
+    # Findings are answered, not punished. Who could be liable matters only to a handover that happens now.
+    ignored = (OPEN_FINDING, INSPECTION, *(("liable",) if draft.event == "rule" else ()))
+    judged_ms = crossed_ms or known_ms
+    return [] if judged_ms is None else [each for each in obstacles(draft, judged_ms) if each.kind not in ignored]
+
+
+def resolve(ctx: Context, draft: MovementDraft) -> None:
+    take_up_inspections(draft)
+    v4.resolve(draft, breaches_of)
+
+
+def rule(ctx: Context) -> Movement:
+    draft, entries = _draft_for(ctx, ctx.record), v4._entries(ctx)
+    signatures = v4._sign(draft, [record for record, _ in entries])
+    if signatures is None:
+        return commit(draft)
+    _apply(draft, ctx.payload, signatures)
+    after = commit(draft)
+    ctx.working.put(movement_key(after.plan.mrn), after)  # the next movement may need what this one has released
+    for record, entry in entries[1:]:
+        listed = _draft_for(ctx, record)
+        _apply(listed, entry, signatures)
+        ctx.working.put(movement_key(record.plan.mrn), commit(listed))
+    return after
+
+
+def _draft_for(ctx: Context, record: Movement) -> MovementDraft:
+    """Return a draft that knows the list of further movements only by its hash."""
+    draft = MovementDraft5(ctx, record)
+    if "also" in ctx.payload:
+        terms = {name: value for name, value in ctx.payload.items() if name != "also"}
+        draft.payload = {**terms, "list_sha256": sha256(encode(ctx.payload["also"])).digest()}
+    return draft
+
+
+def _apply(draft: MovementDraft, entry: Terms, signatures: tuple[Proposal, ...]) -> None:
+    timeline, denied = draft.timeline, entry.get("denies", ())
+    take_up_inspections(draft)
+    if denied:
+        answer(draft, [each for each in timeline.open_findings() if each.statement in denied], MISREAD)
+        timeline.steps = tuple(
+            step._replace(void=draft.time_ms)
+            if step.statement in denied and step.what in _DENIABLE and not step.void
+            else step
+            for step in timeline.steps
+        )
+    if draft.payload.get("lift_breaches") and timeline.breaches:
+        timeline.breaches, timeline.lots = (), tuple(lot._replace(breached=0) for lot in timeline.lots)
+        draft.set_flag(BREACH, False)
+        draft.step("breaches_lifted")
+    stated_g = entry.get("goods_g")
+    if stated_g is not None and draft.has_crossed and draft.payload["result"] != "returned":
+        entry = {**entry, "goods_g": max(0, stated_g - draft.removed_abroad_g())}  # the count includes those
+    v4._apply(draft, draft.payload["result"], entry, signatures, breaches_of)
+    ruling, supplement = timeline.rulings[-1]._replace(goods_g=stated_g), timeline.supplement
+    if crossed_at_ms(draft.plan, timeline) is None:  # nothing has left the vehicle abroad, then
+        supplement = supplement._replace(removed=tuple(each for each in supplement.removed if not each.abroad))
+    if "list_sha256" in draft.payload:
+        # Keep only those that the timeline still names, which bounds their number.
+        named = b"".join(draft.before.encoded_lists)
+        earlier = [each for each in supplement.list_rulings if each in named]
+        supplement = supplement._replace(list_rulings=(*earlier, *(each.statement for each in signatures)))
+        ruling = ruling._replace(signed_on="")
+    timeline.rulings, timeline.supplement = (*timeline.rulings[:-1], ruling), supplement

@@ -1,0 +1,77 @@
+"""Lets a second scale outvote a faulty one, and tells its authority when that happens often.
+
+The row `scale/<terminal>` has the latest times at which a scale was outvoted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from comity.contracts.escort.timeline import BY_RULE, MISREAD, Finding, Reading
+from comity.contracts.escort.v4._draft import MovementDraft
+from comity.contracts.escort.v4._readings import answer
+from comity.contracts.kernel.listing import Task
+from comity.contracts.kernel.machine import OFFICER, TERMINAL
+from comity.contracts.kernel.notes import notes_of
+from comity.contracts.kernel.parameters import DAY_S
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.registry.record import Participant, load_participant
+
+_COUNTED_MS = 7 * DAY_S * 1000
+
+
+def scale_key(terminal: str) -> str:
+    return f"scale/{terminal}"
+
+
+def close_by_rule(draft: MovementDraft, findings: Sequence[Finding], verdict: str, reason_code: str) -> None:
+    answer(draft, findings, verdict)
+    numbers, timeline = {each.number for each in findings}, draft.timeline
+    timeline.findings = tuple(
+        each._replace(answered_by=BY_RULE, reason_code=reason_code, reason="") if each.number in numbers else each
+        for each in timeline.findings
+    )
+
+
+def outvote(draft: MovementDraft, reading: Reading) -> str | None:
+    """Close the mass findings that a terminal's weighing contradicts, and return the scale that made them.
+
+    It is two against one only if the weighing agrees with the record, and no third scale of this side differs.
+    """
+    timeline, found = draft.timeline, draft.timeline.open_findings()
+    if any(each.statement == reading.statement and each.kind in ("mass", "excess", "tare") for each in found):
+        return None
+    masses = [each for each in found if each.kind == "mass" and each.authority == reading.authority]
+    scales = {each.by for each in masses}
+    if len(scales) != 1 or reading.by in scales:
+        return None
+    scale = load_participant(draft.working, masses[0].by)
+    if scale is None or TERMINAL not in scale.roles or scale.authority != reading.authority:
+        return None
+    # Both must have weighed the same load, and this one later.
+    changed_ms = max([timeline.supplement.load_changed_ms, *(each.recorded_ms for each in timeline.amendments[-1:])])
+    changed_ms = draft.time_ms if draft.event == "load" else changed_ms
+    if changed_ms >= masses[0].recorded_ms or reading.happened_ms < masses[-1].happened_ms:
+        return None
+    statements = {each.statement for each in masses}
+    excesses = [each for each in found if each.kind == "excess" and each.statement in statements and each.seen]
+    close_by_rule(draft, [*masses, *excesses], MISREAD, "equipment_fault")
+    return scale.id
+
+
+def count_outvoted(draft: MovementDraft, terminal: str) -> None:
+    """Keep the times of the last week. The row begins with the time at which they last reached the limit, or 0."""
+    reached_ms, *earlier = map(int, draft.working.row(scale_key(terminal)) or (0,))
+    limit = draft.parameters.outvoted_scale_limit
+    times = [*(each for each in earlier if draft.time_ms - each < _COUNTED_MS), draft.time_ms][-limit:]
+    draft.working.put(scale_key(terminal), (draft.time_ms if len(times) == limit else reached_ms, *times))
+
+
+def scale_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
+    """Ask for a note on a scale that has been outvoted often since its authority last made one."""
+    row = working.row(scale_key(record.id)) if TERMINAL in record.roles else None
+    noted_ms = max(
+        (each.recorded_ms for each in notes_of(record.notes) if each.authority == record.authority), default=0
+    )
+    if row is not None and int(row[0]) > noted_ms:
+        yield Task("note", record.authority, (OFFICER,), "other scales have outvoted this one repeatedly: check it")

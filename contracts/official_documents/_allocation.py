@@ -1,0 +1,159 @@
+"""What a movement uses of its documents, in the detail that `escort` 5 needs, and the matcher that works it out.
+
+The totals stay in `documents/used/<mrn>`. The row `documents/detail/<mrn>` adds, where there are any, the parts that
+count against a goods line, and the parts for which the document had no room.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents import kinds
+from comity.contracts.official_documents._line_limits import add_usage, line_for, load_lines
+from comity.contracts.official_documents.coverage import (
+    _OUTDATED,
+    Coverage,
+    DeclaredGoods,
+    Direction,
+    GoodsLine,
+    Matcher,
+    Shortfall,
+)
+from comity.contracts.official_documents.kinds import DocumentKind
+from comity.contracts.official_documents.record import IN_FORCE, OfficialDocument, load_document
+from comity.contracts.official_documents.write_offs import DocumentUse, _current, movement_documents, set_uses
+
+TOTAL, OVERDRAWN = "", "overdrawn"
+
+
+class Share(NamedTuple):
+    document: str
+    ucr: str  # empty for the trip
+    part: str = TOTAL  # or `OVERDRAWN`, or the code of a goods line
+
+
+Allocation = dict[Share, int]
+
+
+def _detail_key(mrn: str) -> str:
+    return f"documents/detail/{mrn}"
+
+
+def load_allocation(working: WorkingSet, mrn: str) -> Allocation:
+    """Return what a movement has written off. A replaced document's share counts for its replacement."""
+    row = working.row(_detail_key(mrn)) or ()
+    stored: list[Any] = [(use.document, use.ucr, TOTAL, use.amount) for use in movement_documents(working, mrn)]
+    stored += [row[at : at + 4] for at in range(0, len(row), 4)]
+    found: Allocation = {}
+    for document, ucr, part, amount in stored:
+        share = Share(_current(working, document).subject, ucr, part)
+        found[share] = found.get(share, 0) + amount
+    return found
+
+
+def store_allocation(working: WorkingSet, mrn: str, allocation: Allocation, *, under_way: bool) -> None:
+    """Replace a movement's write-offs, and update its documents and their goods lines."""
+    for sign, shares in ((-1, load_allocation(working, mrn)), (1, allocation)):
+        for share, amount in shares.items():
+            if share.part not in (TOTAL, OVERDRAWN):
+                add_usage(working, share.document, [(share.part, sign * amount)])
+    uses = [DocumentUse(*share[:2], amount) for share, amount in allocation.items() if share.part == TOTAL]
+    set_uses(working, mrn, uses, under_way=under_way)
+    detail = tuple(value for share, amount in allocation.items() if share.part != TOTAL for value in (*share, amount))
+    working.put(_detail_key(mrn), detail or None)
+
+
+class AllocatingMatcher(Matcher):
+    """A matcher that judges as of any time, keeps to the masses of goods lines, and binds inspections to a load.
+
+    `rules` are the requirements at that time. `earlier` is the movement's present allocation. If the goods `have_left`,
+    what they were lawfully given stays theirs, whoever has overdrawn the document since.
+    """
+
+    def __init__(
+        self,
+        working: WorkingSet,
+        direction: Direction,
+        time_ms: int,
+        *,
+        rules: Mapping[str, str] | None = None,
+        earlier: Mapping[Share, int] | None = None,
+        have_left: bool = False,
+        load_number: int = 0,
+        **options: Any,
+    ) -> None:
+        super().__init__(working, direction, time_ms, **options)
+        self.allocation: Allocation = {}
+        self._rules = self._rules if rules is None else dict(rules)
+        self._earlier, self._have_left, self._load_number = earlier or {}, have_left, load_number
+        self._ucr = self._code = ""  # of the goods that are being covered
+
+    def _cover(self, kind: DocumentKind, goods: DeclaredGoods, documents: list[OfficialDocument]) -> Coverage:
+        self._ucr = goods.ucr
+        coverage = super()._cover(kind, goods, documents)
+        self.allocation |= {Share(use.document, use.ucr): use.amount for use in coverage.uses}
+        return coverage
+
+    def _cover_line(
+        self,
+        kind: DocumentKind,
+        line: GoodsLine,
+        documents: list[OfficialDocument],
+        amounts: Counter[str],
+        *,
+        overdraw: bool = False,
+    ) -> Shortfall | None:
+        self._code = line.code
+        return super()._cover_line(kind, line, documents, amounts, overdraw=overdraw)
+
+    def _overdraw(self, record: OfficialDocument, amount: int, amounts: Counter[str]) -> None:
+        super()._overdraw(record, amount, amounts)
+        self._add(record, OVERDRAWN, amount)
+
+    def _assign(self, record: OfficialDocument, amount: int, amounts: Counter[str]) -> None:
+        super()._assign(record, amount, amounts)
+        if (name := line_for(load_lines(self._working, record.subject), self._code)) is not None:
+            self._add(record, name, amount)
+
+    def _add(self, record: OfficialDocument, part: str, amount: int) -> None:
+        share = Share(record.subject, self._ucr, part)
+        self.allocation[share] = self.allocation.get(share, 0) + amount
+
+    def _left(self, record: OfficialDocument) -> int:
+        left = super()._left(record)
+        if record.quantity is None:
+            return left
+        overdrawn = _amount(self._earlier, record, OVERDRAWN)
+        if self._have_left:
+            left = max(left, self._own[record.subject] - overdrawn - self._assigned[record.subject])
+        lines = load_lines(self._working, record.subject)
+        name = line_for(lines, self._code)
+        if name is None or not lines[name].limit_g:
+            return left
+        own = sum(
+            amount
+            for share, amount in self._earlier.items()
+            if share.document == record.subject and share.part != TOTAL and line_for(lines, share.part) == name
+        )
+        room = lines[name].limit_g - lines[name].used_g + own
+        if self._have_left:
+            room = max(room, own - overdrawn)
+        return min(left, room - _amount(self.allocation, record, name))
+
+    def _standing(self, record: OfficialDocument) -> str:
+        # Before a replacement was issued, the goods travelled on the document that it replaced.
+        while record.replaces and record.issued_ms > self._time_ms:
+            record = load_document(self._working, record.replaces) or record
+        standing = super()._standing(record)
+        if record.applies_to == kinds.MOVEMENT and standing in (IN_FORCE, _OUTDATED):
+            inspected = record.details()["inspection"].get("load")
+            if inspected is not None and self._load_number:
+                return IN_FORCE if inspected == self._load_number else _OUTDATED
+        return standing
+
+
+def _amount(allocation: Mapping[Share, int], record: OfficialDocument, part: str) -> int:
+    return sum(amount for share, amount in allocation.items() if (share.document, share.part) == (record.subject, part))

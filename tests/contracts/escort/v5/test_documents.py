@@ -1,0 +1,179 @@
+"""Write-offs follow the account, and documents and inspections are judged on what crossed, and when."""
+
+import pytest
+
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.ids import document_id
+from comity.contracts.official_documents.record import load_document
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    FAR,
+    GATE,
+    HOUR,
+    KZ,
+    STEPPE,
+    WHY,
+    T,
+    bolt,
+    box,
+)
+from tests.contracts.escort.v5.border_support import (
+    CITES,
+    PLANTS,
+    ROADS,
+    WHEAT,
+    Border,
+)
+
+
+@pytest.fixture
+def p():
+    return Border(phytosanitary="10")
+
+
+def half_net(p):
+    return p.content(30, hs=WHEAT, item={"mass_g": 15 * T}, **CITES)
+
+
+def test_a_write_off_shrinks_only_when_the_partner_recognises_the_smaller_version(p):
+    certificate, u = p.certificate(30), p.wheat(30)
+    p.trip(u, "discharged")
+    p.amend_declaration(u, half_net(p))
+    assert p.used(certificate) == 30
+    p.recognise(u)
+    assert (p.used(certificate), f"recognised/{u}" in p.state.records) == (15, False)
+
+
+def test_a_cleared_declaration_that_outgrows_its_certificate_is_released_again_and_spares_the_others(p):
+    certificate = p.certificate(45)
+    honest, grown = p.wheat(30), p.declare(30, hs=WHEAT, item={"mass_g": 15 * T}, **CITES)
+    first = p.trip(honest, "discharged")
+    p.trip(grown, "discharged")
+    assert p.clear(grown) == "accepted"
+    p.amend_declaration(grown, p.content(30, hs=WHEAT, **CITES))
+    assert (p.used(certificate), p.declaration(grown).status) == (60, "released")
+    assert p.clear(grown) == "required_document_exhausted"
+    p.rule(first, "delivered", handed_over_ms=p.movement(first).custody.since_ms)
+    assert p.breaches(first) == []
+    second = p.certificate(15, "2", ucr=grown)
+    assert (p.clear(grown), p.used(certificate), p.used(second)) == ("accepted", 45, 15)
+
+
+def test_goods_that_are_amended_to_wheat_on_the_road_need_a_certificate_at_once(p):
+    u = p.declare(30)
+    m = p.trip(u, "at_border")
+    p.amend_declaration(u, p.content(30, hs=WHEAT, **CITES))
+    assert p.objections(m)
+    certificate = p.certificate(30)
+    assert (p.objections(m), p.offer_and_accept(m), p.used(certificate)) == ([], True, 30)
+
+
+def test_each_line_covers_its_own_mass_through_returns_and_a_replacement():
+    p = Border(phytosanitary="10 12")
+    goods = [{"hs": "1001", "mass_g": 60 * T}, {"hs": "1206", "mass_g": 30 * T}]
+    certificate = p.certificate(90, goods=goods)
+    first, second = p.wheat(30, hs="120600"), p.wheat(30, hs="120600")
+    m, waiting = p.trip(first, "started"), p.trip(second, "sealed")
+    p.certificate(90, "2", goods=goods, replaces=certificate)
+    assert p.say("start", KZ, waiting) == "movement_document_exhausted"
+    p.do("turn_back", KZ, m, WHY)
+    assert p.say("start", KZ, waiting) == "started"
+    assert p.goes_as_far_as("discharged", p.wheat(30))
+
+
+@pytest.mark.parametrize("how", ["incident", "ruling"])
+def test_a_load_that_is_destroyed_at_home_keeps_its_certificate_but_not_its_road_permit(how):
+    p = Border(phytosanitary="10", road_permit="all")
+    certificate, permit = p.certificate(30), p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
+    u = p.wheat(30)
+    m = p.trip(u, "started")
+    assert p.used(permit) * T == 1
+    p.do("incident", KZ, m, {"code": "goods_destroyed"}) if how == "incident" else p.rule(m, "lost")
+    assert (p.account(m), p.used(certificate), p.used(permit), p.exported(u)) == ([("destroyed", None, 30)], 30, 0, 0)
+
+
+def test_a_first_weighing_abroad_that_the_certificate_does_not_cover_can_be_made_good(p):
+    p.certificate(40)
+    u, unweighed = p.wheat(40), {"not_weighed": "out of order", "mass_g": None}
+    p.trip(p.wheat(20), "discharged", mass=35)
+    m = p.trip(u, "at_border", seals=[], load={**unweighed, "estimate_g": 20 * T})
+    for event, gate in (("offer", GATE), ("accept", FAR)):
+        p.do(event, gate, m, {"seals": [], **unweighed})
+    assert (p.unload(m, 45), p.open(m), p.breaches(m)) == ("unloaded", ["document"], [])
+    second = p.certificate(10, "2", ucr=u)
+    assert (p.say("discharge", CN, m, WHY), p.breaches(m), p.used(second), p.exported(u)) == ("discharged", [], 10, 30)
+
+
+@pytest.mark.parametrize(
+    ("changes", "outcome"),
+    [
+        ({"mass_g": 31 * T}, "goods_not_aboard"),
+        ({"ucr": c.make_ucr(99)}, "goods_not_aboard"),
+        ({"container": box(9)}, "goods_not_aboard"),
+        ({"fate": "delivered"}, "goods_not_aboard"),
+        ({}, "started"),
+    ],
+)
+def test_only_goods_that_are_aboard_can_be_removed(p, changes, outcome):
+    u = p.declare()
+    removed = {"ucr": u, "mass_g": T, "fate": "destroyed", **changes}
+    assert p.say("amend", KZ, p.trip(u, "started"), {"removed": [removed], **WHY}) == outcome
+
+
+def test_a_gain_is_not_hidden_by_goods_that_were_delivered_on_the_way(p):
+    u = p.declare(60)
+    m = p.trip(u, "handed_over")
+    p.do("amend", CN, m, {"removed": [{"ucr": u, "mass_g": 10 * T, "fate": "delivered"}], **WHY})
+    assert (p.unload(m, 40), p.say("discharge", CN, m, WHY), p.exported(u)) == ("unloaded", "discharged", 35)
+    p.rule(m, "delivered", goods_g=32 * T)
+    assert (p.exported(u), p.view(m)["rulings"][0]["goods_g"]) == (32, 32 * T)
+
+
+def test_a_finding_and_a_pass_name_only_the_declaration_and_the_kind(p):
+    certificate = p.certificate(20, "FELLOW-9")
+    u = p.declare(20, hs=WHEAT, documents=[{**CITES["documents"][0], "number": "FELLOW-9"}])
+    m = p.trip([p.declare(10), u], "at_border")
+    p.do("document.suspend", PLANTS, certificate, {"reason": "doubt"})
+    told = str(p.objections(m))
+    p.offer_and_accept(m)
+    assert [(each["subject"], each["seen"]) for each in p.view(m)["finding_details"]] == [(u, "phytosanitary")]
+    assert not [secret for secret in ("FELLOW", WHEAT, "suspended") if secret in told + str(p.view(m))]
+
+
+def test_the_partner_acknowledges_a_withdrawal_after_the_discharge_once(p):
+    certificate = p.certificate(30)
+    p.trip(p.wheat(30), "discharged")
+    p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
+    answers = [p.say("document.acknowledge", who, certificate) for who in (KZ, CN, CN)]
+    assert answers == ["nothing_to_acknowledge", "accepted", "nothing_to_acknowledge"]
+    assert p.tasks("document", load_document(WorkingSet(p.state), certificate)) == ()
+
+
+def test_an_inspection_is_of_the_load_that_it_names_or_that_there_was_when_it_was_signed():
+    p = Border(inspection="all")
+    m = p.trip(p.declare(), "at_border")
+    seen = p.view(m)["load_number"]
+    p.wait(HOUR)
+    p.do("amend", KZ, m, {"seals": [bolt("NEW")], **WHY})
+    name, scan = document_id("inspection", "KZ", "A"), {"method": "scan", "result": "conforms"}
+    issue = {"number": "A", "partner": "cn-gacc", "mrn": m}
+    assert (
+        p.say("document.issue", KZ, name, {**issue, "inspection": {**scan, "load": seen}}) == "inspected_load_differs"
+    )
+    p.do("document.issue", KZ, name, {**issue, "inspection": scan}, age_s=HOUR // 2)
+    p.do("document.recognise", CN, name)
+    assert p.objections(m)
+    p.inspect(m, "B", "scan", "conforms", load=seen + 1)
+    p.do("amend", KZ, m, {"add_seals": [bolt("FURTHER")], **WHY})
+    assert (p.objections(m), p.offer_and_accept(m)) == ([], True)
+
+
+def test_an_adverse_result_after_the_discharge_reaches_an_officer_and_leaves_the_count(p):
+    u = p.declare()
+    m = p.trip(u, "discharged")
+    p.clear(u)
+    p.inspect(m, "A", "scan", "differs")
+    assert [(task.event, task.by) for task in p.tasks("escort", p.movement(m))] == [("answer", "kz-kgd")]
+    assert (p.exported(u), p.declaration(u).status) == (30, "cleared")
+    assert (p.answer(KZ, m), p.open(m)) == ("discharged", [])

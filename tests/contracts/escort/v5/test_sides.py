@@ -1,0 +1,146 @@
+"""Who changes facts about a vehicle, and when a second scale takes an officer's place."""
+
+import pytest
+
+from comity.contracts.escort.trip_request import Trip
+from comity.contracts.kernel.plain_record import load_plain
+from comity.contracts.kernel.working_set import WorkingSet
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import (
+    CN,
+    DAY,
+    FAR,
+    GATE,
+    KZ,
+    MINUTE,
+    STEPPE,
+    T1,
+    WHY,
+    T,
+    bolt,
+    box,
+    grams,
+)
+from tests.contracts.escort.v5.border_support import (
+    AGV,
+    Border,
+)
+
+
+@pytest.fixture
+def p():
+    return Border()
+
+
+@pytest.fixture
+def second(p):
+    return p.enrol("cn/terminal/second", "terminal")
+
+
+def test_the_side_with_custody_answers_what_the_other_side_reports(p):
+    u = p.declare(60)
+    m = p.trip(u, "started")
+    p.do("read", FAR, m, {"mass_g": grams(45.1)})
+    assert (p.view(m)["goods_g"], p.view(m)["readings"][-1]["authority"]) == (30 * T, "cn-gacc")
+    p.do("read", FAR, m, {"mass_g": 35 * T})
+    assert (p.answer(CN, m), p.answer(KZ, m), p.view(m)["goods_g"]) == ("finding_of_other_side", "started", 20 * T)
+
+
+def test_a_vehicle_that_the_other_side_saw_leaving_is_free_once_the_custodian_confirms_it(p):
+    u = p.declare(60, [box(1)])
+    m = p.trip(u, "handed_over", containers=[box(1)], **AGV)
+    p.do("seen", GATE, m, {"containers": [box(1)], "vehicle_left": True, "fix": c.FIX})
+    assert (p.open(m), p.view(m)["position"], p.view(m)["containers_left"]) == (["left", "left"], None, [])
+    p.answer(CN, m)
+    assert p.goes_as_far_as("started", u, containers=[box(1)], **AGV)
+
+
+def test_a_side_that_claims_to_have_found_the_truck_can_hold_it_and_change_nothing(p):
+    m = p.trip(p.declare(), "started", seals=[bolt("S1")])
+    p.do("seen", CN, m)
+    p.do("incident", CN, m, {"code": "seal_broken", "seal": "S1"})
+    assert (p.movement(m).seals_in_force(), p.open(m)) == (("S1",), ["out_of_place", "seal_broken"])
+    assert p.say("resume", CN, m, {"mass_g": 20 * T}) == "vehicle_with_other_side"
+    p.do("resume", CN, m)
+    assert p.view(m)["flags"] == ["finding"]
+
+
+def test_giving_up_does_not_confirm_a_report_from_afar(p):
+    m = p.trip(p.declare(), "handed_over", seals=[bolt("S1")])
+    p.do("read", GATE, m, {"seals": [{"id": "S1", "state": "broken"}]})
+    p.wait(20 * DAY)
+    assert (p.say("give_up", KZ, m, WHY), p.movement(m).seals_in_force()) == ("aborted", ("S1",))
+
+
+def test_a_corrected_plate_keeps_the_computer(p):
+    m = p.trip(p.declare(), "started", **AGV)
+    p.do("amend", KZ, m, {"vehicle": "fleet/AGV-7", "reason_code": "data_error"})
+    assert (p.view(m)["truck"], p.view(m)["manned"]) == (T1, False)
+
+
+def test_empty_containers_keep_the_mass_of_their_first_weighing(p):
+    empty = {"empty": True, "partner": "cn-gacc", "receiver": None, "limit_to_destination_s": None, "tare_g": 15 * T}
+    m, plan = p.plan([], [box(1)], **empty)
+    p.do("plan", KZ, m, plan)
+    p.do("load", GATE, m, {"containers": [box(1)], "mass_g": grams(17.2)})
+    p.do("start", KZ, m)
+    assert (p.say("offer", GATE, m, p.weighed(m, 19)), p.open(m)) == ("held", ["mass"])
+
+
+@pytest.mark.parametrize("faulty", [43.65, 46.35])
+def test_a_second_scale_that_agrees_lets_the_truck_cross_without_an_officer(p, second, faulty):
+    u = p.declare()
+    m = p.trip(u, "offered")
+    assert p.say("accept", FAR, m, p.weighed(m, faulty)) == "disputed"
+    assert p.say("accept", second, m, p.weighed(m, 45)) == "handed_over"
+    assert {(each["verdict"], each["answered_by"]) for each in p.view(m)["finding_details"]} == {("misread", "rule")}
+    assert (p.unload(m), p.exported(u), p.officer_signatures()) == ("discharged", 30, 0)
+
+
+@pytest.mark.parametrize(
+    "why", ["same scale", "other side", "officer", "third scale", "governed", "reloaded", "earlier"]
+)
+def test_a_weighing_that_is_no_second_opinion_closes_nothing(p, second, why):
+    m = p.trip(p.declare(), "offered")
+    p.wait(20 * MINUTE)
+    p.do("accept", FAR, m, p.weighed(m, 43.65))
+    if why == "third scale":
+        p.do("read", p.enrol("cn/terminal/third", "terminal"), m, {"mass_g": grams(43.6)})
+    if why == "reloaded":
+        p.do("amend", KZ, m, {"seals": [bolt("NEW")], **WHY})
+    p.govern("second_scale", int(why != "governed"))
+    who = {"same scale": FAR, "other side": GATE, "officer": CN}.get(why, second)
+    p.do("read", who, m, {"mass_g": 45 * T}, age_s=10 * MINUTE if why == "earlier" else 0)
+    assert "mass" in p.open(m)
+
+
+def test_a_second_scale_closes_no_finding_about_a_seal(p, second):
+    m = p.trip(p.declare(), "offered", seals=[bolt("S1")])
+    p.do("accept", FAR, m, {"seals": [{"id": "S1", "state": "broken"}], "mass_g": grams(43.65)})
+    assert (p.say("accept", second, m, p.weighed(m, 45)), p.open(m)) == ("disputed", ["seal_broken"])
+
+
+def test_a_scale_that_is_outvoted_three_times_in_a_week_waits_for_a_note(p, second):
+    def tasks_after(days):
+        p.wait(days * DAY)
+        m = p.trip(p.declare(), "offered")
+        p.do("accept", FAR, m, p.weighed(m, 43.65))
+        p.do("accept", second, m, p.weighed(m, 45))
+        return [(task.event, task.by) for task in p.tasks("registry", p.participant(FAR))]
+
+    assert [tasks_after(days) for days in (0, 8, 1, 1)] == [[], [], [], [("note", "cn-gacc")]]
+    p.do("registry.note", CN, FAR, {"kind": "remark", "note": "calibrated"})
+    assert p.tasks("registry", p.participant(FAR)) == ()
+
+
+def test_a_request_is_declined_while_its_plan_is_cancelled(p):
+    def state():
+        return load_plain(Trip, WorkingSet(p.state), "R-1").state
+
+    u = p.declare()
+    p.do("trip.request", STEPPE, "R-1", {"departure": "kz-kgd", "vehicle": "KZ/111AAA02", "declarations": [u]})
+    m = p.trip(u, "planned", request="R-1")
+    p.do("refuse_start", KZ, m, WHY)
+    assert state() == "declined"
+    p.do("undo", KZ, m, {"statement": p.last_statement.id, **WHY})
+    assert state() == "planned"
