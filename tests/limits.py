@@ -36,7 +36,7 @@ SUBJECTS: dict[str, str] = {
     "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
     "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards"
-    " contracts.escort.v4.* contracts.escort.timeline",
+    " contracts.escort.v4.* contracts.escort._v5.* contracts.escort.timeline",
     "notes on a record": "contracts.kernel.notes",
     "official document": "contracts.document.* contracts.official_documents.*"
     " api.gateway.routes._files.official_documents",
