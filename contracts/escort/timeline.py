@@ -304,7 +304,7 @@ class Timeline:
     rulings: tuple[Ruling, ...] = ()
     breaches: tuple[Breach, ...] = ()
     notes: tuple[Note, ...] = ()
-    supplement: Supplement = NO_SUPPLEMENT
+    supplement: Supplement = field(default=NO_SUPPLEMENT, kw_only=True)
     # Caches, which are not stored.
     encoded: bytes = field(default=b"", compare=False, repr=False)
     encoded_lists: tuple[bytes, ...] = field(default=(), compare=False, repr=False)
@@ -316,7 +316,7 @@ class Timeline:
         return hash(self.encoded)
 
     def copy(self) -> Timeline:
-        return Timeline(*_values(self))
+        return Timeline(*_values(self), supplement=self.supplement)
 
     def freeze(self, earlier: Timeline | None = None) -> Timeline:
         """Cache the encoding. Entries that an earlier timeline has encoded are not encoded again."""
@@ -370,7 +370,7 @@ _LIST_TYPES: dict[str, Any] = {
 }
 _NAMES = tuple(each.name for each in fields(Timeline) if each.compare)
 _SCALAR_COUNT = _NAMES.index("undo")
-_values = attrgetter(*_NAMES)
+_values = attrgetter(*_NAMES[:-1])
 _settings = attrgetter(*(name for name in _NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
 _lists = attrgetter(*_LIST_TYPES)
 _NULL = encode(None)
@@ -426,8 +426,8 @@ def decode_timeline(values: list[Any]) -> Timeline:
         supplement = supplement._replace(removed=tuple(Removal(*each) for each in supplement.removed))
     undo, *lists = values[_SCALAR_COUNT:]
     entries = [tuple(kind(*each) for each in found) for kind, found in zip(_LIST_TYPES.values(), lists, strict=True)]
-    arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries, supplement]
-    return Timeline(*arguments).freeze()
+    arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]
+    return Timeline(*arguments, supplement=supplement).freeze()
 
 
 _Entry = TypeVar("_Entry")
