@@ -177,3 +177,19 @@ def test_an_adverse_result_after_the_discharge_reaches_an_officer_and_leaves_the
     assert [(task.event, task.by) for task in p.tasks("escort", p.movement(m))] == [("answer", "kz-kgd")]
     assert (p.exported(u), p.declaration(u).status) == (30, "cleared")
     assert (p.answer(KZ, m), p.open(m)) == ("discharged", [])
+
+
+def test_a_truck_whose_goods_all_came_back_has_used_its_permit_for_them():
+    p = Border(road_permit="10")
+    permit = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=2, goods=[{"hs": "10"}])
+    m = p.trip(p.wheat(30), "arrived")
+    p.do("send_back", CN, m, WHY)
+    p.do("take_back", GATE, m, p.weighed(m, 45))
+    assert (p.account(m), p.used(permit) * T) == ([("returned", None, 30)], 1)
+
+
+def test_a_control_after_the_discharge_is_answered_and_cannot_be_undone(p):
+    m = p.trip(p.declare(), "discharged")
+    p.do("control", FAR, m, {"control": "scan", "result": "findings"})
+    assert p.say("undo", CN, m, {"statement": p.last_statement.id, **WHY}) == "decision_stands"
+    assert (p.open(m), p.answer(CN, m), p.open(m)) == (["inspection"], "discharged", [])
