@@ -21,7 +21,7 @@ async def may_see_entry(access: AccessControl, principal: Principal, raw: bytes)
         statement = parse_statement(raw)
     except Malformed:
         return False  # the genesis record or a block record: only for callers who see the whole log
-    return await access.may_see_statement(principal, statement.kind, statement.iss, statement.sub)
+    return await access.may_read(principal, statement)
 
 
 async def fetch_visible_statement(

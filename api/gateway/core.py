@@ -377,13 +377,12 @@ class Gateway:
                 is_changed = statement.sub == principal.id and statement.kind.startswith("registry.")
                 if kinds and statement.kind not in kinds:
                     continue
-                about = statement.kind, statement.iss, statement.sub, entry.index
-                if not await self.access.may_see_statement(principal, *about):
+                if not await self.access.may_read(principal, statement, entry.index):
                     continue
                 if clock_s() - checked_s >= self.shown_recheck_s:
                     principal = await self.access.refresh_principal(principal)
                     checked_s = clock_s()
-                    if not await self.access.may_see_statement(principal, *about):
+                    if not await self.access.may_read(principal, statement, entry.index):
                         continue
                 shown, reported_s = entry.index, clock_s()
                 yield StreamEvent(

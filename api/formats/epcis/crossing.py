@@ -6,7 +6,7 @@ tracked. From `escort` 4, custody and amendments come from the timeline in the m
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from comity.api.history import History, RecordedStatement
@@ -15,6 +15,12 @@ from comity.contracts.escort.incidents import INCIDENTS
 HANDED_OVER, RETURNED = "handed_over", "returned"
 # Reports, which are not decisions and cannot be undone.
 _REPORTS = ("position", "control", "seen")
+
+
+def new_seals(payload: Mapping[str, Any]) -> dict[str, str]:
+    """Return the container of each seal that a payload puts on. A reading of a seal has no class."""
+    named = (seal for name in ("seals", "new_seals", "add_seals") for seal in payload.get(name, ()))
+    return {seal["id"]: seal.get("container", "") for seal in named if "class" in seal}
 
 
 def _not_intact(payload: dict[str, Any]) -> frozenset[str]:
@@ -88,6 +94,7 @@ class MovementTracker:
             self.seals.clear()
         elif event == "send_back":
             self.vehicle = payload.get("vehicle", self.vehicle)
+            self.containers = tuple(payload.get("containers", self.containers))
         elif event == "accept":
             self._hand_over(self.authority_of(recorded))
         elif event == "accept_with_differences":
@@ -109,9 +116,7 @@ class MovementTracker:
         elif event == "unload":
             self.seals.clear()
             self.declarations = self._without(payload.get("declarations", ())) or self.declarations
-        for seal in (*payload.get("seals", ()), *payload.get("new_seals", ())):
-            if "class" in seal:  # a new seal, not a reading
-                self.seals[seal["id"]] = seal.get("container", "")
+        self.seals.update(new_seals(payload))
 
     def _snapshot(self) -> dict[str, Any]:
         """Return a snapshot of the state that an undo restores. A transfer of custody is never undone."""

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, cast
 
 from comity.api.formats.epcis import names
-from comity.api.formats.epcis.crossing import MovementTracker
+from comity.api.formats.epcis.crossing import MovementTracker, new_seals
 from comity.api.formats.epcis.hashing import ORDER, event_hash_id
 from comity.api.formats.epcis.mapping import (
     AGGREGATION,
@@ -263,9 +263,7 @@ class _EventBuilder:
             yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": [parent]}
 
     def _new_seals(self) -> dict[str, str]:
-        payload = self._payload
-        new = (seal for seal in (*payload.get("seals", ()), *payload.get("new_seals", ())) if "class" in seal)
-        return {seal["id"]: seal.get("container", "") for seal in new}
+        return new_seals(self._payload)
 
     def _sealed(self, event: Event, seals: Mapping[str, str], action: str) -> Iterable[Event]:
         """Yield one association event for the seals of each container, and of the vehicle's load compartment."""

@@ -10,7 +10,8 @@ Customs and auditors of either authority see everything. Everybody else sees onl
 - an official document: its holders, and the agencies of both sides that are enrolled for its kind;
 - a record of another contract: the participants that the contract's `visible_to` names;
 - a statement: its issuer, and those who may see its subject's record. Everybody may see a statement that publishes an
-  envelope key.
+  envelope key. A joint ruling on a list of movements names them all, so it is for customs and auditors only: each
+  party reads its own part in its movement's record.
 
 A terminal that sees a movement does not see its declarations or envelopes.
 
@@ -51,7 +52,7 @@ from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_r
 from comity.contracts.registry.v1_2.contract import key_refusal
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Misuse
-from comity.ledger.statement import is_participant_id
+from comity.ledger.statement import Statement, is_participant_id
 
 CACHE_TTL_S = 2.0
 CACHE_SIZE = 4_096
@@ -268,10 +269,16 @@ class AccessControl:
 
     # ---- authorisation
 
+    async def may_read(self, principal: Principal, statement: Statement, index: int = -1) -> bool:
+        """Return whether `principal` may be given a statement. `index` is its log index, if it is final."""
+        if statement.kind == "escort.rule" and "also" in statement.payload:
+            return principal.sees_all
+        return await self.may_see_statement(principal, statement.kind, statement.iss, statement.sub, index)
+
     async def may_see_statement(
         self, principal: Principal, kind: str, issuer: str, subject: str, index: int = -1
     ) -> bool:
-        """Return whether `principal` may see a statement. `index` is its log index, if it is final."""
+        """The part of `may_read` that does not depend on the payload. Routes and streams call `may_read`."""
         if principal.sees_all or kind in PUBLIC_KINDS:
             return True
         contract = kind_parts(kind)[0]

@@ -70,6 +70,20 @@ class RequiredDocuments(BaseModel):
     kinds: list[KindCoverage]
 
 
+class Obstacle(BaseModel):
+    kind: str = Field(description="A kind of finding, or `finding` for one that is open.")
+    subject: str | None = Field(description="A UCR, a seal or the like; the number of an open finding.")
+    outcome: str
+    meaning: str
+    summary: str | None = Field(description="For `document`, the kinds that are lacking; for `finding`, its kind.")
+    detail: str | None = Field(description="Only for customs and auditors: it may name a document or another movement.")
+
+
+class Obstacles(BaseModel):
+    may_cross: bool | None = Field(description="Null before the start, after the handover, and before `escort` 5.")
+    obstacles: list[Obstacle]
+
+
 class _Producer(BaseModel):
     registration: _Name | None = None
 

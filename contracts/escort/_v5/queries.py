@@ -27,9 +27,14 @@ def is_in_force(working: WorkingSet) -> bool:
     return contract_version(working, "escort") >= VERSION
 
 
+def awaits_crossing(working: WorkingSet, record: Movement) -> bool:
+    """Return whether the movement is on its way to the handover, under a version that has the rule for crossing."""
+    return is_in_force(working) and timeline_of(record).phase in (DEPARTING, OFFERED)
+
+
 def crossing_obstacles(working: WorkingSet, parameters: Parameters, time_ms: int, record: Movement) -> list[Violation]:
     """Return why a movement on its way to the handover may not cross at this time. It only reads the state."""
-    if not is_in_force(working) or timeline_of(record).phase not in (DEPARTING, OFFERED):
+    if not awaits_crossing(working, record):
         return []
     return obstacles(MovementDraft(RecordContext(working, parameters, time_ms, record)))
 

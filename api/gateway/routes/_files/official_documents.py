@@ -18,7 +18,7 @@ from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
-from comity.api.gateway._models.official_documents import DocumentCheck, DocumentKinds, RequiredDocuments
+from comity.api.gateway._models.official_documents import DocumentCheck, DocumentKinds, Obstacles, RequiredDocuments
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files.opening import PROBLEMS
 from comity.api.gateway.routes._downloads import Download, download_headers
@@ -40,10 +40,11 @@ from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_
 from comity.api.problems import Problem
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.declaration.required_documents import declaration_coverage, draft_goods
+from comity.contracts.escort._v5.queries import awaits_crossing, crossing_obstacles, is_in_force, required_documents
 from comity.contracts.escort.record import load_movement
-from comity.contracts.escort.required_documents import movement_coverage
+from comity.contracts.escort.timeline import FINDING_KINDS
+from comity.contracts.governance.changes import contract_version
 from comity.contracts.governance.record import authorities
-from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.parameters import (
     Parameters,
     encode_parameter,
@@ -52,6 +53,7 @@ from comity.contracts.kernel.parameters import (
     read_parameters,
 )
 from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents._allocation import AllocatingMatcher
 from comity.contracts.official_documents.coverage import Coverage, Direction, Matcher
 from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.kinds import DEFAULT_KINDS, document_kinds
@@ -88,6 +90,14 @@ _COVERAGE_RESPONSES = {
     200: example({"complete": False, "kinds": [_COVERAGE]}),
     **problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
 }
+_OBSTACLE = {
+    "kind": "document",
+    "subject": EXAMPLE_UCR,
+    "outcome": "required_document_missing",
+    "meaning": FINDING_KINDS["document"],
+    "summary": "phytosanitary",
+    "detail": None,
+}
 _REQUIREMENT = {"kind": "phytosanitary", "exporting": "kz-kgd", "importing": "cn-gacc", "rule": "10 12"}
 
 
@@ -115,7 +125,7 @@ async def _evaluate(gateway: Gateway, function: Callable[[WorkingSet, Parameters
             result = function(WorkingSet(state), read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key)))
             if not state.wanted:
                 return result
-        except (ContractBug, Problem):
+        except Exception:  # a record that has not been fetched yet looks absent, which the contracts rule out
             if not state.wanted:
                 raise
         keys, state.wanted = sorted(state.wanted), set()
@@ -126,6 +136,11 @@ async def _evaluate(gateway: Gateway, function: Callable[[WorkingSet, Parameters
 
 def _now_ms(gateway: Gateway) -> int:
     return int(gateway.access.now_s * 1000)
+
+
+def _matcher(working: WorkingSet) -> type[Matcher]:
+    """Return the matcher by which the release or the start will be decided."""
+    return AllocatingMatcher if contract_version(working, "declaration") >= 4 or is_in_force(working) else Matcher
 
 
 def _found(record: _T | None) -> _T:
@@ -200,9 +215,8 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
         if len(set(countries)) != 2:
             raise Problem("bad_request", "home and partner: expected two authorities of this network")
         direction = Direction(draft.home, draft.partner, countries)
-        return Matcher(working, direction, time_ms, tolerance_permille=parameters.mass_tolerance_permille).cover_goods(
-            goods
-        )
+        tolerance = parameters.mass_tolerance_permille
+        return _matcher(working)(working, direction, time_ms, tolerance_permille=tolerance).cover_goods(goods)
 
     return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
 
@@ -223,7 +237,8 @@ async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller:
     time_ms = _now_ms(gateway)
 
     def cover(working: WorkingSet, parameters: Parameters) -> list[Coverage]:
-        return declaration_coverage(working, parameters, time_ms, _found(load_declaration(working, ucr)))
+        record = _found(load_declaration(working, ucr))
+        return declaration_coverage(working, parameters, time_ms, record, kind=_matcher(working))
 
     return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
 
@@ -245,7 +260,7 @@ async def get_movement_documents(mrn: MrnInPath, gateway: GatewayDep, caller: Ca
 
     def cover(working: WorkingSet, parameters: Parameters) -> tuple[str, list[Coverage]]:
         record = _found(load_movement(working, mrn))
-        return record.plan.carrier, movement_coverage(working, parameters, time_ms, record)
+        return record.plan.carrier, required_documents(working, parameters, time_ms, record)
 
     carrier, found = await _evaluate(gateway, cover)
     shown = [each for each in found if await _may_see_coverage(gateway, caller, each, carrier)]
@@ -257,6 +272,36 @@ async def _may_see_coverage(gateway: Gateway, caller: Principal, coverage: Cover
     if coverage.ucr:
         return await gateway.access.may_see_declaration(caller, coverage.ucr)
     return caller.sees_all or caller.id == carrier
+
+
+@router.get(
+    "/v1/movements/{mrn}/obstacles",
+    operation_id="getMovementObstacles",
+    summary="Whether a truck may cross now, and if not, why",
+    description="By the rule that decides on the crossing pass and the handover. For those who may see the movement.",
+    response_model=Obstacles,
+    responses={**_COVERAGE_RESPONSES, 200: example({"may_cross": False, "obstacles": [_OBSTACLE]})},
+)
+async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+    await check_sees_movement(gateway, caller, mrn)
+    time_ms = _now_ms(gateway)
+
+    def read(working: WorkingSet, parameters: Parameters) -> dict[str, Any]:
+        record = _found(load_movement(working, mrn))
+        obstacles = [
+            {
+                "kind": each.kind,
+                "subject": each.subject or None,
+                "outcome": each.outcome.fact,
+                "meaning": FINDING_KINDS.get(each.kind, "a finding is open"),
+                "summary": each.summary or None,
+                "detail": (each.detail or None) if caller.sees_all else None,
+            }
+            for each in crossing_obstacles(working, parameters, time_ms, record)
+        ]
+        return {"may_cross": not obstacles if awaits_crossing(working, record) else None, "obstacles": obstacles}
+
+    return json_response(await _evaluate(gateway, read), 200, NO_STORE)
 
 
 @router.get(

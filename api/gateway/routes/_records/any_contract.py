@@ -226,7 +226,7 @@ async def _history(gateway: Gateway, caller: Principal, contract: str, subject: 
         statement = parse_statement(entry.raw)
         if kind_parts(statement.kind)[0] != contract:  # records of two contracts may have the same subject
             continue
-        if await gateway.access.may_see_statement(caller, statement.kind, statement.iss, subject, entry.index):
+        if await gateway.access.may_read(caller, statement, entry.index):
             history.append(
                 {
                     "index": entry.index,

@@ -1,0 +1,97 @@
+"""Nobody learns another's business from a ruling on a list of movements, or from what stops a truck."""
+
+import json
+from functools import cache
+from types import SimpleNamespace
+
+from comity.api.proto import gateway_pb2 as wire
+from tests.api.access.network import both_gateways
+from tests.contracts.escort.v4.post_support import AGRO, CN, CN_REGISTRAR, KZ, KZ_REGISTRAR, WHY
+from tests.contracts.official_documents.support import requirement
+from tests.contracts.timelines_support import ChainedPost
+
+CARRIER = "kz/carrier/steppe"
+OF_A_MOVEMENT = (
+    "/v1/movements/{}",
+    "/v1/movements/{}/events",
+    "/v1/movements/{}/certificate",
+    "/v1/movements/{}/status-proof",
+    "/v1/movements/{}/obstacles",
+    "/v1/records/escort/{}",
+    "/v1/view/escort/{}",
+    "/v1/events?subject={}",
+)
+
+
+@cache
+def day():
+    """Two trucks are ruled on together, and a ruling on two more is proposed. A fifth lacks a certificate that is now required."""
+    post = ChainedPost(5)
+    trucks = [post.trip(post.declare(), "started") for _ in range(4)]
+    rulings = []
+    for own, other, officers in ((*trucks[:2], (KZ, CN)), (*trucks[2:], (KZ,))):
+        terms = {"happened_ms": post.now_ms}
+        for officer in officers:
+            post.do("rule", officer, own, {"result": "handed_over", **terms, "also": [{"mrn": other, **terms}], **WHY})
+            rulings.append(post.last)
+    post.do("rule", KZ, trucks[3], {"result": "lost", "happened_ms": post.now_ms, **WHY})
+    single = post.last
+
+    ucr = post.declare()
+    stopped = post.trip(ucr, "at_border")
+    changes = [requirement("phytosanitary", to="all")]
+    post.do("governance.propose", KZ_REGISTRAR, "kz-kgd/1", {"title": "x", "changes": changes})
+    post.do("governance.approve", CN_REGISTRAR, "kz-kgd/1", {"proposal": post.last.id})
+    while post.state.get("governed/approved") is not None:
+        post.book.block([], step_ms=1)
+    return SimpleNamespace(book=post.book, trucks=trucks, rulings=rulings, single=single, stopped=stopped, ucr=ucr)
+
+
+async def test_a_ruling_on_a_list_shows_a_party_no_other_movement(tmp_path):
+    told = day()
+    async with both_gateways(told, tmp_path) as gateways:
+        kz = gateways["kz-kgd"]
+        for place, own in enumerate(told.trucks):
+            other = told.trucks[place ^ 1].encode()
+            for path in OF_A_MOVEMENT:
+                answer = await kz.ask("GET", path.format(own), kz.token(CARRIER))
+                assert answer.status == 200, (path, answer.body)
+                assert other not in answer.body, path
+        assert told.trucks[1].encode() in (await kz.ask("GET", f"/v1/view/escort/{told.trucks[0]}", kz.token(KZ))).body
+
+
+async def test_only_customs_are_given_the_statements_of_a_ruling_on_a_list(tmp_path):
+    told = day()
+    async with both_gateways(told, tmp_path) as gateways:
+        kz = gateways["kz-kgd"]
+        for who in (CARRIER, AGRO, KZ):
+            token = kz.token(who)
+            stream = (await kz.ask("GET", "/v1/events", token)).body
+            streamed = {each.id for each in (await kz.call("Events", wire.EventsRequest(), token))[1]}
+            for statement in (*told.rulings, told.single):
+                path = f"/v1/statements/{statement.id_hex}"
+                given = [(await kz.ask("GET", path + more, token)).status == 200 for more in ("", "/proof", "/receipt")]
+                _, statuses = await kz.call("GetStatus", wire.StatusRequest(id=statement.id), token)
+                given.append(any(each.index for each in statuses))
+                given += [statement.id_hex.encode() in stream, statement.id in streamed]
+                assert given == [who == KZ or statement is told.single] * 6, who
+
+
+async def test_a_party_learns_the_kind_of_a_lacking_document_and_customs_the_detail(tmp_path):
+    told = day()
+    async with both_gateways(told, tmp_path) as gateways:
+        kz = gateways["kz-kgd"]
+
+        async def read(who, mrn, what="obstacles"):
+            return json.loads((await kz.ask("GET", f"/v1/movements/{mrn}/{what}", kz.token(who))).body)
+
+        of_party, of_customs = await read(CARRIER, told.stopped), await read(KZ, told.stopped)
+        assert of_party["may_cross"] is False
+        assert [(each["kind"], each["subject"], each["summary"], each["detail"]) for each in of_party["obstacles"]] == [
+            ("document", told.ucr, "phytosanitary", None)
+        ]
+        assert "843351" in of_customs["obstacles"][0]["detail"]
+        assert (await read(KZ, told.stopped, "required-documents"))["complete"] is False
+        # Crossed before the rule.
+        assert await read(CARRIER, told.trucks[0]) == {"may_cross": None, "obstacles": []}
+        assert (await read(KZ, told.trucks[0], "required-documents"))["complete"] is True
