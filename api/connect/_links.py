@@ -6,13 +6,14 @@ response ties that to the sender's, and only the declaration ties that to the UC
 
 from __future__ import annotations
 
-import uuid
 from collections.abc import Collection
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from comity.api.connect._errors import BadMessageError
 from comity.api.connect._store import Store
 from comity.api.formats.interface import short_reference
+from comity.api.inbound._versions import version_reference
 
 # What an unresolved message waits for, in place of a record.
 UNLINKED = "#links"
@@ -23,16 +24,28 @@ SELECT name FROM reached
 """
 
 
+class ExportFile(NamedTuple):
+    """An export declaration that was received. `cti` is that of the statement that it calls for."""
+
+    cti: bytes
+    amends: bool
+    same_as: bytes = b""  # the statement that had this content already
+
+    def fact(self) -> str:
+        return f"file:{self.cti.hex()} {self.amends:d} {self.same_as.hex()}"
+
+    @classmethod
+    def of_fact(cls, fact: str) -> ExportFile:
+        cti, amends, same_as = fact.removeprefix("file:").split(" ")
+        return cls(bytes.fromhex(cti), amends == "1", bytes.fromhex(same_as))
+
+
 @dataclass(frozen=True, slots=True)
 class DeclarationLink:
     ucr: str = ""
     number: str = ""
     version: int | None = None
-
-
-def version_reference(ucr: str, version: int) -> uuid.UUID:
-    """Return the id under which a version is sent, so that an answer can name it."""
-    return uuid.uuid5(uuid.NAMESPACE_URL, f"urn:comity:declaration:{ucr}:{version}")
+    files: tuple[ExportFile, ...] = ()
 
 
 def _node(reference: str) -> str:
@@ -47,6 +60,7 @@ class Links:
         """Note that the references, and whatever `linked` has, belong together."""
         names = [_node(each) for each in references]
         facts = [f"{name}:{value}" for name in ("ucr", "number", "version") if (value := getattr(linked, name))]
+        facts += [file.fact() for file in linked.files]
         pairs = [(name, other) for name in names for other in (*names, *facts) if name != other]
         if linked.ucr and linked.number:
             pairs.append((f"number:{linked.number}", f"ucr:{linked.ucr}"))
@@ -74,7 +88,8 @@ class Links:
             names.update(name for (name,) in rows)
         ucr = _only(names | ({f"ucr:{given.ucr}"} if given.ucr else set()), "ucr")
         version = _only(names, "version")
-        return DeclarationLink(ucr, number, int(version) if version else None)
+        files = tuple(ExportFile.of_fact(name) for name in sorted(names) if name.startswith("file:"))
+        return DeclarationLink(ucr, number, int(version) if version else None, files)
 
 
 def _only(names: Collection[str], fact: str) -> str:

@@ -8,7 +8,7 @@ say kz/abai-agro declaration.lodge $UCR '{"home": "kz-kgd", "partner": "cn-gacc"
   "gross_mass_g": 30000000, "goods": [{"hs": "100199", "description": "wheat"}]}}'
 say kz-kgd/system declaration.register $UCR '{}'
 say kz-kgd/system declaration.accept $UCR '{"number": "57301/161126/9000777"}'
-say kz-kgd/system declaration.release $UCR '{}'
+say kz-kgd/system declaration.release $UCR '{"version": 1}'
 say cn-gacc/officer declaration.recognise $UCR '{"version": 1, "number": "940520261009000777", "reason": "checked",
   "legal_basis": {"agreement": "Smart Customs at Bakhty - Baketu (demonstration)", "article": "4", "effective": "2025-07-01"}}'
 

@@ -12,6 +12,7 @@ import time
 from collections.abc import Mapping
 from typing import Any, Final
 
+from comity.api._payload_fields import decision_subject
 from comity.api.client.http import AsyncClient, ClientError
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.traffic import POLL_S, TrafficGenerator, Trip
@@ -67,12 +68,13 @@ class Clerks:
     async def _advance(self, authority: str, event: str, record: Mapping[str, Any]) -> None:
         trip = self._new_trip(record["home"])
         side = trip.home if authority == record["home"] else trip.partner
-        payload: dict[str, Any] = {}
+        kind = f"declaration.{event}"
+        payload = decision_subject(kind, record, self._traffic.scenario.declaration_version)
         if event == "recognise":
             payload = recognition_of(self._traffic.scenario, record["version"], "checked")
         if event in ("accept", "recognise"):
             payload["number"] = trip.national_number(side)
-        await trip.customs(side, f"declaration.{event}", record["ucr"], payload)
+        await trip.customs(side, kind, record["ucr"], payload)
 
     async def _plan(self, authority: str, reference: str, request: Mapping[str, Any]) -> None:
         """Plan the trip. If one of the demo's trucks is to carry one container, it also drives."""

@@ -202,6 +202,7 @@ class ScriptPlayer:
             if step.names_decision:
                 decided = [each for said, each in self.played[story.subject] if said.decides()]
                 payload["statement"] = decided[-1].statement.id
+            payload |= step.amendment_field(each.statement for said, each in played or () if said.outcome == ACCEPTED)
             device.clock_ahead_s = step.clock_s
             delivery = device.sign(step.kind, step.subject, payload)
             device.clock_ahead_s = 0

@@ -365,7 +365,8 @@ class Trip:
         await say(template.declarant, home.name, "declaration.lodge", self.ucr, lodging)
         await self.customs(home, "declaration.register", self.ucr, {})
         await self.customs(home, "declaration.accept", self.ucr, {"number": self.national_number(home)})
-        await self.customs(home, "declaration.release", self.ucr, {})
+        release = "declaration.release"
+        await self.customs(home, release, self.ucr, self.traffic.scenario.version_field(release))
         recognition = recognition_of(self.traffic.scenario, 1, "checked")
         recognition["number"] = self.national_number(partner)
         if self.incident == WAITS:

@@ -88,7 +88,11 @@ class Playing:
             told = ("escort.position", "escort.control", "escort.seen")
             decided = [each for _, _, each in self.accepted if each.sub == step.subject and each.kind not in told]
             named["statement"] = decided[-1].id
-        return step.payload_at(self.now_ms, self.began_ms) | named
+        return (
+            step.payload_at(self.now_ms, self.began_ms)
+            | named
+            | step.amendment_field(each[2] for each in self.accepted)
+        )
 
     def wait(self, mrn: str, state: str) -> None:
         while self.state(mrn) != state:

@@ -15,6 +15,8 @@ EventSink = Callable[[Sequence[RecordEvent]], None]
 # Notes share the table `state` with the ledger's keys, none of which begins like this.
 NOTE = "#"
 _SUMMARY = f"{NOTE}summary/"
+# By `cti`: the id of a statement of our own that has a declaration's content.
+OWN_CONTENT = f"{NOTE}own-content/"
 
 
 def summary_of(raw: bytes | None) -> Summary:
@@ -46,6 +48,8 @@ class Batch:
     def saw(self, statement: Statement, index: int) -> None:
         if statement.iss == self._participant:
             self._signed.append((statement.cti, index))
+            if "content" in statement.payload:
+                self.changes[OWN_CONTENT + statement.cti.hex()] = statement.id
 
     def add(self, event: RecordEvent) -> None:
         before = self.summary(event.key)

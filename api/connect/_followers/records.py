@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from comity.api.attachments.documents import Document
+from comity.api.connect._followers.follower import OWN_CONTENT
 from comity.api.connect._store import Store
 from comity.api.formats.importing import ImportResult
 from comity.contracts.catalogue import read_record
@@ -67,7 +68,14 @@ class Records:
         return bound_cti(self._ledger, intent.subject, intent.seed)
 
     def is_signed(self, intent: Intent) -> bool:
-        return self._store.value("SELECT 1 FROM signed WHERE cti = ?", self.cti(intent)) is not None
+        return self.has_cti(self.cti(intent))
+
+    def has_cti(self, cti: bytes) -> bool:
+        return self._store.value("SELECT 1 FROM signed WHERE cti = ?", cti) is not None
+
+    def own_content_statement(self, cti: bytes) -> bytes | None:
+        """Return the id of our statement with this `cti`, if it is on the log and has a declaration's content."""
+        return self._store.get(OWN_CONTENT + cti.hex())
 
     def try_out(self, statement: Statement, now_ms: int) -> tuple[Outcome, str]:
         """Return what the contracts would say now, so that early answers do not use up our allowance of rejections.

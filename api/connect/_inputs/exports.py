@@ -13,14 +13,14 @@ from comity.api.connect._dead_letters import plain_file_name
 from comity.api.connect._errors import BadMessageError
 from comity.api.connect._followers.records import Intent, Records
 from comity.api.connect._inputs.documents import references_in
-from comity.api.connect._links import DeclarationLink, Links
+from comity.api.connect._links import DeclarationLink, ExportFile, Links
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.lodging import differences
 from comity.api.formats.wco.importer import AMEND, LODGE
-from comity.contracts.declaration.record import Declaration
+from comity.contracts.declaration.record import Content, Declaration
 from comity.contracts.kernel.machine import SYSTEM
 from comity.ledger.tlog.entry import Genesis
 
@@ -43,8 +43,10 @@ class ExportPlanner:
         result = self._read(source, file)
         lodged = self._lodged(result)
         ucr = result.subject if lodged is None else lodged.ucr
-        self._links.add(references_in(file), DeclarationLink(ucr, result.number))
         intent = Intent(result.kind, ucr, seed)
+        # Before anything can fail: an answer to a file that is refused here must not decide on another.
+        references, received = references_in(file), ExportFile(self._records.cti(intent), lodged is not None)
+        self._links.add(references, DeclarationLink(ucr, result.number, files=(received,)))
         if self._records.is_signed(intent):
             yield intent
             return
@@ -52,6 +54,8 @@ class ExportPlanner:
         if lodged is not None and result.kind == LODGE:
             different = self._differences(result, lodged)
             if not different:
+                same = received._replace(same_as=_newest_content(lodged)[1] or b"")
+                self._links.add(references, DeclarationLink(files=(same,)))
                 return
             if not source.amends:
                 raise BadMessageError(
@@ -97,11 +101,7 @@ class ExportPlanner:
         return None
 
     def _differences(self, result: ImportResult, lodged: Declaration) -> list[str]:
-        """Compare with the newest content that the declarant has sent: a pending amendment, or else the present one."""
-        if lodged.amendment is None:
-            content, statement = lodged.content, lodged.content_statement
-        else:
-            content, statement = lodged.amendment, lodged.additions.amendment_statement
+        content, statement = _newest_content(lodged)
         opened = self._opener.open(lodged.ucr, content.payload(), statement)
         if opened.status == "sealed":
             # A changed price would be lost without a word.
@@ -109,6 +109,13 @@ class ExportPlanner:
                 f"{lodged.ucr} is already lodged, and cannot be compared with this file: {opened.note}"
             )
         return differences(result.payload["content"], opened.content)
+
+
+def _newest_content(lodged: Declaration) -> tuple[Content, bytes | None]:
+    """Return what the declarant has sent last, and its statement: a pending amendment, or else the present content."""
+    if lodged.amendment is None:
+        return lodged.content, lodged.content_statement
+    return lodged.amendment, lodged.additions.amendment_statement
 
 
 def _trader(source: Input, payload: Mapping[str, Any]) -> str:

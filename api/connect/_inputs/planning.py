@@ -7,6 +7,7 @@ loses its data or runs twice. For the same reason it is safe to sign anew, howev
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -17,6 +18,7 @@ from comity.api.connect._config import CodeStep, Input
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.events import side_of
 from comity.api.connect._followers.records import Intent, Records
+from comity.api.connect._inputs.decision_subjects import makes_version, with_subject
 from comity.api.connect._inputs.documents import Decision, Document, Export
 from comity.api.connect._inputs.exports import ExportPlanner
 from comity.api.connect._links import UNLINKED, DeclarationLink, Links
@@ -29,6 +31,8 @@ from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_declaration_number
 from comity.contracts.kernel.schema import Field
 from comity.contracts.payloads import SCHEMAS
+
+_STATEMENT_ID = re.compile("[0-9a-fA-F]{64}")
 
 
 @dataclass(slots=True)
@@ -90,20 +94,19 @@ class Planner:
         steps = (CodeStep(decision.kind, decision.values),) if decision.kind else source.codes.get(decision.code)
         if steps is None:
             raise BadMessageError(f"the table of codes of {source.name} has no code {decision.code!r:.40}")
-        values, subject = dict(decision.values), decision.subject
-        if steps and (decision.reference or not subject):
-            given = DeclarationLink(subject, str(_canonical(parse_declaration_number, values.get("number", ""))))
+        values, linked = decision.values, DeclarationLink(decision.subject)
+        if steps and (decision.reference or not decision.subject):
+            given = replace(linked, number=str(_canonical(parse_declaration_number, values.get("number", ""))))
             linked = self._declaration_of([decision.reference] if decision.reference else [], given)
-            subject = linked.ucr
-            values = ({"version": linked.version} if linked.version else {}) | values
-        return self._steps(source, steps, subject, values, seed)
+        return self._steps(source, steps, linked, values, seed)
 
     def _steps(
-        self, source: Input, steps: Sequence[CodeStep], subject: str, values: Mapping[str, Any], seed: bytes
+        self, source: Input, steps: Sequence[CodeStep], linked: DeclarationLink, values: Mapping[str, Any], seed: bytes
     ) -> Iterator[Intent]:
-        intents = [Intent(step.kind, _subject(step.kind, subject), seed + step.kind.encode()) for step in steps]
+        intents = [Intent(step.kind, _subject(step.kind, linked.ucr), seed + step.kind.encode()) for step in steps]
         signed = [place for place, intent in enumerate(intents) if self._records.is_signed(intent)]
         yield from (intents[place] for place in signed)
+        own_versions = sum(makes_version(steps[place].kind, {**values, **steps[place].payload}) for place in signed)
         # A step that was passed over stays so, whatever state the record has reached since.
         for step, intent in list(zip(steps, intents, strict=True))[signed[-1] + 1 if signed else 0 :]:
             record = self._records.get(intent.key)
@@ -112,7 +115,8 @@ class Planner:
             if step.side and side_of(record, self._records.authority) != step.side:
                 continue
             if not step.when or step.when in _states(intent, record):
-                yield replace(intent, payload=_payload(step, values, source.defaults, record, intent.key))
+                unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
+                yield replace(intent, payload=with_subject(self._records, unbound, linked, own_versions))
 
     # ---- the importing side's procedure
 
@@ -126,9 +130,8 @@ class Planner:
             return
         linked = self._declaration_of(receipt.references, DeclarationLink(number=receipt.number))
         if receipt.decides:
-            yield from self._procedure(linked.ucr, Group(receipt.number, None, [file]), seed, amend=False)
-        values = {name: value for name, value in (("number", linked.number), ("version", linked.version)) if value}
-        yield from self._steps(source, steps or (), linked.ucr, values, seed)
+            yield from self._procedure(linked, Group(receipt.number, None, [file]), seed, amend=False)
+        yield from self._steps(source, steps or (), linked, {"number": linked.number} if linked.number else {}, seed)
 
     def _import_declaration(self, source: Input, file: DeclarationFile, seed: bytes) -> Iterator[Intent]:
         given = DeclarationLink(file.ucr, file.number)
@@ -139,10 +142,10 @@ class Planner:
             raise BadMessageError("expected an import declaration with its customs number, or a reference for receipts")
         if not linked.number:
             raise NotYetError("no receipt has given the import declaration its number", UNLINKED)
-        return self._procedure(linked.ucr, Group(linked.number, file), seed, amend=source.amends)
+        return self._procedure(linked, Group(linked.number, file), seed, amend=source.amends)
 
-    def _procedure(self, ucr: str, group: Group, seed: bytes, *, amend: bool) -> Iterator[Intent]:
-        key = f"declaration/{ucr}"
+    def _procedure(self, linked: DeclarationLink, group: Group, seed: bytes, *, amend: bool) -> Iterator[Intent]:
+        key = f"declaration/{linked.ucr}"
         record = self._records.get(key)
         if record is None:
             raise NotYetError(f"the ledger has no record {key}", key)
@@ -150,7 +153,8 @@ class Planner:
         for step in plan(group, recorded, amend=amend):
             if step.result is Result.TO_RECORD:
                 label = "figures" if "figures" in step.payload else step.event
-                yield Intent(f"declaration.{step.event}", ucr, seed + label.encode(), step.payload)
+                intent = Intent(f"declaration.{step.event}", linked.ucr, seed + label.encode(), step.payload)
+                yield replace(intent, payload=with_subject(self._records, intent, linked))
             elif step.result is Result.WAITING:
                 raise NotYetError("the import declaration is cleared before its release has arrived", key)
             elif step.result is Result.CONFLICT:
@@ -200,14 +204,14 @@ def _typed(described: Field, value: Any) -> Any:
         return [value]
     if expected == "integer" and value.isascii() and value.isdigit() and len(value) < 20:
         return int(value)
+    if described.name == "amendment" and _STATEMENT_ID.fullmatch(value):
+        return bytes.fromhex(value)
     if expected == "boolean":
         return {"true": True, "1": True, "false": False, "0": False}.get(value.lower(), value)
     return value if described.type.parse is None else _canonical(described.type.parse, value)
 
 
-def _payload(
-    step: CodeStep, values: Mapping[str, Any], defaults: Mapping[str, Any], record: Any, key: str
-) -> dict[str, Any]:
+def _payload(step: CodeStep, values: Mapping[str, Any], defaults: Mapping[str, Any], record: Any) -> dict[str, Any]:
     payload = dict(step.payload)
     for each in SCHEMAS[step.kind].fields:
         name = "reason" if each.name == "reasons" and "reasons" not in values else each.name
@@ -219,15 +223,4 @@ def _payload(
             payload[each.name] = _typed(each, values[name])
         elif each.name in defaults or name in defaults:
             payload[each.name] = _typed(each, defaults.get(each.name, defaults.get(name)))
-        elif each.required and name == "version":
-            payload[name] = _only_version(record, key)
     return payload
-
-
-def _only_version(record: Any, key: str) -> int:
-    """Never assume the newest version: the decision may have been made on an earlier one."""
-    if record is None:
-        raise NotYetError(f"the ledger has no record {key}", key)
-    if getattr(record, "version", 1) != 1:
-        raise BadMessageError(f"{key} has {record.version} versions: name the one decided on, by version or reference")
-    return 1

@@ -55,7 +55,9 @@ def is_early(kind: str, payload: Mapping[str, Any], record: Any, outcome: Outcom
     if outcome is Outcome.DECLARATION_NOT_ACCEPTED:
         return record.status in (LODGED, REGISTERED)
     if outcome is Outcome.DECLARATION_VERSION_DIFFERS:
-        return bool(payload["version"] == record.version + 1 and record.amendment is not None)
+        # An answer that waited for the next version would answer the next amendment.
+        is_next = payload["version"] == record.version + 1 and record.amendment is not None
+        return bool(is_next) and not event.endswith("_amendment")
     machine = next((each for each in contract.machines if any(row == event for _, row in each.transitions)), None)
     if machine is None or outcome is not machine.not_allowed:
         return False

@@ -15,13 +15,13 @@ from comity.api.connect._dead_letters import plain_file_name
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.events import CERTIFICATE, RecordEvent
 from comity.api.connect._ledger import Ledger
-from comity.api.connect._links import version_reference
 from comity.api.connect._message import CLOUDEVENTS_MEDIA_TYPE, Message
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.exporting import export_draft
 from comity.api.formats.interface import WriteOptions
 from comity.api.formats.wco.importer import as_json
+from comity.api.inbound._versions import version_reference
 from comity.contracts.catalogue import read_record
 from comity.contracts.proofs.certificate import MEDIA_TYPE as CERTIFICATE_MEDIA_TYPE
 from comity.contracts.proofs.certificate import parse_certificate

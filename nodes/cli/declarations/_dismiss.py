@@ -28,6 +28,7 @@ _ENDINGS = {"lodged": "reject", "registered": "reject", "accepted": "refuse", "u
 class _Decision(NamedTuple):
     ucr: str
     event: str
+    subject: tuple[tuple[str, Any], ...] = ()  # the version and amendment that were listed
 
 
 def _decisions(record: Mapping[str, Any]) -> Iterator[_Decision]:
@@ -47,6 +48,8 @@ def _payload(event: str, reason: str) -> dict[Any, Any]:
 
 def _open_work(client: Client, declarant: str, officer: str) -> list[_Decision]:
     """List the decisions to take. Ends the command unless `officer` may take them and the declarant is suspended."""
+    from comity.api._payload_fields import decision_subject, version_in_force
+
     signer, record = client.participant(officer)["record"], client.participant(declarant)["record"]
     if not {"customs.officer", "customs.system"} & set(signer["roles"]) or signer["authority"] != record["authority"]:
         stop(f"--as: expected an officer of {record['authority']}, got {officer}", EXIT_USAGE)
@@ -56,7 +59,13 @@ def _open_work(client: Client, declarant: str, officer: str) -> list[_Decision]:
         stop(f"{declarant} still has an active key: {advice}", EXIT_USAGE)
     # A gateway of an earlier release ignores the filter, so the declarant is checked here too.
     found = client.declarations(declarant=declarant, home=signer["authority"])
-    return [decision for each in found if each["declarant"] == declarant for decision in _decisions(each)]
+    version = version_in_force(client.governance(), "declaration")
+    return [
+        decision._replace(subject=tuple(decision_subject(f"declaration.{decision.event}", each, version).items()))
+        for each in found
+        if each["declarant"] == declarant
+        for decision in _decisions(each)
+    ]
 
 
 def _submit(
@@ -81,10 +90,10 @@ def _submit(
                 sub=ucr,
                 iat_s=int(time.time()),
                 cti=secrets.token_bytes(CTI_BYTES),
-                payload=_payload(event, reason),
+                payload=_payload(event, reason) | dict(subject),
                 genesis_sha256=ledger,
             ).raw
-            for ucr, event in batch
+            for ucr, event, subject in batch
         ]
         results = client.submit_many(statements, wait="final")
         failures |= {
@@ -98,7 +107,7 @@ def _submit(
 def _report(decisions: list[_Decision], failures: Mapping[_Decision, Any], dry_run: bool, as_json: bool) -> None:
     if as_json:
         rows = [
-            {**each._asdict(), "state": "planned" if dry_run else "final"}
+            {"ucr": each.ucr, "event": each.event, "state": "planned" if dry_run else "final"}
             | ({"state": "failed", "problem": failures[each].code} if each in failures else {})
             for each in decisions
         ]
@@ -108,7 +117,7 @@ def _report(decisions: list[_Decision], failures: Mapping[_Decision, Any], dry_r
         click.echo("no open work")
     for event, count in sorted(Counter(each.event for each in decisions if each not in failures).items()):
         click.echo(f"{count} declaration.{event} {'would be signed' if dry_run else 'final'}")
-    for (ucr, event), problem in list(failures.items())[:_MAX_FAILURES_SHOWN]:
+    for (ucr, event, _), problem in list(failures.items())[:_MAX_FAILURES_SHOWN]:
         click.echo(f"{ucr}: declaration.{event} failed: {problem.code}")
     if failures:
         click.echo(f"{len(failures)} failed: run the command again to decide on what is still open")

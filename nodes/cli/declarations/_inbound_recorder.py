@@ -15,6 +15,7 @@ from comity.api.client.http import Client, NotFound, RejectedStatement
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity.api.inbound._versions import named_versions
 from comity.api.inbound.figures import has_values, open_part, seal_figures
 from comity.api.inbound.inputs import DeclarationFile, Group, InputError, ReceiptFile, group_inputs, read_input
 from comity.api.inbound.procedure import Result, Step, plan, plan_event, undecided
@@ -125,8 +126,11 @@ class Recorder:
         self._quiet = quiet
         self._envelope_keys: dict[str, bytes] = {}
 
-    def record_files(self, group: Group, ucr: str, *, amend: bool) -> None:
-        """Record what the files about one import declaration call for. `ucr` may be empty."""
+    def record_files(self, group: Group, ucr: str, *, amend: bool, version: int | None = None) -> None:
+        """Record what the files about one import declaration call for. `ucr` may be empty.
+
+        `version` is that of the export. Without it, it is the latest whose draft the files refer to, if any.
+        """
         if not group.decides:
             self._run(plan(group, None), group.number, None)
             return
@@ -143,7 +147,14 @@ class Recorder:
                 steps.append(Step(group.declaration.name, Result.UNKNOWN_DECLARATION, str(error)))
             self._run(steps, group.number, None)
             return
-        self._run(plan(group, _import_of(export, group.number), amend=amend), group.number, export)
+        version = version or max(named_versions(group, export["ucr"], export["version"]), default=None)
+        steps = [
+            replace(step, payload={**step.payload, "version": version})
+            if version and step.event == "declare_import"
+            else step
+            for step in plan(group, _import_of(export, group.number), amend=amend)
+        ]
+        self._run(steps, group.number, export)
 
     def record_event(self, event: str, payload: _View, ucr: str) -> None:
         """Record one event that an officer enters by hand."""

@@ -30,6 +30,14 @@ def inbound() -> None:
 inbound.add_command(compare)
 
 
+_version_option = click.option(
+    "--export-version",
+    type=click.IntRange(min=1),
+    metavar="N",
+    help="The version of the export that the import was made from. It is refused if the export has another by now.",
+)
+
+
 def _signing_options(command: _F) -> _F:
     for option in (
         click.option("--json", "as_json", is_flag=True, help="Print the results as JSON."),
@@ -61,6 +69,7 @@ def _finish(recorder: Recorder, as_json: bool) -> None:
 )
 @click.option("--without-values", is_flag=True, help="Record codes and quantities only.")
 @click.option("--amend", is_flag=True, help="Replace the figures that the ledger already has under this number.")
+@_version_option
 @tables_option
 @click.option("--dry-run", is_flag=True, help="Show what would be recorded, and sign nothing.")
 def record(
@@ -74,6 +83,7 @@ def record(
     policy_path: Path | None,
     without_values: bool,
     amend: bool,
+    export_version: int | None,
     tables_path: Path | None,
     dry_run: bool,
 ) -> None:
@@ -103,7 +113,7 @@ def record(
         recorder = Recorder(client, private_key(key), signer, policy=policy, dry_run=dry_run, quiet=as_json)
         try:
             for group in groups:
-                recorder.record_files(group, ucr, amend=amend)
+                recorder.record_files(group, ucr, amend=amend, version=export_version)
         finally:
             _finish(recorder, as_json)
     raise SystemExit(exit_status(recorder.results))
@@ -130,10 +140,11 @@ def _by_hand(
 
 @inbound.command()
 @click.argument("number")
+@_version_option
 @_signing_options
-def declare(**arguments: Any) -> None:
+def declare(export_version: int | None, **arguments: Any) -> None:
     """Record the NUMBER of an import declaration without its file. Needs --ucr."""
-    _by_hand("declare_import", {}, **arguments)
+    _by_hand("declare_import", {"version": export_version}, **arguments)
 
 
 @inbound.command()

@@ -96,19 +96,26 @@ def _issue(
     session.send("document.issue", subject, payload, f"issued, for {payload['partner']} to recognise")
 
 
-def _inspection(options: Mapping[str, Any]) -> dict[str, Any] | None:
+def _inspection(session: Session, options: Mapping[str, Any]) -> dict[str, Any] | None:
     findings = []
     for text in options["findings"]:
         code, _, note = text.partition("=")
         findings.append({"code": code, **({"note": note} if note else {})})
     if options["method"] is None:
-        if findings or options["result"] or options["weighed_g"]:
-            stop("--result, --finding and --weighed go with --method", EXIT_USAGE)
+        if findings or options["result"] or options["weighed_g"] or options["load"] is not None:
+            stop("--result, --finding, --weighed and --load go with --method", EXIT_USAGE)
         return None
     if options["result"] is None:
         stop(f"--method needs --result, such as {CONFORMS}", EXIT_USAGE)
     fields = {"method": options["method"], "result": options["result"], "mass_g": options["weighed_g"]}
-    return {name: value for name, value in {**fields, "findings": findings}.items() if value}
+    inspection = {name: value for name, value in {**fields, "findings": findings}.items() if value}
+    if options["load"] is None:
+        return inspection
+    from comity.api._payload_fields import version_in_force
+
+    if version_in_force(session.client.governance(), "document") < 2:
+        stop("--load needs version 2 of the contract document, which this network does not use: omit it", EXIT_USAGE)
+    return inspection | {"load": options["load"]}
 
 
 @click.command()
@@ -121,6 +128,12 @@ def _inspection(options: Mapping[str, Any]) -> dict[str, Any] | None:
 @click.option("--mrn", help="The movement that was inspected, or the only one that may use a permit.")
 @click.option("--method", type=click.Choice(METHODS), help="Of an inspection.")
 @click.option("--result", type=click.Choice(RESULTS), help="Of an inspection.")
+@click.option(
+    "--load",
+    type=click.IntRange(min=0),
+    metavar="N",
+    help="The movement's `load_number` when it was inspected. Default: its load at the time of signing.",
+)
 @click.option("--weighed", "weighed_g", callback=_grams, metavar="38.2t", help="The mass that an inspection found.")
 @click.option("--finding", "findings", multiple=True, metavar="CODE[=NOTE]", help=f"One of {', '.join(FINDING_CODES)}.")
 @_common_options
@@ -137,7 +150,7 @@ def issue(session: Session, kind: str, number: str, **options: Any) -> None:
         "trips": options["trips"],
         "valid_from": _date(options["first"]),
         "mrn": options["mrn"],
-        "inspection": _inspection(options),
+        "inspection": _inspection(session, options),
     }
     _issue(session, kind, fields, [], options)
 

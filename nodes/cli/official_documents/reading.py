@@ -85,7 +85,8 @@ def _document_lines(view: _View) -> Iterator[str]:
     }
     yield from (f"  {name}: {value}" for name, value in facts.items() if value)
     if inspection := view.get("inspection"):
-        yield f"  {inspection['method']}: {inspection['result']}"
+        load = f" (load {inspection['load']})" if "load" in inspection else ""
+        yield f"  {inspection['method']}: {inspection['result']}{load}"
         yield from (f"    {_words(each['code'])} {each.get('note', '')}" for each in inspection.get("findings", ()))
     unit = view["unit"]
     if view["quantity"] is not None:

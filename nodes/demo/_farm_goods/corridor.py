@@ -108,9 +108,11 @@ class Corridor:
         await client.proof(statement.id_hex, wait_s=_PATIENCE_S)
         return statement.id_hex
 
-    async def expect_rejection(self, outcome: str, who: str, kind: str, subject: str) -> None:
+    async def expect_rejection(
+        self, outcome: str, who: str, kind: str, subject: str, payload: Mapping[str, Any]
+    ) -> None:
         try:
-            await self.say(who, kind, subject)
+            await self.say(who, kind, subject, payload)
         except RejectedStatement as error:
             require(error.outcome == outcome, f"{kind}: expected {outcome}, got {error.outcome}")
             return

@@ -38,6 +38,7 @@ from comity.nodes.provisioning.rehearsal_network import document_statements
 
 WHEAT, BEEF, MORE_WHEAT = "KZ-FARM-WHEAT-1", "KZ-FARM-BEEF-1", "KZ-FARM-WHEAT-2"
 _RULES: Final = {"phytosanitary": "10 12", "veterinary": "02", "producer": "02", "road_permit": "all"}
+_FIRST: Final = {"version": 1}
 _PHYTO_NUMBER, _VET_NUMBER, _PLANT_NUMBER = "0702/4711", "VET 18-0042", "KZ.F.01/G1-0457"
 _CERTIFICATE: Final = document_id("phytosanitary", "KZ", _PHYTO_NUMBER)
 _PLANT: Final = document_id("producer", "KZ", _PLANT_NUMBER)
@@ -92,7 +93,7 @@ async def _lodge(corridor: Corridor) -> None:
         await corridor.lodge(GRAIN_TRADER, WHEAT, _wheat(3 * _TRUCK_G), ("phytosanitary", _PHYTO_NUMBER))
         lacking = [await corridor.lacking(*each) for each in ((GRAIN_TRADER, WHEAT), (MEAT_TRADER, BEEF))]
         require(lacking == [["phytosanitary"], ["veterinary", "producer"]], f"the declarants were told {lacking}")
-        await corridor.expect_rejection("required_document_missing", KZ_OFFICER, "declaration.release", WHEAT)
+        await corridor.expect_rejection("required_document_missing", KZ_OFFICER, "declaration.release", WHEAT, _FIRST)
         step.detail = "wheat lacks a plant certificate; beef a veterinary one and an approved plant"
         step.summary = f"Lodged, and not released: {step.detail}"
 
@@ -133,7 +134,7 @@ async def _serve_trusted_first(corridor: Corridor) -> None:
 
     with corridor.run.steps.step("trusted", "A trusted trader's declaration comes first in China's queue") as step:
         for ucr in (BEEF, WHEAT):
-            await corridor.say(KZ_OFFICER, "declaration.release", ucr)
+            await corridor.say(KZ_OFFICER, "declaration.release", ucr, _FIRST)
         await eventually("the beef first", queue, lambda order: order == [BEEF, WHEAT])
         status = await corridor.issue(KZ_OFFICER, "aeo", "0017", CN_OFFICER, holders=[GRAIN_TRADER])
         await eventually("the wheat first", queue, lambda order: order == [WHEAT, BEEF])
@@ -155,7 +156,9 @@ async def _share_the_certificate(corridor: Corridor) -> list[str]:
         gate = verify_file(raw, PASS, Context(corridor.run.places.policy(CN).read_bytes(), int(time.time())))
         require(gate.holds and gate.facts["trusted"] == [WHEAT], f"China's gate sees no trusted trader: {gate.summary}")
         require(left == [50, 25, 0], f"expected 50, 25 and 0 t left, got {left}")
-        await corridor.expect_rejection("required_document_exhausted", KZ_OFFICER, "declaration.release", MORE_WHEAT)
+        await corridor.expect_rejection(
+            "required_document_exhausted", KZ_OFFICER, "declaration.release", MORE_WHEAT, _FIRST
+        )
         step.detail = f"{_CERTIFICATE}: 75 t, then 50, 25 and 0 t; more wheat on it is not released"
         step.summary = "Three trucks shared one certificate of 75 t; a fourth load found it exhausted"
     return trucks
@@ -165,10 +168,11 @@ async def _scan(corridor: Corridor, mrn: str) -> str:
     """Record Kazakhstan's scan of a truck, with its sealed image."""
     statements = document_statements(corridor.running.network)
     keys = {side: payload["key"] for side, kind, _, payload in statements if kind == "registry.publish_envelope_key"}
+    load = (await corridor.movement(mrn))["load_number"]
     image = Document("scan.jpg", "image/jpeg", picture("gate", mrn))
     sealed = seal_document(document_id("inspection", "KZ", mrn), image, keys)
     await corridor.client(KZ_OFFICER).put_attachment(DOCUMENT.media_type, sealed.raw)
-    inspection = {"method": "scan", "result": "conforms", "equipment": "Bakhty, lane 2"}
+    inspection = {"method": "scan", "result": "conforms", "equipment": "Bakhty, lane 2", "load": load}
     return await corridor.issue(
         KZ_OFFICER, "inspection", mrn, mrn=mrn, inspection=inspection, attachments=[sealed.sha256]
     )

@@ -15,6 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from hashlib import sha256
 from typing import Any, Final
 
+from comity.api._payload_fields import fields_of
 from comity.contracts.declaration._newest import IMPORT_SCHEMAS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.schema import PayloadError
@@ -170,6 +171,7 @@ class _CustomStoryBuilder:
                 remark=told.say if told.refused == ACCEPTED else "", clock_s=told.clock_s, again=told.again,
                 fix=self.stands(kind, payload), names_proposal=self.names_proposal(kind),
                 names_decision=kind == "escort.undo",
+                names_amendment="amendment" in fields_of(kind, self.scenario.declaration_version),
             )  # fmt: skip
             step.check()
             self.steps.append(step)
@@ -282,7 +284,7 @@ class _DeclarationStoryBuilder(_CustomStoryBuilder):
             "correct": {"content": self._lodging["content"], **reason},
         }
         reasoned = event.endswith(("invalidation", "invalidate")) or event in REASON_ONLY_EVENTS
-        return payloads.get(event, reason if reasoned else {})
+        return payloads.get(event, reason if reasoned else {}) | self.scenario.version_field(kind, self._version)
 
     def took(self, kind: str, payload: Payload, authority: Authority) -> None:
         self._numbered = self._numbered or "number" in payload

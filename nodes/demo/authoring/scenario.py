@@ -12,6 +12,8 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any, Final
 
+from comity.api._payload_fields import fields_of
+
 SHIPPED: Final = ("bakhty-baketu", "everything", "border-day")
 
 
@@ -268,6 +270,16 @@ class Scenario:
     def records_findings(self) -> bool:
         """Whether a difference becomes a finding (`escort` 4), rather than a rejection."""
         return {"escort:1", "escort:2", "escort:3"}.isdisjoint(self.contracts)
+
+    @property
+    def declaration_version(self) -> int | None:
+        """The version of `declaration` that the scenario asks for; None for the newest."""
+        asked = (each.partition(":") for each in self.contracts)
+        return next((int(version) for name, _, version in asked if name == "declaration" and version.isdigit()), None)
+
+    def version_field(self, kind: str, version: int = 1) -> dict[str, int]:
+        """Return the field by which a decision on a declaration names its version, if the contract takes one."""
+        return {"version": version} if "version" in fields_of(kind, self.declaration_version) else {}
 
     def authority(self, name: str) -> Authority:
         return next(authority for authority in self.authorities if authority.name == name)

@@ -102,7 +102,9 @@ def _declaration(scenario: Scenario, declaration: Declaration) -> Story:
     steps: list[ScriptStep] = []
 
     def say(actor: str, authority: Authority, event: str, payload: Payload) -> None:
-        steps.append(ScriptStep(actor, authority.name, f"declaration.{event}", declaration.ucr, payload, event))
+        kind = f"declaration.{event}"
+        named = {**scenario.version_field(kind), **payload}
+        steps.append(ScriptStep(actor, authority.name, kind, declaration.ucr, named, event))
 
     say(declaration.declarant, home, "lodge", _lodging(declaration, partner))
     if declaration.decision == "reject":

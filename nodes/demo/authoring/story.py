@@ -7,7 +7,7 @@ and lasts until the record reaches the named state. A `batch` step signs the has
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 from itertools import pairwise
@@ -15,6 +15,7 @@ from typing import Final
 
 from comity.contracts.payloads import validate_payload, validate_subject
 from comity.ledger.cbor import Value
+from comity.ledger.statement import Statement
 from comity.nodes.demo.authoring.scenario import Position, Seal
 
 SPEED_MM_S: Final = 8_300
@@ -22,6 +23,7 @@ MINUTE_S: Final = 60
 CERTIFICATE_MS: Final = 30 * 86_400_000
 _ANY_START_MS: Final = 10**12  # for checking a payload before its story has begun
 ACCEPTED: Final = "accepted"
+_AMEND: Final = "declaration.request_amendment"
 
 Payload = Mapping[str, Value]
 
@@ -46,6 +48,7 @@ class ScriptStep:
     again: bool = False  # resent once it is final, and expected to be reported as a duplicate
     names_proposal: bool = False  # it refers to the proposing statement
     names_decision: bool = False  # it refers to the previous decision, which it reverts
+    names_amendment: bool = False  # it refers to the last request for an amendment
 
     def payload_at(self, time_ms: int, began_ms: int = _ANY_START_MS) -> dict[str, Value]:
         """Return the payload as signed at the given device time. A ruling's times count from `began_ms`."""
@@ -63,6 +66,11 @@ class ScriptStep:
         if self.kind == "phytosanitary.issue":
             payload.setdefault("valid_until_ms", time_ms + CERTIFICATE_MS)
         return payload
+
+    def amendment_field(self, accepted: Iterable[Statement]) -> dict[str, Value]:
+        """Return the field that names the amendment which the step answers, given the statements so far."""
+        requests = [each.id for each in accepted if (each.kind, each.sub) == (_AMEND, self.subject)]
+        return {"amendment": requests[-1]} if self.names_amendment and requests else {}
 
     def decides(self) -> bool:
         """Whether the step is expected to be accepted and is more than a report."""

@@ -25,7 +25,7 @@ OF_A_MOVEMENT = (
 
 @cache
 def day():
-    """Two trucks are ruled on together, and a ruling on two more is proposed. A fifth lacks a certificate that is now required."""
+    """Two trucks are ruled on together, and a ruling on two more is proposed. A fifth lacks a certificate."""
     post = ChainedPost(5)
     trucks = [post.trip(post.declare(), "started") for _ in range(4)]
     rulings = []

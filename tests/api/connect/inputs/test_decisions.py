@@ -53,7 +53,7 @@ def test_a_misspelt_field_does_not_give_way_to_a_default():
 def test_values_take_the_types_and_characters_of_their_fields():
     values = {"version": "1", "number": int(NUMBER), "reason": "checked:\tweight\r\n    and seals\r\n\x00"}
     basis = {"agreement": "Smart Customs", "article": "4", "effective": "2025-07-01"}
-    payload = _payload(CodeStep("declaration.recognise"), values, {"legal_basis": basis}, None, "declaration/KZ-1")
+    payload = _payload(CodeStep("declaration.recognise"), values, {"legal_basis": basis}, None)
     assert payload == {"version": 1, "number": NUMBER, "reason": "checked: weight\nand seals", "legal_basis": basis}
     validate_payload("declaration.recognise", payload)
 

@@ -1,0 +1,103 @@
+"""Binds a national decision to the version or amendment that it was made on.
+
+A message names its subject by `version` or `amendment`, or by a reference: that of a draft which the connector sent, or
+that of a file which it received. The newest version is never assumed, because the decision may be about an earlier one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from comity.api._payload_fields import fields_of
+from comity.api.connect._errors import BadMessageError, NotYetError
+from comity.api.connect._followers.records import Intent, Records
+from comity.api.connect._links import DeclarationLink
+from comity.contracts.declaration.record import Declaration
+
+_ANSWERS = ("declaration.accept_amendment", "declaration.refuse_amendment")
+# They report what became of the goods, so a message need not name a version.
+_REPORTS = ("declaration.clear", "declaration.declare_import")
+
+
+def makes_version(kind: str, payload: Mapping[str, Any]) -> bool:
+    """Return whether an accepted statement gives its declaration a new version."""
+    corrects = kind in ("declaration.correct", "declaration.control_result") and "content" in payload
+    return corrects or kind == "declaration.accept_amendment"
+
+
+def with_subject(records: Records, intent: Intent, linked: DeclarationLink, own_versions: int = 0) -> dict[str, Any]:
+    """Return the payload with the version and amendment that it is about, if the contract in force takes them.
+
+    `own_versions` is how many versions the earlier steps of the same message have made.
+    Raises BadMessageError and NotYetError.
+    """
+    payload, kind, key = dict(intent.payload), intent.kind, intent.key
+    if not kind.startswith("declaration.") or "version" not in fields_of(kind):
+        return payload
+    record: Declaration | None = records.get(key)
+    if record is None:
+        raise NotYetError(f"the ledger has no record {key}", key)
+    if linked.version and payload.setdefault("version", linked.version) != linked.version:
+        raise BadMessageError(f"it names version {payload['version']!r:.20}, and its reference {linked.version}")
+    if type(payload.get("version")) is int:
+        payload["version"] += own_versions
+    statements = _statements_of(records, linked)
+    if statements and record.content_statement is not None:
+        (_name_amendment if kind in _ANSWERS else _name_version)(payload, record, statements, key)
+    if "version" not in payload and "amendment" not in payload and kind not in _REPORTS:
+        if record.version != 1 + own_versions:
+            raise BadMessageError(
+                f"{key} has {record.version} versions: name the one decided on, by version or reference"
+            )
+        payload["version"] = record.version
+    if "version" not in fields_of(kind, records.contract_version("declaration")):
+        _check_here(record, kind, payload.pop("version", record.version), payload.pop("amendment", None), key)
+    return payload
+
+
+def _statements_of(records: Records, linked: DeclarationLink) -> set[bytes | None]:
+    """Return the statements that have the contents of the files under a reference; None for a file that has none."""
+    found = {file.cti: file.same_as or records.own_content_statement(file.cti) for file in linked.files}
+    found |= {file.cti: file.same_as for file in linked.files if file.same_as}
+    # A release that kept no statement ids has signed these, so they tell nothing.
+    found = {cti: statement for cti, statement in found.items() if statement or not records.has_cti(cti)}
+    if any(found.values()):  # a lodging that failed, and was sent again in a corrected file, was never decided on
+        amending = {file.cti for file in linked.files if file.amends}
+        return {statement for cti, statement in found.items() if statement or cti in amending}
+    return set(found.values())
+
+
+def _name_version(payload: dict[str, Any], record: Declaration, statements: set[bytes | None], key: str) -> None:
+    if len(statements) > 1:
+        if "version" not in payload:
+            raise BadMessageError(f"its reference names {len(statements)} different files of {key}: give the version")
+    elif statements == {record.content_statement}:
+        payload.setdefault("version", record.version)
+    elif statements <= {None, record.additions.amendment_statement}:
+        raise NotYetError(f"the file that it names is not a version of {key} yet", key)
+    else:
+        raise BadMessageError(f"the file that it names is not the present version {record.version} of {key}")
+
+
+def _name_amendment(payload: dict[str, Any], record: Declaration, statements: set[bytes | None], key: str) -> None:
+    amendments = statements - {record.lodged_statement}
+    if len(amendments) > 1 and "amendment" not in payload:
+        raise BadMessageError(f"its reference names {len(amendments)} amendments of {key}: give the amendment")
+    if len(amendments) != 1:
+        return
+    (named,) = amendments
+    if named is None:
+        raise NotYetError(f"the amendment that it names has not been requested for {key}", key)
+    if named != record.additions.amendment_statement or payload.setdefault("amendment", named) != named:
+        raise BadMessageError(f"the amendment that it names is not the one that is pending for {key}")
+
+
+def _check_here(record: Declaration, kind: str, version: object, amendment: object, key: str) -> None:
+    """Compare for a contract version that cannot. Unlike the contract, this misses a change that is not final yet."""
+    if amendment not in (None, record.additions.amendment_statement):
+        raise BadMessageError(f"the amendment that it names is not the one that is pending for {key}")
+    if version == record.version + 1 and record.amendment is not None and kind not in _ANSWERS:
+        raise NotYetError(f"version {version} of {key} is not accepted yet", key)
+    if version != record.version:
+        raise BadMessageError(f"it is about version {version!r:.20} of {key}, which has version {record.version}")

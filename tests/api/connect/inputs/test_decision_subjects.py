@@ -1,0 +1,189 @@
+"""A national decision takes effect only on the version or amendment that it is about, whichever contract checks it."""
+
+import json
+from contextlib import closing
+from dataclasses import dataclass
+from hashlib import sha256
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from comity.api.connect._config import CodeStep, Folder, Input
+from comity.api.connect._errors import BadMessageError, NotYetError
+from comity.api.connect._followers.follower import Batch
+from comity.api.connect._followers.records import Records
+from comity.api.connect._inputs.documents import Export, read_documents
+from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.planning import Planner
+from comity.api.connect._inputs.timing import is_early
+from comity.api.connect._links import DeclarationLink, Links
+from comity.api.connect._store import Store
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.interface import InputFile
+from comity.api.inbound._versions import named_versions, version_reference
+from comity.api.inbound.inputs import Group
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.payloads import SCHEMAS
+from tests.contracts import corridor as c
+from tests.contracts import today
+
+CODES = {"AMENDED_AND_RELEASED": (CodeStep("declaration.accept_amendment"), CodeStep("declaration.release"))}
+SOURCE = Input("in", Folder(Path()), frozenset(SCHEMAS), codes=CODES, amends=True)
+
+
+@dataclass
+class Result:
+    payload: dict
+    kind: str = "declaration.lodge"
+    subject: str = c.UCR
+    earlier_subjects: tuple = ()
+    number: str = ""
+
+
+class FileReader(ExportPlanner):
+    """Reads `<Export><EDocId>…</EDocId></Export>` as a declaration whose consignee is the file's name."""
+
+    def _read(self, source, file):
+        payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content(consignee=file.name)}
+        return Result(payload=payload)
+
+    def _differences(self, result, lodged):
+        newest = (lodged.amendment or lodged.content).payload()
+        return [] if newest["consignee"] == result.payload["content"]["consignee"] else ["consignee"]
+
+
+class Window:
+    """A connector's planner on a ledger in memory. It signs as whoever may."""
+
+    def __init__(self, store, version):
+        self.store, self.ledger, self.links = store, today.ledger(), Links(store)
+        self.ledger.under("declaration", version)
+        me = SimpleNamespace(authority="kz-kgd", country="KZ", roles=())
+        self.records = Records(store, me, bytes(32), is_complete=True)
+        exports = FileReader(self.records, self.links, None, SimpleNamespace(authorities=()), CodeTables())
+        self.planner, self.messages = Planner(self.records, self.links, exports), 0
+        self.file("first", "A")
+        for event, who, payload in c.DECLARATION_STEPS[1:3]:
+            self.ledger.takes(who, event, payload)
+
+    record = property(lambda self: self.ledger.declaration(c.UCR))
+
+    def run(self, documents):
+        self.messages += 1
+        while True:
+            batch = Batch(self.store, "me")
+            batch.changes.update(self.ledger.state.records)
+            batch.commit(lambda events: None)
+            intent = self.planner.plan(SOURCE, documents, sha256(bytes([self.messages])).digest()).next
+            if intent is None:
+                return self.record
+            who = today.DECLARANT if intent.imported else today.PARTNER if "import" in intent.kind else today.SYSTEM
+            outcome = self.ledger.says(who, intent.kind, dict(intent.payload))
+            if outcome is not Outcome.ACCEPTED:
+                early = is_early(intent.kind, intent.payload, self.record, outcome)
+                raise (NotYetError if early else BadMessageError)(outcome.fact)
+            record, self.signed = self.record, intent.payload
+            statement = record.additions.amendment_statement or record.content_statement
+            batch = Batch(self.store, "me")
+            batch.saw(SimpleNamespace(iss="me", cti=self.records.cti(intent), id=statement, payload=intent.payload), 0)
+            batch.commit(lambda events: None)
+
+    def file(self, consignee, reference):
+        return self.run([Export(InputFile(f"<Export><EDocId>{reference}</EDocId></Export>".encode(), consignee))])
+
+    def decide(self, what, reference=None, **payload):
+        message = {"code" if what in CODES else "kind": what if what in CODES else f"declaration.{what}"}
+        message |= {"reference": reference} if reference else {"subject": c.UCR}
+        return self.run(read_documents(SOURCE, "m", json.dumps(message | {"payload": payload}).encode(), CodeTables()))
+
+
+@pytest.fixture(params=[3, 4])
+def window(request, tmp_path):
+    with closing(Store(tmp_path, durable=False)) as store:
+        window = Window(store, request.param)
+        window.names = request.param >= 4
+        yield window
+
+
+def test_a_release_of_the_only_version_names_it_where_the_contract_takes_that(window):
+    assert window.decide("release").status == "released"
+    assert window.signed == ({"version": 1} if window.names else {})
+
+
+@pytest.mark.parametrize("named", [{}, {"version": 1}, {"reference": "A"}, {"reference": "draft"}])
+def test_a_release_of_the_first_version_does_not_release_the_second(window, named):
+    window.links.add_version(c.UCR, 1)
+    window.links.add(["draft", str(version_reference(c.UCR, 1))], DeclarationLink())
+    window.file("second", "B")
+    window.decide("accept_amendment", "B")
+    with pytest.raises(BadMessageError, match="version"):
+        window.decide("release", **named)
+    assert window.record.status == "accepted"
+    assert window.decide("release", "B").status == "released"
+
+
+def test_an_answer_to_an_amendment_that_was_not_taken_does_not_accept_the_pending_one(window):
+    window.file("second", "B")
+    with pytest.raises(BadMessageError):
+        window.file("third", "C")
+    with pytest.raises(NotYetError, match="has not been requested"):
+        window.decide("accept_amendment", "C")
+    assert window.record.version == 1
+    request = window.record.additions.amendment_statement
+    assert window.decide("accept_amendment", "B").version == 2
+    assert window.signed == ({"amendment": request} if window.names else {})
+
+
+@pytest.mark.parametrize("by_id", [False, True])
+def test_a_late_answer_does_not_decide_the_next_amendment(window, by_id):
+    request = window.file("second", "B").additions.amendment_statement
+    window.decide("refuse_amendment", "B", reason="no")
+    window.file("third", "C")
+    with pytest.raises(BadMessageError, match="amendment"):
+        window.decide("accept_amendment", **({"amendment": {"hex": request.hex()}} if by_id else {"reference": "B"}))
+    with pytest.raises(BadMessageError):
+        window.decide("accept_amendment", version=2)
+    with pytest.raises(BadMessageError, match="not the present version"):
+        window.decide("release", "B")
+    assert window.record.version == 1
+
+
+def test_a_release_waits_for_the_amendment_that_it_is_about(window):
+    window.file("second", "B")
+    with pytest.raises(NotYetError):
+        window.decide("release", "B")
+
+
+@pytest.mark.parametrize("named", [{}, {"version": 1}, {"reference": "B"}])
+def test_one_code_may_accept_an_amendment_and_release_its_version(window, named):
+    window.file("second", "B")
+    record = window.decide("AMENDED_AND_RELEASED", **named)
+    assert (record.version, record.status) == (2, "released")
+
+
+def test_a_file_that_comes_again_under_another_reference_names_the_same_version(window):
+    window.file("first", "A2")
+    assert window.decide("release", "A2").status == "released"
+
+
+def test_a_reference_that_two_files_share_needs_the_version(window):
+    window.file("second", "A")
+    window.decide("accept_amendment", "A")
+    with pytest.raises(BadMessageError, match="2 different files"):
+        window.decide("release", "A")
+    assert window.decide("release", "A", version=2).status == "released"
+
+
+def test_an_import_is_not_declared_on_the_draft_of_an_earlier_version(window):
+    window.links.add_version(c.UCR, 1)
+    window.file("second", "B")
+    window.decide("accept_amendment", "B")
+    receipt = (
+        f"<DEC_RESULT><CUS_CIQ_NO>{version_reference(c.UCR, 1)}</CUS_CIQ_NO><ENTRY_ID>{c.make_cn_number(1)}</ENTRY_ID>"
+        "<NOTICE_DATE>2026-01-02T10:00:00</NOTICE_DATE><CHANNEL>P</CHANNEL></DEC_RESULT>"
+    )
+    documents = read_documents(SOURCE, "m.xml", receipt.encode(), CodeTables())
+    with pytest.raises(BadMessageError, match="declaration_version_differs"):
+        window.run(documents)
+    assert named_versions(Group("", None, documents), c.UCR, 2) == {1}
