@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from comity.api.certificates.translations import labelled, mass, translate, utc, word
-from comity.contracts.escort.timeline import GRAMS, Amendment, Breach, Finding, Reading, Ruling
+from comity.contracts.escort._account import CROSSED, Entry, account_of
+from comity.contracts.escort.timeline import BY_RULE, GRAMS, Amendment, Breach, Finding, Reading, Ruling, Timeline
 from comity.contracts.kernel.notes import Note
 from comity.contracts.proofs._recorded_history import RecordedHistory, SupportingDocument
 
@@ -25,7 +26,8 @@ def timeline_sections(story: RecordedHistory, language: str) -> list[tuple[str, 
     timeline = story.timeline
     sections: dict[str, list[Row]] = {
         "breaches": [_dated(each, _breach(each, language), language) for each in timeline.breaches],
-        "rulings": [_dated(each, _ruling(each, language), language) for each in timeline.rulings],
+        "account": [(each.ucr, _joined(_goods(each, language))) for each in account_of(story.record)],
+        "rulings": [_dated(each, _ruling(each, timeline, language), language) for each in timeline.rulings],
         "findings": [_dated(each, _finding(each, language), language) for each in timeline.findings],
         "readings": [_dated(each, _reading(each, language), language) for each in timeline.readings],
         "amendments": [_dated(each, _amendment(each, language), language) for each in timeline.amendments],
@@ -62,7 +64,15 @@ def _breach(breach: Breach, language: str) -> Iterator[str]:
     yield _kind(breach.kind, breach.subject, language)
 
 
-def _ruling(ruling: Ruling, language: str) -> Iterator[str]:
+def _goods(entry: Entry, language: str) -> Iterator[str]:
+    yield from (entry.container, mass(entry.mass_g, language), word(language, "timeline.account", entry.status))
+    if entry.crossed and entry.status != CROSSED:
+        yield translate(language, "timeline.after_crossing")
+    if entry.breach:
+        yield translate(language, "timeline.in_breach")
+
+
+def _ruling(ruling: Ruling, timeline: Timeline, language: str) -> Iterator[str]:
     yield word(language, "movement.state", ruling.result)
     if ruling.goods_g is not None:
         yield translate(language, "paper.net", mass=mass(ruling.goods_g, language))
@@ -70,18 +80,24 @@ def _ruling(ruling: Ruling, language: str) -> Iterator[str]:
         yield labelled(language, officer, reason or word(language, "reason", code))
     if ruling.paper_sha256 is not None:
         yield f"SHA-256 {ruling.paper_sha256.hex()}"
+    statement = ruling.signatures[-1][2]
+    if any((step.what, step.statement) == ("breaches_lifted", statement) for step in timeline.steps):
+        yield translate(language, "timeline.breaches_lifted")
 
 
 def _finding(finding: Finding, language: str) -> Iterator[str]:
     yield f"{finding.number}. {_kind(finding.kind, finding.subject, language)}"
     if finding.line is not None:
         yield translate(language, "timeline.line", n=finding.line)
-    if (finding.expected, finding.seen) != (None, None):
+    if finding.kind == "inspection":
+        yield word(language, "value", str(finding.seen))
+    elif (finding.expected, finding.seen) != (None, None):
         expected, seen = _amount(finding.expected, language), _amount(finding.seen, language)
         yield translate(language, "timeline.compared", expected=expected, seen=seen)
     yield word(language, "verdict", finding.verdict or "open")
     if finding.answered_by:
-        yield labelled(language, finding.answered_by, finding.reason or word(language, "reason", finding.reason_code))
+        by = translate(language, "verdict.by_rule") if finding.answered_by == BY_RULE else finding.answered_by
+        yield labelled(language, by, finding.reason or word(language, "reason", finding.reason_code))
 
 
 def _reading(reading: Reading, language: str) -> Iterator[str]:
@@ -103,8 +119,16 @@ def _value(value: Any) -> str:
     return "–" if value in (None, "") else str(value)
 
 
+def _amended(name: str, value: Any, language: str) -> str:
+    if name == "manned":
+        return translate(language, "yes" if value else "no")
+    return _amount(value, language) if name.endswith("_g") else _value(value)
+
+
 def _amendment(amendment: Amendment, language: str) -> Iterator[str]:
-    yield from (f"{name}: {_value(old)} > {_value(new)}" for name, old, new in amendment.changes)
+    for name, *values in amendment.changes:
+        change = " > ".join(_amended(name, each, language) for each in values)
+        yield labelled(language, word(language, "field", name), change)
     yield labelled(language, amendment.by, amendment.reason or word(language, "reason", amendment.reason_code))
 
 

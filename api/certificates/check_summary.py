@@ -93,6 +93,8 @@ def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
         lines.append(translate(language, "check.not.record"))
     elif report.story.documents is None:
         lines.append(translate(language, "check.not.documents"))
+    if report.story is not None and any(told.is_withheld for told in report.story.told):
+        lines.append(translate(language, "check.not.withheld"))
     if without:
         lines.append(translate(language, "check.not.declarations", names=", ".join(without)))
     if report.quorum is not None and report.quorum.may_be_backdated:

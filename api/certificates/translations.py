@@ -134,6 +134,8 @@ def event_details(told: HistoryEvent, language: str = "en") -> list[str]:
     parts = payload_details(told.payload, language)
     if told.happened_ms is not None and told.event in _OPEN_OUTCOME:
         parts.append(translate(language, "timeline.then", state=word(language, "movement.state", told.state)))
+    if told.is_withheld:
+        parts.append(translate(language, "timeline.withheld"))
     if told.lapsed:
         parts.insert(0, translate(language, "paper.lapsed", state=word(language, "movement.state", told.lapsed)))
     return parts

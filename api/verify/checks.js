@@ -5,6 +5,7 @@
 // needs. Each report states what the file cannot prove. This page and the command accept the same
 // files; tests compare the two.
 
+import { accountOf } from "./account.js";
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { Said, said, term } from "./languages.js";
 import {
@@ -38,7 +39,15 @@ import {
   readRecord,
 } from "./records.js";
 import { EVENTS } from "./tables.js";
-import { checkStatements, describe, readTimeline, supportingDocuments, withWarnings } from "./timeline.js";
+import {
+  checkStatements,
+  describe,
+  eventsOfRecord,
+  readTimeline,
+  supportingDocuments,
+  withheldRulings,
+  withWarnings,
+} from "./timeline.js";
 import {
   inclusionRoot,
   leafHash,
@@ -939,21 +948,27 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   }
   const { custody, liable, ...record } = readRecord(key, certificate.record[0]);
   const state = term("movement.state", record.state);
+  const withheld = withheldRulings(certificate, timeline);
   await checks.make("story", async () => {
     checkStatements(certificate, timeline);
     const at = (time_ms) => time(Math.floor(Number(time_ms) / 1000));
-    for (const { index, statement } of certificate.statements)
-      report.told.push({
-        at: at(times.get(index)),
-        what: describe(timeline, hex(statement.id), eventOf(statement.kind), at),
-        by: statement.issuer,
-        index,
-      });
+    const signed = certificate.statements.map(({ index, statement }) => ({
+      recorded_ms: times.get(index),
+      what: describe(timeline, hex(statement.id), eventOf(statement.kind), at),
+      by: statement.issuer,
+      index,
+    }));
+    const recorded = eventsOfRecord(timeline, withheld, at).map((each) => ({ ...each, index: last.index }));
+    report.told = [...signed, ...recorded]
+      .sort((one, other) => one.recorded_ms - other.recorded_ms)
+      .map(({ recorded_ms, ...each }) => ({ ...each, at: at(recorded_ms) }));
+    report.account = accountOf(timeline);
     return [null, said("story", { state, custody, liable })];
   });
   const states = new Map(certificate.states);
   report.documents = supportingDocuments(certificate.mrn, states);
   if (report.documents === null) report.notChecked.push(said("not.documents"));
+  if (withheld.size) report.notChecked.push(said("not.withheld"));
   const untold = timeline.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
   if (untold.length) report.notChecked.push(said("not.declarations", { names: untold }));
   report.summary = withWarnings(timeline, said("says.movement", { mrn: certificate.mrn, state, custody, liable }));

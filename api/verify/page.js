@@ -5,6 +5,7 @@ import { equal, hex, messageOf } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
 import { canVerify, fromBase64, toBase64 } from "./notes.js";
+import { describeGoods } from "./timeline.js";
 import { sha256 } from "./trees.js";
 import { continues, parseAnyPolicy } from "./trust.js";
 
@@ -218,6 +219,14 @@ function written(shown, name, found, matches) {
     checks.append(line);
   }
   shown.append(checks);
+  if (found.account?.length)
+    shown.append(
+      list(
+        t("timeline.account"),
+        found.account.map((each) => describeGoods(each).in(language)),
+        true,
+      ),
+    );
   if (found.told.length)
     shown.append(
       list(

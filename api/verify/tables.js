@@ -634,6 +634,14 @@ export const TIMELINE_ENTRIES = {
     "happened_ms",
     "recorded_ms"
   ],
+  "lots": [
+    "ucr",
+    "mass_g",
+    "place",
+    "breached",
+    "booked",
+    "booked_g"
+  ],
   "steps": [
     "event",
     "what",
@@ -721,6 +729,32 @@ export const TIMELINE_ENTRIES = {
     "recorded_ms"
   ]
 };
+
+export const SUPPLEMENT_DEFAULTS = {
+  "load_number": 0,
+  "load_changed_ms": 0,
+  "request": "",
+  "stowage": [],
+  "removed": [],
+  "list_rulings": []
+};
+
+export const REMOVAL = [
+  "ucr",
+  "container",
+  "mass_g",
+  "fate",
+  "abroad"
+];
+
+export const JOURNEY = [
+  "departing",
+  "offered",
+  "received",
+  "returning"
+];
+
+export const BY_RULE = "rule";
 
 export const EXTENSION = [
   "empty",

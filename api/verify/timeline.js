@@ -2,8 +2,8 @@
 // (contracts/proofs/_recorded_history.py). Nothing is replayed.
 
 import { decode, hex } from "./cbor.js";
-import { Said, said } from "./languages.js";
-import { DOCUMENT, EXTENSION, TIMELINE, TIMELINE_ENTRIES } from "./tables.js";
+import { known, Said, said } from "./languages.js";
+import { BY_RULE, DOCUMENT, EXTENSION, REMOVAL, SUPPLEMENT_DEFAULTS, TIMELINE, TIMELINE_ENTRIES } from "./tables.js";
 import { Untrue } from "./trees.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
@@ -16,6 +16,17 @@ export function readTimeline(value) {
   const timeline = named(TIMELINE, values);
   for (const [name, fields] of Object.entries(TIMELINE_ENTRIES))
     timeline[name] = timeline[name].map((each) => named(fields, each));
+  // `escort` 5 leaves out a supplement that has its defaults, and version 4 has none.
+  const supplement = timeline.supplement
+    ? named(Object.keys(SUPPLEMENT_DEFAULTS), timeline.supplement)
+    : SUPPLEMENT_DEFAULTS;
+  timeline.supplement = {
+    ...supplement,
+    removed: supplement.removed.map((each) => named(REMOVAL, each)),
+    list_rulings: supplement.list_rulings.map(hex),
+  };
+  timeline.destination = plan[2];
+  timeline.containers = plan[6];
   // The extension alternates field numbers and values.
   const particulars = extension[0] ?? [];
   const parted = particulars.find((_, at) => at % 2 === 1 && particulars[at - 1] === EXTENSION.indexOf("parted")) ?? [];
@@ -35,20 +46,39 @@ function namedStatements(timeline) {
   return new Set([...timeline.needed, ...ids.filter(Boolean).map(hex)]);
 }
 
+const idsIn = (certificate) => new Set(certificate.statements.map(({ statement }) => hex(statement.id)));
+
+// Return the rulings on a list of movements for which the record stands in, by the id of the
+// statement that brought each into effect.
+export function withheldRulings(certificate, timeline) {
+  // The rulings are bounded, and may lack one that dates the custody.
+  const rulings = new Map(
+    timeline.custody.map(({ statement, recorded_ms }) => [hex(statement), { by: "", recorded_ms }]),
+  );
+  for (const { signatures, recorded_ms } of timeline.rulings) {
+    const [, by, statement] = signatures.at(-1);
+    rulings.set(hex(statement), { by, recorded_ms });
+  }
+  const present = idsIn(certificate);
+  return new Map([...rulings].filter(([id]) => timeline.supplement.list_rulings.includes(id) && !present.has(id)));
+}
+
 // Throw Untrue if a statement is foreign or repeated, or if one that the record names is missing.
 export function checkStatements(certificate, timeline) {
   const wanted = namedStatements(timeline);
-  const present = new Set(certificate.statements.map(({ statement }) => hex(statement.id)));
+  const { list_rulings: optional } = timeline.supplement;
+  const present = idsIn(certificate);
   if (present.size !== certificate.statements.length) throw new Untrue("a statement occurs twice");
   for (const { index, statement } of certificate.statements) {
     const { kind, subject } = statement;
     const isOfMovement = kind.startsWith("escort.") && kind !== "escort.position" && subject === certificate.mrn;
     const isOfGoods = kind.startsWith("declaration.") && timeline.declarations.includes(subject);
-    if (!isOfMovement && !isOfGoods && !wanted.has(hex(statement.id)))
+    if (!isOfMovement && !isOfGoods && !wanted.has(hex(statement.id)) && !optional.includes(hex(statement.id)))
       throw new Untrue(`entry ${index}: ${kind} about ${subject} does not belong`);
   }
   for (const id of certificate.abridgement === null ? wanted : timeline.needed) {
-    if (!present.has(id)) throw new Untrue(`statement ${id}, which the record names, is not in the certificate`);
+    if (!present.has(id) && !optional.includes(id))
+      throw new Untrue(`statement ${id}, which the record names, is not in the certificate`);
   }
 }
 
@@ -58,6 +88,45 @@ const kilograms = (grams) => new Said("unit.kg", { n: Number(grams) / 1000 });
 const amount = (value) => (value === null ? "–" : typeof value === "string" ? value : kilograms(value));
 const kindOf = ({ kind, subject }) =>
   subject && subject !== "g" ? [word("finding", kind), subject] : word("finding", kind);
+
+function findingParts(finding) {
+  const { kind, expected, seen, verdict, answered_by } = finding;
+  const parts = [kindOf(finding)];
+  if (kind === "inspection") parts.push(word("value", seen));
+  else if (expected !== null || seen !== null)
+    parts.push(text("compared", { expected: amount(expected), seen: amount(seen) }));
+  parts.push(word("verdict", verdict || "open"));
+  return answered_by === BY_RULE ? [...parts, word("verdict", "by_rule")] : parts;
+}
+
+function change([name, ...values]) {
+  const shown = (value) => {
+    if (name === "manned") return new Said(value ? "yes" : "no");
+    return name.endsWith("_g") ? amount(value) : value === null || value === "" ? "–" : value;
+  };
+  const [old, now] = values.map(shown);
+  return text("changed", { name: new Said(`field.${name}`, {}, known(`field.${name}`) ? undefined : name), old, now });
+}
+
+// Return what only the record tells: withheld rulings, and findings that no statement about the
+// movement opened, such as those of an inspection.
+export function eventsOfRecord(timeline, withheld, time) {
+  const rulings = [...withheld].map(([id, ruling]) => ({
+    ...ruling,
+    what: describe(timeline, id, [word("event", "escort.rule"), text("withheld")], time),
+  }));
+  const findings = timeline.findings
+    .filter(({ statement }) => statement === null)
+    .map((each) => ({ by: each.by, recorded_ms: each.recorded_ms, what: text("one", { each: findingParts(each) }) }));
+  return [...rulings, ...findings];
+}
+
+// Describe one entry of the account of the goods.
+export function describeGoods({ ucr, container, status, mass_g, crossed, breach }) {
+  const remarks = [crossed && status !== "crossed" && text("after_crossing"), breach && text("in_breach")];
+  const each = [ucr, container, kilograms(mass_g), word("timeline.account", status), ...remarks];
+  return text("one", { each: each.filter(Boolean) });
+}
 
 // Describe what the record says of a statement: its title, when it really happened, and what it found or decided.
 export function describe(timeline, id, title, time) {
@@ -69,15 +138,9 @@ export function describe(timeline, id, title, time) {
   if (step && Math.abs(step.recorded_ms - step.happened_ms) >= 60_000)
     parts.push(text("happened_at", { time: time(step.happened_ms) }));
   for (const { mass_g } of own("readings")) if (mass_g !== null) parts.push(kilograms(mass_g));
-  for (const each of own("findings")) {
-    const compared =
-      each.expected === null && each.seen === null
-        ? []
-        : [text("compared", { expected: amount(each.expected), seen: amount(each.seen) })];
-    parts.push(kindOf(each), ...compared, word("verdict", each.verdict || "open"));
-  }
-  for (const { changes } of own("amendments"))
-    parts.push(...changes.map(([name, old, now]) => `${name}: ${old ?? "–"} → ${now ?? "–"}`));
+  parts.push(...own("findings").flatMap(findingParts));
+  for (const { changes } of own("amendments")) parts.push(...changes.map(change));
+  if (own("steps").some(({ what }) => what === "breaches_lifted")) parts.push(text("breaches_lifted"));
   for (const each of own("breaches")) parts.push(text("breach", { what: kindOf(each) }));
   for (const each of own("notes"))
     parts.push(...[each.text, each.record, each.status === "pending" && text("pending")].filter(Boolean));
@@ -107,6 +170,8 @@ export function supportingDocuments(mrn, states) {
 // Add to a summary what a reader must not miss.
 export function withWarnings(timeline, summary) {
   const open = timeline.findings.filter(({ verdict }) => !verdict).length;
-  const says = open ? said("says.findings", { says: summary, count: open }) : summary;
+  const byRule = timeline.findings.filter(({ answered_by }) => answered_by === BY_RULE).length;
+  let says = byRule ? said("says.by_rule", { says: summary, count: byRule }) : summary;
+  if (open) says = said("says.findings", { says, count: open });
   return timeline.breaches.length ? said("says.breach", { says }) : says;
 }

@@ -22,10 +22,14 @@ The statements' own signatures are not checked. Both authorities checked them be
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from decimal import Decimal
 
+from comity.contracts.escort._account import account_of
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
+from comity.contracts.escort.timeline import BY_RULE
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Abridgement, Certificate, belongs_in_certificate, parse_certificate
@@ -62,6 +66,10 @@ _VERSION_NOT_CHECKED = (
     "record, the statements are read by the rules of version 3"
 )
 _DOCUMENTS_NOT_CHECKED = "supporting documents: this certificate does not list them"
+_WITHHELD = (
+    "the statements of a joint ruling on a list of movements: they name the others and are withheld; the record "
+    "proves its result, time and signers"
+)
 _NOT_IN_THE_RECORD = (
     "whether events that the movement's record does not keep were left out: later changes to its "
     "declarations (suspension, withdrawal, control, request: ask for their status proofs), a time limit that "
@@ -127,7 +135,8 @@ class CertificateReport:
         )
         if isinstance(self.story, RecordedHistory):
             unlisted = (_DOCUMENTS_NOT_CHECKED,) if self.story.documents is None else ()
-            return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *undeclared)
+            withheld = (_WITHHELD,) if any(told.is_withheld for told in self.story.told) else ()
+            return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *withheld, *undeclared)
         unproven = (_NOT_CHECKED_WITHOUT_RECORD, _VERSION_NOT_CHECKED) if self.record is None else ()
         return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unproven, _NOT_IN_THE_RECORD, *undeclared)
 
@@ -150,6 +159,10 @@ class CertificateReport:
         elif record is None:
             said += "; that nothing came after it is not proven"
         if isinstance(story, RecordedHistory):
+            if goods := _goods_text(story.record):
+                said += f"; goods: {goods}"
+            if by_rule := sum(each.answered_by == BY_RULE for each in story.timeline.findings):
+                said += f"; findings closed by rule: {by_rule}"
             if story.timeline.open_findings():
                 said += f"; open findings: {len(story.timeline.open_findings())}"
             if story.timeline.breaches:
@@ -160,6 +173,14 @@ class CertificateReport:
 
     def add(self, number: int, name: str, verdict: Verdict, detail: str) -> None:
         self.checks.append(Check(number, name, verdict, detail))
+
+
+def _goods_text(record: Movement) -> str:
+    """Return the account's total of each status, such as `25000 kg crossed, 5000 kg destroyed`."""
+    totals_g: Counter[str] = Counter()
+    for each in account_of(record):
+        totals_g[each.status] += each.mass_g
+    return ", ".join(f"{Decimal(mass_g) / 1000} kg {status.replace('_', ' ')}" for status, mass_g in totals_g.items())
 
 
 def check_certificate(policy_bytes: bytes, raw: bytes) -> CertificateReport:

@@ -11,7 +11,21 @@ from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.record_extension import MovementExtension
-from comity.contracts.escort.timeline import Amendment, Breach, CustodyPeriod, Finding, Reading, Ruling, Step, Timeline
+from comity.contracts.escort.timeline import (
+    BY_RULE,
+    JOURNEY,
+    Amendment,
+    Breach,
+    CustodyPeriod,
+    Finding,
+    Lot,
+    Reading,
+    Removal,
+    Ruling,
+    Step,
+    Supplement,
+    Timeline,
+)
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity.contracts.kernel.notes import Note
 from comity.contracts.official_documents.record import OfficialDocument
@@ -57,6 +71,7 @@ def tables_js() -> str:
             name: list(kind._fields)
             for name, kind in (
                 ("custody", CustodyPeriod),
+                ("lots", Lot),
                 ("steps", Step),
                 ("readings", Reading),
                 ("findings", Finding),
@@ -66,6 +81,10 @@ def tables_js() -> str:
                 ("notes", Note),
             )
         },
+        "SUPPLEMENT_DEFAULTS": Supplement()._asdict(),
+        "REMOVAL": list(Removal._fields),
+        "JOURNEY": list(JOURNEY),
+        "BY_RULE": BY_RULE,
         "EXTENSION": [each.name for each in fields(MovementExtension)],
         "DOCUMENT": [each.name for each in fields(OfficialDocument)],
         "EVENTS": EVENTS,

@@ -6,11 +6,12 @@ import { readFile } from "node:fs/promises";
 globalThis.crypto ??= webcrypto;
 const { verify } = await import("../../api/verify/checks.js");
 const { LANGUAGES } = await import("../../api/verify/languages.js");
+const { describeGoods } = await import("../../api/verify/timeline.js");
 const bytes = (text) => (text === null ? null : Uint8Array.from(Buffer.from(text, "base64")));
 const cases = JSON.parse(await readFile(process.argv[2], "utf8"));
 const reports = [];
 for (const { policy, file, statement, now } of cases) {
-  const { holds, checks, kind, summary, notChecked, told } = await verify(bytes(file), {
+  const { holds, checks, kind, summary, notChecked, told, account } = await verify(bytes(file), {
     policy: bytes(policy),
     statement: bytes(statement),
     now,
@@ -20,6 +21,7 @@ for (const { policy, file, statement, now } of cases) {
     ...notChecked,
     ...checks.map(({ detail }) => detail),
     ...told.map(({ what }) => what),
+    ...(account ?? []).map(describeGoods),
   ].filter((each) => each.in);
   const said = Object.fromEntries(
     Object.keys(LANGUAGES).map((language) => [language, spoken.map((each) => each.in(language))]),
@@ -30,6 +32,8 @@ for (const { policy, file, statement, now } of cases) {
     kind,
     summary,
     notChecked,
+    account,
+    told: told.map(({ index, by }) => [index, by]),
     checks: checks.map(({ name, verdict, detail }) => [name, verdict, detail]),
   });
 }

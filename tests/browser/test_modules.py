@@ -8,6 +8,8 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from comity.api.certificates.builder import certificate_of_archive
 from comity.contracts.proofs.certificate import MAX_CERTIFICATE_BYTES
 from comity.ledger import cbor
@@ -16,6 +18,7 @@ from tests.browser.cases import Case, good, on_the_way, tampered
 from tests.contracts import corridor as c
 from tests.contracts import floods
 from tests.contracts.crossings import DECLARED, POLICY, RealLedger
+from tests.contracts.escort.v5.certificate_support import certificates
 from tests.contracts.timelines_support import eventful_day, forged_certificates
 
 HERE = Path(__file__).parent
@@ -59,21 +62,52 @@ def test_the_page_says_of_abridged_certificates_what_the_command_line_says(node:
     assert [report["holds"] for report in run(node, cases, tmp_path)] == [False] * len(forged)
 
 
-def test_the_page_reads_certificates_of_escort_4_as_the_command_line_does(node: str, tmp_path: Path) -> None:
-    post, day = eventful_day()
+def assert_same_facts(case: Case, report: dict[str, Any]) -> None:
+    expected = case.expected()
+    assert report["holds"], report["checks"]
+    assert report["notChecked"] == list(expected.not_checked)
+    assert report["account"] == expected.facts["account"]
+    unsigned = [each for each in expected.facts["findings"] if each["statement"] is None]
+    told = [[each["entry"], each["by"]] for each in expected.facts["told"]]
+    assert [each for each in report["told"] if each in told] == told
+    assert len(report["told"]) == len(told) + len(unsigned)
+    counts = r"(?:open findings|findings closed by rule): \d+"
+    assert re.findall(counts, report["summary"]) == re.findall(counts, expected.summary)
+    untranslated = re.compile(r"\{|\b(timeline|field|value|verdict|finding)\.\w")
+    assert [line for said in report["said"].values() for line in said if untranslated.search(line)] == []
+
+
+@pytest.mark.parametrize("escort", [4, 5])
+def test_the_page_reads_a_recorded_history_as_the_command_line_does(node: str, tmp_path: Path, escort: int) -> None:
+    post, day = eventful_day(escort)
     post.book.export(tmp_path / "archive")
     shown = {day.light: "mass differs", day.waived: "sample 7", day.listed: "happened: ", day.breached: "BREACH: "}
     files = [certificate_of_archive(tmp_path / "archive", POLICY, mrn) for mrn in shown]
-    forged = [raw for raw, _ in forged_certificates(post.book, files[0]).values()]
+    forged = [raw for raw, _ in forged_certificates(post.book, files[0], escort).values()]
     cases = tuple(Case("a.crossing", raw) for raw in (*files, *forged))
     reports = run(node, cases, tmp_path)
     for case, report in zip(cases, reports, strict=True):
         expected = [[check.name, check.verdict.value] for check in case.expected().checks]
         assert [check[:2] for check in report["checks"]] == expected
     for case, report, text in zip(cases, reports, shown.values(), strict=False):
-        assert report["notChecked"] == list(case.expected().not_checked)
+        assert_same_facts(case, report)
         assert any(text in line for line in report["said"]["en"]), report["said"]["en"]
-        assert not any("{" in line or "timeline." in line for said in report["said"].values() for line in said)
+    assert not any(report["holds"] for report in reports[len(files) :])
+
+
+def test_the_page_says_what_escort_5_adds_to_a_certificate(node: str, tmp_path: Path) -> None:
+    shown = {
+        "outvoted": ("misread, closed by rule", "an inspection found something, inspection/KZ/A, Differs"),
+        "sent back": ("22000 kg, crossed", "18000 kg, returned"),
+        "destroyed": ("5000 kg, destroyed", "25000 kg, under way", "Goods taken out on the way: 0 kg → 5000 kg"),
+        "signed on": ("statements are withheld",),
+        "listed": ("statements are withheld",),
+        "lifted": ("earlier breaches lifted", "crossed, in breach of the rules"),
+    }
+    cases = tuple(Case("a.crossing", certificates()[name]) for name in shown)
+    for case, report, texts in zip(cases, run(node, cases, tmp_path), shown.values(), strict=True):
+        assert_same_facts(case, report)
+        assert [text for text in texts if text not in "\n".join(report["said"]["en"])] == [], report["said"]["en"]
 
 
 def test_all_findings_are_translated(node: str, tmp_path: Path) -> None:

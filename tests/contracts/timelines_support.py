@@ -122,7 +122,7 @@ def eventful_day(escort=4):
     return post, SimpleNamespace(**names, breached=breached, undone=undone, scan=scan, reached_ms=reached_ms)
 
 
-def forged_certificates(book, raw):
+def forged_certificates(book, raw, escort=4):
     """Return forgeries of a disputed movement's certificate, each with the check that must fail."""
     good = parse_certificate(raw)
 
@@ -137,7 +137,7 @@ def forged_certificates(book, raw):
         "read by the rules of version 3": (remade(good.raw_entries[:-1], None, None), "story"),
         "without the statement that found the loss": (remade(without_accept), "story"),
         "with a statement about other goods": (remade([*good.raw_entries, *foreign]), "story"),
-        "with another movement's record": (remade(record=book.record(eventful_day()[1].plain)), "record"),
+        "with another movement's record": (remade(record=book.record(eventful_day(escort)[1].plain)), "record"),
         "with a changed declaration": (remade(states=((key, value + b"\x00", proof), *good.states[1:])), "record"),
         "with a declaration denied": (remade(states=((key, None, proof), *good.states[1:])), "record"),
     }

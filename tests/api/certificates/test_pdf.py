@@ -30,6 +30,7 @@ from tests.api.tales import key_of
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, crossed, registrar_of
 from tests.contracts.declaration.v3.samples import import_figures, lodging, wheat
+from tests.contracts.escort.v5.certificate_support import certificates
 from tests.ledger import corridor
 
 KAZAKH = "«Бақты Ағро Өңдеу» ЖШС"
@@ -386,3 +387,23 @@ def test_a_crossing_of_version_3_is_certified_with_its_import_and_without_a_net_
     page = words(certificate_pdf(POLICY, book.certificate()))
     assert "Import released" in page
     assert ("HS 100199" if listed else "24.5 TNE") in page
+
+
+@pytest.mark.parametrize(
+    ("name", "printed_text", "summary"),
+    [
+        ("outvoted", "misread; closed by rule, without an officer: Faulty scale", "findings closed by rule: 1"),
+        ("sent back", "18,000 kg; returned", "goods: 22000 kg crossed, 18000 kg returned"),
+        ("destroyed", "5,000 kg; destroyed", "goods: 5000 kg destroyed, 25000 kg under way"),
+        ("listed", "its statements are withheld", "goods: 30000 kg crossed"),
+        ("lifted", "earlier breaches lifted", "BREACH recorded"),
+    ],
+)
+def test_paper_and_summary_say_what_escort_5_adds(name, printed_text, summary):
+    raw = certificates()[name]
+    report = check_certificate(POLICY, raw)
+    assert printed_text in " ".join(words(certificate_pdf(POLICY, raw)).split())
+    assert summary in report.summary
+    assert not_checked(report) == list(report.not_checked)
+    assert any("withheld" in line for line in report.not_checked) == (name == "listed")
+    assert not re.search(r"U\+|timeline\.", words(certificate_pdf(POLICY, raw, (), "kk", "zh")))

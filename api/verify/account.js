@@ -1,0 +1,76 @@
+// The account of a movement's goods: how much of each declaration is where
+// (contracts/escort/_account.py). Tests compare the two.
+
+import { JOURNEY } from "./tables.js";
+
+const STATUS_OF_PLACE = { delivered: "crossed", taken_off: "returned", missing: "missing" };
+
+// Return the entries of a timeline from `readTimeline`, as `comity verify --json` has them.
+export const accountOf = (timeline) =>
+  timeline.lots.flatMap((lot) =>
+    [...partsOf(timeline, lot)]
+      .filter(({ mass_g }) => mass_g > 0)
+      .map((part) => ({
+        ...part,
+        ucr: lot.ucr,
+        container: part.container || null,
+        breach: part.crossed && Boolean(lot.breached),
+      })),
+  );
+
+function* partsOf(timeline, lot) {
+  let removed_g = 0;
+  for (const { ucr, container, mass_g, fate, abroad } of timeline.supplement.removed) {
+    if (ucr !== lot.ucr) continue;
+    yield { container, status: fate === "destroyed" ? fate : "crossed", mass_g, crossed: Boolean(abroad) };
+    if (abroad) removed_g += mass_g;
+  }
+  let rest_g = lot.mass_g - removed_g;
+  if (lot.place !== "aboard") {
+    yield { container: "", status: STATUS_OF_PLACE[lot.place], mass_g: rest_g, crossed: lot.place === "delivered" };
+    return;
+  }
+  const isAbroad = timeline.custody.at(-1).authority === timeline.destination;
+  // What the declaration counts as gone did not come back.
+  if (!isAbroad && lot.booked !== "under_way") {
+    const stayed_g = Math.max(0, lot.booked_g - removed_g);
+    yield { container: "", status: "crossed", mass_g: stayed_g, crossed: true };
+    rest_g -= stayed_g;
+  }
+  const status = statusAboard(timeline, lot, isAbroad);
+  for (const [container, mass_g] of byContainer(timeline, lot.ucr, rest_g))
+    yield { container, status, mass_g, crossed: isAbroad };
+}
+
+function statusAboard({ steps, phase, milestone }, lot, isAbroad) {
+  if (steps.some((step) => step.what === "aborted" && ["incident", "rule"].includes(step.event) && !step.void))
+    return "destroyed";
+  if (isAbroad) return "crossed";
+  if (JOURNEY.includes(phase) || lot.booked === "under_way") return "under_way";
+  if (phase === "planned") return milestone === "planned" ? "planned" : "loaded";
+  return "returned";
+}
+
+// Divide a mass as the stowage says. Where that would be a guess, the container stays empty.
+function byContainer({ supplement, containers, amendments }, ucr, mass_g) {
+  const stowage = new Map(
+    supplement.stowage.filter(([, of]) => of === ucr).map(([container, , stowed_g]) => [container, stowed_g]),
+  );
+  for (const { container, ...each } of supplement.removed)
+    if (each.ucr === ucr && stowage.has(container))
+      stowage.set(container, containers.includes(container) ? stowage.get(container) - each.mass_g : 0);
+  const stowed = [...stowage].filter(([, stowed_g]) => stowed_g > 0);
+  if (!stowed.length || !stowed.every(([container]) => containers.includes(container))) {
+    const isExchanged = amendments.some(({ changes }) => changes.some(([name]) => name === "containers"));
+    return [[containers.length === 1 && !isExchanged ? containers[0] : "", mass_g]];
+  }
+  let rest_g = mass_g;
+  let total_g = stowed.reduce((sum, [, stowed_g]) => sum + stowed_g, 0);
+  return stowed.map(([container, stowed_g]) => {
+    // The product of two masses in grams can exceed 2^53.
+    const share_g = Number((BigInt(rest_g) * BigInt(stowed_g)) / BigInt(total_g));
+    rest_g -= share_g;
+    total_g -= stowed_g;
+    return [container, share_g];
+  });
+}

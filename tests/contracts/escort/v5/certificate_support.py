@@ -1,0 +1,54 @@
+"""Certificates with everything that `escort` 5 adds to one."""
+
+import tempfile
+from functools import cache
+from pathlib import Path
+
+from comity.api.certificates.builder import certificate_of_archive
+from tests.api import tales
+from tests.contracts.crossings import POLICY
+from tests.contracts.escort.v4.post_support import CN_REGISTRAR, CN_SYSTEM, FAR, GATE, KZ, WHY, T, box, grams
+from tests.contracts.timelines_support import ChainedPost
+
+
+def _outvoted(post):
+    second, mrn = "cn/terminal/second", post.trip(post.declare(), "offered")
+    key = tales.key_of(second).public.cose_key
+    post.do("registry.enrol", CN_REGISTRAR, second, {"key": key, "roles": ["terminal"]})
+    post.do("accept", FAR, mrn, post.weighed(mrn, 43.65))
+    post.do("accept", second, mrn, post.weighed(mrn, 45))
+    post.issue("inspection", "A", mrn=mrn, inspection={"method": "scan", "result": "differs"})
+    return mrn
+
+
+def _half_sent_back(post):
+    ucr = post.declare(40)
+    shares = [{"ucr": ucr, "container": box(n), "mass_g": tonnes * T} for n, tonnes in ((1, 22), (2, 18))]
+    mrn = post.trip(ucr, "arrived", mass=60, tare=20, containers=[box(1), box(2)], load={"shares": shares})
+    removed = [{"ucr": ucr, "container": box(1), "mass_g": 22 * T, "fate": "delivered"}]
+    rest = {"containers": [box(2)], "mass_g": grams(35.5), "tare_g": grams(17.5)}
+    post.do("send_back", CN_SYSTEM, mrn, {"removed": removed, **rest, **WHY})
+    post.do("take_back", GATE, mrn, post.weighed(mrn, 35.5))
+    return mrn
+
+
+def _partly_destroyed(post):
+    ucr = post.declare()
+    mrn = post.trip(ucr, "at_border")
+    post.do("amend", KZ, mrn, {"removed": [{"ucr": ucr, "mass_g": 5 * T, "fate": "destroyed"}], **WHY})
+    return mrn
+
+
+@cache
+def certificates():
+    """Return certificates by what happened to their movements."""
+    post = ChainedPost(5)
+    movements = {"outvoted": _outvoted(post), "sent back": _half_sent_back(post), "destroyed": _partly_destroyed(post)}
+    movements |= {name: post.trip(post.declare(), "at_border") for name in ("signed on", "listed", "lifted")}
+    also = [{"mrn": movements["listed"], "happened_ms": post.now_ms}]
+    post.rule(movements["signed on"], "handed_over", also=also)
+    post.rule(movements["lifted"], "delivered", goods_g=40 * T, breach="uncontrolled")
+    post.rule(movements["lifted"], "delivered", lift_breaches=True)
+    with tempfile.TemporaryDirectory() as folder:
+        post.book.export(archive := Path(folder) / "archive")
+        return {name: certificate_of_archive(archive, POLICY, mrn) for name, mrn in movements.items()}
