@@ -3,9 +3,11 @@
 from playwright.sync_api import expect
 
 from comity.nodes.provisioning import rehearsal_network
+from tests.browser import scenes
 from tests.browser.console_support import give_reason, go, sign
 from tests.browser.corridor import Corridor
 from tests.browser.scenes import address
+from tests.contracts.declaration.v3.samples import wheat
 
 RELEASED = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
 
@@ -26,5 +28,33 @@ def test_an_officer_settles_a_dispute_with_a_coded_reason(computers, tmp_path, m
         sign(page)
         expect(page.locator("#history .reason")).to_have_text("Естественная убыль или прибавка")
         assert corridor.record(trip)["state"] == "handed_over"
+    finally:
+        corridor.close()
+
+
+def test_decisions_and_inspections_have_no_field_that_the_released_schemas_reject(computers, tmp_path, monkeypatch):
+    versions = {**rehearsal_network.default_versions(), "declaration": 3, "escort": 4, "document": 1}
+    monkeypatch.setattr(rehearsal_network, "default_versions", lambda: versions)
+    corridor = Corridor(tmp_path)
+    try:
+        page, ucr, trip = computers.enter(corridor), scenes.lodge_wheat(corridor, "KZ26-OLDER"), corridor.trip()
+        go(page, address("sign", "declaration.release", ucr))
+        sign(page)
+        content = {name: value for name, value in wheat().items() if name != "original"}
+        scenes.say(
+            corridor, scenes.DECLARANT, "declaration.request_amendment", ucr, {"content": content, "reason": "x"}
+        )
+        go(page, address("declaration", ucr))
+        page.click("[data-action='declaration.accept_amendment']")
+        sign(page)
+
+        corridor.on_the_road(trip)
+        go(page, "#/sign/document.issue/new")
+        page.select_option("[name='#kind']", "inspection")
+        page.fill("[name=number]", "SCAN-1")
+        page.fill("[name=mrn]", trip.mrn)
+        page.check("[data-name='inspection.method'][value=scan]")
+        page.check("[data-name='inspection.result'][value=conforms]")
+        sign(page)
     finally:
         corridor.close()

@@ -90,7 +90,7 @@ export function Value({ name, value, parent }) {
     return isMoney(value) ? html`${money(value)}` : html`<${Payload} value=${value} parent=${name} />`;
   }
   if (/^[0-9a-f]{64,}$/.test(value)) {
-    if (name.endsWith("statement")) return html`<${EntryLink} id=${value}>${t("entry.open")}<//>`;
+    if (/statement$|^(amendment|denies)$/.test(name)) return html`<${EntryLink} id=${value}>${t("entry.open")}<//>`;
     if (name === "kid" || name === "replaces") return html`<span class="mono">${thumbprint(value)}</span>`;
     return html`<span class="mono muted" title=${value}>${value.slice(0, 16)}…</span>`;
   }

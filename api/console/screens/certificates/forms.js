@@ -8,6 +8,7 @@ import { PARTICIPANT_ID } from "../../core/parse.js";
 import { FileField, FormError, html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
 import { checkFile, sealFile } from "../lodging/sealing.js";
 import { SchemaField } from "../records/schema-fields.js";
+import { Inspection } from "./inspection.js";
 import { documentId, kindTitle, useKinds } from "./kinds.js";
 
 // The longest id that a sealed file can name as its subject.
@@ -58,7 +59,7 @@ function Issue({ form, schema: { properties }, caller }) {
     <div class="field-row">${field("valid_from")}${field("valid_until")}</div>
     ${kind.unit === "mass" && html`<${MassField} form=${form} name="mass_g" label=${t("certificate.mass")} hint=${t("certificate.mass.hint")} min=${1} />`}
     ${kind.unit === "trips" && field("trips", { optional: false })}
-    ${isInspection ? [field("mrn", { optional: false }), field("inspection", { optional: false })] : field("name", { multiline: false })}
+    ${isInspection ? html`<${Inspection} form=${form} properties=${properties} />` : field("name", { multiline: false })}
     ${!isInspection && html`<${Holders} form=${form} kind=${kind} />`}
     ${kind.applies_to === "goods" && field("ucr", { hint: t("certificate.ucr.hint") })}
     ${["goods", "producer"].includes(kind.applies_to) && html`<${CoveredGoods} form=${form} schema=${properties.goods} />`}

@@ -11,6 +11,9 @@ const LOOKALIKES = Object.fromEntries([..."АВЕКМНОРСТХ"].map((letter,
 /** @returns {any[]} */
 export const useKinds = () => useData(KINDS_PATH).data?.kinds ?? [];
 
+/** Whether all of these are kinds of document, once the kinds have been loaded. */
+export const areKinds = (names) => names.every((name) => recall(KINDS_PATH)?.kinds.some((each) => each.name === name));
+
 /** A kind's title in the user's language, once the kinds have been loaded. */
 export function kindTitle(name) {
   const kind = recall(KINDS_PATH)?.kinds.find((each) => each.name === name);

@@ -4,6 +4,7 @@ import { distance, mass, time } from "../../core/format.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
 import { readReason } from "../../core/reasons.js";
 import { authorityName, postName } from "../../core/terms.js";
+import { areKinds, kindTitle } from "../certificates/kinds.js";
 
 const EARTH_RADIUS_M = 6_371_000;
 const DRIVING = ["started", "handed_over", "sent_back"];
@@ -15,6 +16,9 @@ export const openFindings = (record) => record.finding_details.filter(({ open })
 /** A finding's expected or seen value. */
 export function findingValue({ kind }, value) {
   if (typeof value === "number" && MASS_KINDS.includes(kind)) return mass(value);
+  if (kind === "inspection" && value) return word("value", value);
+  // Since version 5 of the contract it names the kinds of document. Before, it was a sentence.
+  if (kind === "document" && areKinds(String(value).split(" "))) return value.split(" ").map(kindTitle).join(", ");
   return hasWord(`seal.state.${value}`) ? t(`seal.state.${value}`) : String(value ?? "");
 }
 
@@ -23,7 +27,23 @@ export function findingText({ kind, subject, expected, seen }) {
     return t(seen < expected ? "finding.mass.less" : "finding.mass.more", { mass: mass(Math.abs(seen - expected)) });
   }
   const name = capitalised(word("finding", kind));
+  // Its subject is the id of an inspection result, or the kind of control.
+  if (kind === "inspection")
+    return pair(name, subject.includes("/") ? subject.split("/").pop() : word("value", subject));
   return subject && !MASS_KINDS.includes(kind) ? pair(name, subject) : name;
+}
+
+/** An obstacle to the crossing, as the gateway lists it. */
+export function obstacleText({ kind, subject, summary }) {
+  const what = findingText({ kind, subject });
+  return kind === "document" && summary ? `${what} (${findingValue({ kind }, summary)})` : what;
+}
+
+/** The terms of a proposed ruling. The record has only the hash of a list of movements, and its statement has the list. */
+export function termsOf({ terms, statement }, history) {
+  const { list_sha256: hash, ...others } = terms;
+  const also = hash && history.find(({ id }) => id === statement)?.payload.also;
+  return also ? { ...others, also } : terms;
 }
 
 /** Translate a difference as versions 1 to 3 word it, such as "seal X broken". Returns "" for a person's own words. */

@@ -1,7 +1,9 @@
 // What was seen and decided about a movement: findings, both sides' readings, and joint rulings.
 
+import { useData } from "../../core/data.js";
 import { mass } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
+import { recordHref } from "../../core/router.js";
 import { authorityName, eventName } from "../../core/terms.js";
 import {
   Badge,
@@ -12,22 +14,65 @@ import {
   Notice,
   Payload,
   plainLabel,
+  RecordLink,
   Status,
   Table,
   Time,
   Value,
   valueName,
 } from "../../ui/index.js";
+import { useKinds } from "../certificates/kinds.js";
 import { quantityText } from "../clearance/goods.js";
 import { Photo } from "../records/files.js";
 import { Comparison, inOrder, Reason, sideOf } from "../records/parts.js";
-import { capitalised, differenceText, findingText, findingValue } from "./describe.js";
+import { capitalised, differenceText, findingText, findingValue, obstacleText, termsOf } from "./describe.js";
+
+const OBSTACLES_REFRESH_MS = 5_000;
+// The page's headline and facts tell these of a single lot.
+const ORDINARY = ["planned", "loaded", "under_way", "crossed"];
+
+/** What the handover would find now. Open findings have their own card. */
+export function Obstacles({ record }) {
+  useKinds();
+  const path = ["departing", "offered"].includes(record.phase) ? `v1/movements/${record.mrn}/obstacles` : null;
+  const found = useData(path, { every_ms: OBSTACLES_REFRESH_MS }).data?.obstacles ?? [];
+  const lines = found.filter(({ kind }) => kind !== "finding").map((each) => html`<div>${obstacleText(each)}</div>`);
+  return (
+    lines.length > 0 &&
+    html`<div id="obstacles"><${Notice} tone="warning" title=${t("movement.obstacles")}>${lines}<//></div>`
+  );
+}
+
+/** How much of each declaration is where. */
+export function Account({ record: { account } }) {
+  if (account.length < 2 && account.every(({ status, breach }) => ORDINARY.includes(status) && !breach)) return null;
+  const status = (entry) =>
+    [
+      capitalised(word("timeline.account", entry.status)),
+      entry.crossed && entry.status !== "crossed" && t("timeline.after_crossing"),
+      entry.breach && t("timeline.in_breach"),
+    ]
+      .filter(Boolean)
+      .join(" · ");
+  const columns = [
+    { title: t("declaration"), cell: ({ ucr }) => html`<${RecordLink} contract="declaration" subject=${ucr} />` },
+    { title: t("field.container"), cell: ({ container }) => container ?? "—" },
+    { title: t("field.state"), cell: status },
+    { title: t("goods.mass"), type: "number", cell: ({ mass_g }) => mass(mass_g) },
+  ];
+  return html`
+    <${Card} id="account" flush title=${t("timeline.account")}>
+      <${Table} plain label=${t("timeline.account")} columns=${columns} rows=${account} rowTone=${({ breach }) => breach && "danger"} />
+    <//>
+  `;
+}
 
 function Answer({ finding }) {
   if (finding.open)
     return html`<${Badge} tone="danger">${t("turn.other", { name: authorityName(finding.authority) })}<//>`;
   return html`
     <${EntryLink} id=${finding.answer_statement}><${Badge}>${capitalised(word("verdict", finding.verdict))}<//><//>
+    ${finding.answered_by === "rule" && html`<div class="small">${capitalised(t("verdict.by_rule"))}</div>`}
     <div class="small"><${Reason} text=${finding.reason} code=${finding.reason_code} /></div>
   `;
 }
@@ -43,9 +88,16 @@ export function Findings({ record }) {
       html`<div id="findings"><${Notice} tone="danger" title=${t("timeline.findings")}>${texts.map(line)}<//></div>`
     );
   }
+  const title = (finding) => {
+    const text = html`<strong>${findingText(finding)}</strong>`;
+    return finding.kind === "inspection" && finding.subject.includes("/")
+      ? html`<a class="entry-link" href=${recordHref("document", finding.subject)}>${text}</a>`
+      : html`<${EntryLink} id=${finding.statement}>${text}<//>`;
+  };
+  // The side that answers a finding is not always the one that saw it.
   const what = (finding) => html`
-    <${EntryLink} id=${finding.statement}><strong>${findingText(finding)}</strong><//>
-    <div class="small muted">${authorityName(finding.authority)} · <${Time} ms=${finding.happened_ms} /></div>
+    ${title(finding)}
+    <div class="small muted">${authorityName(sideOf(finding.by ?? "") ?? finding.authority)} · <${Time} ms=${finding.happened_ms} /></div>
   `;
   const columns = [
     { title: t("finding.what"), cell: what },
@@ -113,13 +165,13 @@ export function Sides({ record, history }) {
   return html`<${Card} id="sides" flush title=${t("movement.sides")}><${Comparison} sides=${sides} rows=${rows} /><//>`;
 }
 
-export function Rulings({ record }) {
+export function Rulings({ record, history }) {
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
   if (!proposed.length && !record.rulings.length) return null;
-  const proposal = ({ authority, terms, reason, reason_code }) => html`
+  const proposal = ({ authority, reason, reason_code, ...proposed }) => html`
     <div class="card-section stack">
       <div><${Badge} tone="warning">${t("ruling.proposed", { name: authorityName(authority) })}<//></div>
-      <${Payload} value=${terms} />
+      <${Payload} value=${termsOf(proposed, history)} />
       <div><${Reason} text=${reason} code=${reason_code} /></div>
     </div>
   `;
@@ -128,9 +180,13 @@ export function Rulings({ record }) {
       <${EntryLink} id=${statement}>${authorityName(authority)} · ${by}<//><${Reason} text=${reason} code=${reason_code} />
     </div>
   `;
-  const ruling = ({ result, goods_g, happened_ms, signatures }) => html`
+  const liftsBreaches = (signatures) =>
+    record.steps.some(({ what, statement }) => what === "breaches_lifted" && statement === signatures.at(-1).statement);
+  const ruling = ({ result, goods_g, happened_ms, signatures, signed_on }) => html`
     <div class="card-section stack">
       <div><strong>${valueName("result", result)}</strong> <span class="muted"><${Time} ms=${happened_ms} /> ${mass(goods_g)}</span></div>
+      ${signed_on !== record.mrn && html`<div class="small muted">${t("ruling.of_list")}</div>`}
+      ${liftsBreaches(signatures) && html`<div class="small">${capitalised(t("timeline.breaches_lifted"))}</div>`}
       <div class="field-row">${signatures.map(signature)}</div>
     </div>
   `;
@@ -143,7 +199,9 @@ export function Amendments({ record }) {
   );
   if (!rows.length) return null;
   const shown = (field, value) =>
-    value === null || value === "" ? "—" : html`<${Value} name=${field} value=${value} />`;
+    value === null || value === ""
+      ? "—"
+      : html`<${Value} name=${field} value=${field === "manned" ? Boolean(value) : value} />`;
   const columns = [
     {
       title: t("amendment.field"),

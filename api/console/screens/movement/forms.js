@@ -2,7 +2,8 @@
 
 import { dateTime, MINUTE_MS } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
-import { authorityName } from "../../core/terms.js";
+import { normaliseIdentifier } from "../../core/parse.js";
+import { authorityName, eventName } from "../../core/terms.js";
 import {
   CheckboxesField,
   CheckboxField,
@@ -17,13 +18,16 @@ import {
   RadioField,
   SelectField,
   TextField,
+  useCheck,
   valueName,
 } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
-import { findingText, findingValue, openFindings } from "./describe.js";
+import { findingText, findingValue, openFindings, termsOf } from "./describe.js";
 
 const COMPROMISED = ["broken", "opened", "missing"];
 const SEAL_INCIDENTS = ["seal_broken", "customs_opened", "01", "02", "04"];
+
+const DENIABLE_STEPS = ["truck_at_border", "gate_at_border", "offered", "arrived"];
 
 const choices = (field, values) => values.map((value) => ({ value, label: valueName(field, value) }));
 const intactSeals = (record) => record.seals.filter(({ state }) => state === "intact");
@@ -139,9 +143,36 @@ const theirRuling = ({ record, caller }) =>
   record.proposed_rulings.find(({ event, authority }) => event === "rule" && authority !== caller.authority);
 const isCountersigning = (context) => Boolean(theirRuling(context)) && context.form.get("#terms") !== "own";
 
+const theirTerms = (context) => termsOf(theirRuling(context), context.view.history);
+
+/** The reports that date the crossing, and that a ruling must deny if it states another time. */
+function DeniedReports({ form, record }) {
+  const steps = record.steps.filter((step) => DENIABLE_STEPS.includes(step.what) && !step.void);
+  const reports = [
+    ...steps.map((step) => ({ ...step, label: eventName(`escort.${step.event}`) })),
+    ...openFindings(record)
+      .filter(({ kind }) => kind === "out_of_place")
+      .map((finding) => ({ ...finding, label: findingText(finding) })),
+  ].filter(({ statement }) => statement);
+  const option = ({ statement, label, by, happened_ms }) =>
+    /** @type {const} */ ([statement, { value: statement, label, hint: `${dateTime(happened_ms)} · ${by}` }]);
+  const options = [...new Map(reports.map(option)).values()];
+  return (
+    options.length > 0 &&
+    html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${options} optional />`
+  );
+}
+
+/** Without its list, the same terms would be another ruling. */
+function ListCheck(context) {
+  const isMissing = () => isCountersigning(context) && "list_sha256" in theirTerms(context);
+  useCheck(context.form, "#list", () => isMissing() && t("ruling.list_unavailable"));
+  return null;
+}
+
 /** A ruling takes effect when both sides sign the very same terms, so the other side's are taken over, not retyped. */
 function RulingTerms(context) {
-  const { form, schema } = context;
+  const { form, schema, record } = context;
   const theirs = theirRuling(context);
   const stances = ["theirs", "own"].map((value) => ({ value, label: t(`ruling.${value}`) }));
   const own = html`
@@ -149,10 +180,13 @@ function RulingTerms(context) {
     <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
     <${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} optional />
+    ${schema.properties.denies && html`<${DeniedReports} ...${context} />`}
+    ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
   `;
   if (!theirs) return html`<${Notice}>${t("ruling.about")}<//>${own}`;
   return html`
-    <${Notice} title=${t("ruling.proposed", { name: authorityName(theirs.authority) })}><${Payload} value=${theirs.terms} /><//>
+    <${Notice} title=${t("ruling.proposed", { name: authorityName(theirs.authority) })}><${Payload} value=${theirTerms(context)} /><//>
+    <${ListCheck} ...${context} />
     <${RadioField} form=${form} name="#terms" label=${t("field.decision")} options=${stances} />
     ${form.get("#terms") === "own" && own}
   `;
@@ -179,6 +213,14 @@ const NewLimit = ({ form }) =>
   form.get("decision") === "continue" &&
   html`<${MinutesField} form=${form} name="limit_s" label=${plainLabel("limit_s")} min=${60} />`;
 
+/** Since version 5, whose forms have `manned`, another vehicle does not inherit the computer. A corrected plate does. */
+function computerNotice({ form, schema: { properties }, record }) {
+  const vehicle = normaliseIdentifier(form.get("vehicle") ?? record.vehicle, properties.vehicle?.pattern);
+  const isOther = vehicle !== record.vehicle && form.get("reason#code") !== "data_error";
+  const isDropped = properties.manned && record.truck && isOther && !form.get("truck");
+  return isDropped && html`<${Notice} tone="warning">${t("movement.no_computer")}<//>`;
+}
+
 const needsSeals = ({ record }) => sealsToReplace(record).length > 0;
 
 /** @type {Record<string, import("../records/profiles.js").FormDesign>} */
@@ -203,8 +245,10 @@ export const FORMS = {
   take_back: reading(),
   read: reading({}, { found: {} }),
   resume: {
-    intro: (context) =>
-      needsSeals(context) && html`<${Notice} tone="warning">${word("outcome", "new_seals_required")}<//>`,
+    intro: (context) => html`
+      ${needsSeals(context) && html`<${Notice} tone="warning">${word("outcome", "new_seals_required")}<//>`}
+      ${computerNotice(context)}
+    `,
     initial: (context) =>
       needsSeals(context)
         ? { seals: sealsToReplace(context.record).map(({ container }) => ({ container: container ?? undefined })) }
@@ -234,12 +278,13 @@ export const FORMS = {
   },
   rule: {
     fields: { result: RulingTerms, reason: {} },
-    omit: ["happened_ms", "goods_g"],
-    fixed: (context) => (isCountersigning(context) ? theirRuling(context).terms : {}),
+    omit: ["happened_ms", "goods_g", "denies", "lift_breaches"],
+    fixed: (context) => (isCountersigning(context) ? theirTerms(context) : {}),
     isComplete: isCountersigning,
   },
   incident: { fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
   control: { fields: { control: {}, result: ControlOutcome, note: {} }, omit: ["not_done", "sha256"] },
-  amend: { fields: { vehicle: {}, trailer: {}, reason: {} } },
+  send_back: { intro: computerNotice },
+  amend: { intro: computerNotice, fields: { vehicle: {}, truck: {}, trailer: {}, reason: {} } },
   undo: { fixed: ({ record }) => ({ statement: record.can_be_undone }) },
 };

@@ -30,7 +30,7 @@ import { mayPass } from "../fleet/pass.js";
 import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { capitalised, movementHeadline, whereabouts } from "./describe.js";
-import { Amendments, Findings, Rulings, Sides } from "./evidence.js";
+import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
 
 // A declaration can be corrected while its truck is under way.
@@ -115,9 +115,11 @@ function Body({ view: { record, history }, caller }) {
   return html`
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
+    <${Obstacles} record=${record} />
     <${Journey} record=${record} />
     <${Findings} record=${record} />
-    <${Rulings} record=${record} />
+    <${Rulings} record=${record} history=${history} />
+    <${Account} record=${record} />
     <${Sides} record=${record} history=${history} />
     ${declarations.map((declaration) => html`<${Cargo} key=${declaration.ucr} declaration=${declaration} caller=${caller} />`)}
     ${!record.empty && html`<${Coverage} collection="movements" subject=${record.mrn} />`}

@@ -37,7 +37,13 @@ import { hasQueue, isUrgent, work, workCount } from "./work.js";
 
 const SOON_S = 15 * 60;
 const MOVING = ["started", "at_border", "offered", "handed_over"];
-const ICONS = { escort: "truck", declaration: "file-text", document: "badge-check", governance: "vote" };
+const ICONS = {
+  escort: "truck",
+  declaration: "file-text",
+  document: "badge-check",
+  governance: "vote",
+  registry: "scale",
+};
 
 function AlertControls() {
   const isOn = useObservable(sound) === "on";

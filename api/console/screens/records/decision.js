@@ -14,6 +14,8 @@ import { buildPayload, SchemaField, SchemaFields } from "./schema-fields.js";
 
 // The key of a draft under which it keeps the record as its author saw it.
 const SEEN = "#seen";
+// The key under which it keeps the version and amendment that were on screen when the form opened.
+const NAMED = "#named";
 // The key under which it keeps the age of the record that its author was warned about.
 const WARNED = "#warned";
 // Members that do not affect a decision: automatic reports, and other trucks' write-offs.
@@ -28,11 +30,19 @@ const unavailableText = (offer) =>
   offer ? errorText({ code: offer.refused.outcome, message: offer.refused.detail }) : t("sign.gone");
 
 /** What a statement refers to comes from the record or the address, never from typing. */
-function references({ properties }, { record, part }) {
+function references({ properties }, record, part) {
   return {
     ...(properties.version && record?.version && { version: record.version }),
+    ...(properties.amendment && record?.amendment?.statement && { amendment: record.amendment.statement }),
     ...(properties.kid && part && { kid: part }),
   };
+}
+
+/** Return the error that sends the user back to a changed record. Their next review is about this one. */
+function changedError({ form, schema, part }, record) {
+  form.fill(NAMED, references(schema, record, part));
+  form.set(SEEN, fingerprint(record));
+  return new FormError(t("sign.changed"));
 }
 
 function Fields({ design, fixed, ...context }) {
@@ -75,7 +85,8 @@ function warnIfOld(form, view) {
 }
 
 /** Refuse to sign if the record is no longer what the user saw. Without a connection, the ledger decides later. */
-async function ensureUnchanged(form, view, kind, onChanged) {
+async function ensureUnchanged(context, onChanged) {
+  const { form, view, kind } = context;
   const path = `${viewPath(view.contract, view.subject)}?history_from=${view.size}`;
   const latest = health.value.away
     ? view
@@ -87,9 +98,7 @@ async function ensureUnchanged(form, view, kind, onChanged) {
   const offer = offerOf(latest, kind);
   if (latest !== view) onChanged();
   if (!offer || offer.refused) throw new FormError(unavailableText(offer));
-  if (fingerprint(latest.record) === form.values[SEEN]) return;
-  form.set(SEEN, fingerprint(latest.record));
-  throw new FormError(t("sign.changed"));
+  if (fingerprint(latest.record) !== form.values[SEEN]) throw changedError(context, latest.record);
 }
 
 function Done({ statement: { kind, subject }, caller }) {
@@ -119,10 +128,15 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
   // The page may have opened from the cache, so an untouched form follows the record.
   if (form.isUntouched) Object.assign(form.values, initial);
   form.values[SEEN] ??= initial[SEEN];
+  // A release needs no typing, so even an untouched form must not slip to a version that its user has not read.
+  const current = references(schema, view?.record, part);
+  form.values[NAMED] ??= current;
   const [isSigned, setSigned] = useState(false);
-  const fixed = { ...references(schema, context), ...design.fixed?.({ ...context, form }) };
+  const fixed = { ...current, ...design.fixed?.({ ...context, form }) };
 
   const build = async (values) => {
+    if (JSON.stringify(values[NAMED]) !== JSON.stringify(current))
+      throw changedError({ ...context, form }, view.record);
     const files = [];
     const shown = visibleValues(form);
     const payload = await buildPayload(schema, { ...shown, ...reasonValues(schema, shown), ...fixed }, files);
@@ -141,7 +155,7 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
       ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
       <${SignForm} form=${form} build=${build} review=${design.review && review} cancel=${cancel} onSigned=${setSigned}
         danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
-        beforeSign=${view && (() => ensureUnchanged(form, view, kind, reload))}
+        beforeSign=${view && (() => ensureUnchanged({ ...context, form }, reload))}
         done=${(statement) => html`<${Done} statement=${statement} caller=${caller} />`}>
         ${!view && !design.subject && html`<${SchemaField} form=${form} name="#number" label=${t("field.id")} schema=${subjectSchema} />`}
         <${Fields} design=${design} fixed=${fixed} form=${form} ...${context} />

@@ -59,7 +59,7 @@ function IntegerField({ schema, field, ...props }) {
   const limits = { min: schema.minimum, max: Math.min(schema.maximum ?? Infinity, Number.MAX_SAFE_INTEGER) };
   if (field.endsWith("_g")) return html`<${MassField} ...${limits} ...${props} />`;
   if (/^(limit|overlap)\w*_s$/.test(field)) return html`<${MinutesField} ...${limits} ...${props} />`;
-  if (/(^|_)(at|time|from|until|happened)_ms$/.test(field)) return html`<${MomentField} ...${props} />`;
+  if (field.endsWith("_ms")) return html`<${MomentField} ...${props} />`;
   if (field !== "amount") return html`<${NumberField} ...${limits} ...${props} />`;
   const currency = props.form.get(props.name.replace(/amount$/, "currency"))?.toUpperCase();
   // The typed amount is scaled by the currency's minor unit, so the currency comes first.

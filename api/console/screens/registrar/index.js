@@ -3,7 +3,7 @@
 import { profiles } from "../records/profiles.js";
 import { Enrol } from "./enrol.js";
 import { Keys, preloadKeys } from "./keys.js";
-import { Participant } from "./participant.js";
+import { Participant, participantHeadline } from "./participant.js";
 import { Proposal, Proposals, Propose, preloadProposals, summaryOf } from "./proposals.js";
 
 export const screens = {
@@ -20,6 +20,8 @@ profiles.set("governance", {
   headline: ({ record }) => summaryOf(record),
   elsewhere: { approve: "proposal", reject: "proposal", withdraw: "proposal" },
 });
+
+profiles.set("registry", { headline: participantHeadline });
 
 const items = [
   { screen: "proposals", label: "proposals.title", icon: "vote", also: ["proposal", "propose"] },

@@ -14,6 +14,9 @@ const TIME_UNITS = /** @type {const} */ ([
 const timeUnitOf = (seconds) => TIME_UNITS.find(([size]) => seconds >= size && seconds % size === 0) ?? TIME_UNITS[3];
 const unitName = (key) => t(key, { n: "" }).trim();
 
+// Parameters that are 0 or 1.
+const SWITCHES = ["second_scale", "named_decisions"];
+
 export const parameterName = (name) => word("parameter", name);
 
 // How one word of a text parameter is shown.
@@ -34,6 +37,7 @@ export function parameterValue(name, value) {
   if (value === "none") return t("none");
   if (typeof value !== "number")
     return Object.hasOwn(WORD_FORMATS, name) ? value.split(" ").map(WORD_FORMATS[name]).join("; ") : value;
+  if (SWITCHES.includes(name)) return `${t(value ? "yes" : "no")} (${value})`;
   if (name.endsWith("_g")) return mass(value);
   if (name.endsWith("_permille")) return `${number(value / 10)}%`;
   if (name.endsWith("_minutes")) return t("unit.min", { n: decimal(value) });

@@ -17,6 +17,7 @@ import {
   html,
   Loaded,
   Menu,
+  Notice,
   Page,
   SignForm,
   Table,
@@ -37,6 +38,10 @@ const KEY_ACTIONS = {
 const WITH_REASON = ["suspend_all", "revoke_all"];
 // A new key comes with its owner's request; the envelope key is published by command.
 const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke"];
+
+/** The ledger asks for a note on a participant only when its scale has been outvoted too often. */
+export const participantHeadline = ({ tasks }) =>
+  tasks.some(({ event }) => event === "note") ? t("scale.outvoted") : "";
 
 function KeyAction({ id, event, kid, onClose }) {
   const form = useForm();
@@ -100,7 +105,8 @@ function History({ history, keys, isComplete }) {
   return html`<${Card} id="history" title=${t("keys.history")} flush><${Table} label=${t("keys.history")} csv="key-history" columns=${columns} rows=${history.toReversed()} more=${more} /><//>`;
 }
 
-function ParticipantPage({ view: { record, history, history_next, possible }, caller }) {
+function ParticipantPage({ view: { record, history, history_next, possible, tasks }, caller }) {
+  const headline = participantHeadline({ tasks });
   const [action, setAction] = useState(/** @type {any} */ (null));
   const events = possible.filter(({ refused }) => !refused).map(({ kind }) => kind.split(".")[1]);
   const item = (event) =>
@@ -123,6 +129,7 @@ function ParticipantPage({ view: { record, history, history_next, possible }, ca
   ];
   return html`
     <${Page} title=${record.id} subtitle=${ledgerText(record.description ?? "") || record.description} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>
+      ${headline && html`<${Notice} tone="warning">${headline}<//>`}
       <${Card}><${Facts} columns items=${facts} /><//>
       <${KeyTable} keys=${record.keys} history=${history} may=${(event) => events.includes(event)} onAction=${setAction} />
       <${History} history=${history} keys=${record.keys} isComplete=${history_next === null} />
