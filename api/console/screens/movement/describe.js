@@ -22,7 +22,7 @@ export function findingValue({ kind }, value) {
   return hasWord(`seal.state.${value}`) ? t(`seal.state.${value}`) : String(value ?? "");
 }
 
-export function findingText({ kind, subject, expected, seen }) {
+export function findingText({ kind, subject, expected = null, seen = null }) {
   if (kind === "mass" && typeof expected === "number" && typeof seen === "number") {
     return t(seen < expected ? "finding.mass.less" : "finding.mass.more", { mass: mass(Math.abs(seen - expected)) });
   }

@@ -168,10 +168,10 @@ export function Sides({ record, history }) {
 export function Rulings({ record, history }) {
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
   if (!proposed.length && !record.rulings.length) return null;
-  const proposal = ({ authority, reason, reason_code, ...proposed }) => html`
+  const proposal = ({ authority, reason, reason_code, terms, statement }) => html`
     <div class="card-section stack">
       <div><${Badge} tone="warning">${t("ruling.proposed", { name: authorityName(authority) })}<//></div>
-      <${Payload} value=${termsOf(proposed, history)} />
+      <${Payload} value=${termsOf({ terms, statement }, history)} />
       <div><${Reason} text=${reason} code=${reason_code} /></div>
     </div>
   `;
