@@ -14,7 +14,9 @@ from errno import EIO
 from pathlib import Path
 from typing import Any
 
-from comity.api.tables._schema import LAYOUT, TABLES, Kind, Row, Table
+from comity.api.tables._movement_rows import account_columns
+from comity.api.tables._schema import ACCOUNT_COLUMNS, LAYOUT, TABLES, Kind, Row, Table
+from comity.contracts.escort.record import decode_movement, movement_key
 from comity.ledger.archive._verified_blocks import LogPosition
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import Misuse
@@ -72,7 +74,20 @@ class TablesDatabase:
                 self.sql.execute(f"PRAGMA {pragma}")
         if is_new or self.setting("layout") != LAYOUT:
             with self.transaction():
-                self._create()
+                if is_new or self.setting("layout") not in (1, LAYOUT):
+                    self._create()
+                elif self.setting("layout") == 1:
+                    self._add_accounts()
+
+    def _add_accounts(self) -> None:
+        """Migrate layout 1 in place, because a rebuild would lose what came from files that are no longer at hand."""
+        for name in ACCOUNT_COLUMNS:
+            self.sql.execute(f'ALTER TABLE loads ADD COLUMN "{name}" INTEGER')
+        update = f"UPDATE loads SET {', '.join(f'{name} = :{name}' for name in ACCOUNT_COLUMNS)}"
+        for (mrn,) in self.sql.execute("SELECT mrn FROM movements").fetchall():
+            for ucr, columns in account_columns(decode_movement(self.state(movement_key(mrn)) or b"")).items():
+                self.sql.execute(f"{update} WHERE mrn = :mrn AND ucr = :ucr", {**columns, "mrn": mrn, "ucr": ucr})
+        self.set(layout=LAYOUT, instance=secrets.token_hex(16))  # a copy is filled again, with the new columns
 
     def _create(self) -> None:
         """Create empty tables. Those of another layout are dropped: everything can be rebuilt from the log."""

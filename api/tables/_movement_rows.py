@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from comity.api.tables._rows import Rows, Source, joined, time_or_none
-from comity.api.tables._schema import Row, time_text
+from comity.api.tables._schema import ACCOUNT_COLUMNS, Row, time_text
+from comity.contracts.escort._account import account_of
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Finding, Reading, Timeline
@@ -46,9 +47,22 @@ def of_movement(record: Movement, source: Source) -> Rows:
             **source.columns(),
         },
     )
+    accounts = account_columns(record)
     for lot in timeline.lots:
         load: Row = {"mrn": plan.mrn, "ucr": lot.ucr, "mass_g": lot.mass_g, "counted": lot.booked, "place": lot.place}
-        yield "loads", {**load, "planned_at": planned_at, **source.columns()}
+        yield "loads", {**load, "planned_at": planned_at, **accounts[lot.ucr], **source.columns()}
+
+
+def account_columns(record: Movement) -> dict[str, dict[str, int]]:
+    """Return the account of each declaration's goods. Goods that are destroyed abroad have also crossed."""
+    accounts = {lot.ucr: dict.fromkeys(ACCOUNT_COLUMNS, 0) for lot in timeline_of(record).lots}
+    for entry in account_of(record):
+        columns = accounts[entry.ucr]
+        if entry.crossed:
+            columns["breach_g" if entry.breach else "exported_g"] += entry.mass_g
+        if (name := f"{entry.status}_g") in columns:
+            columns[name] += entry.mass_g
+    return accounts
 
 
 def _border_times(record: Movement, timeline: Timeline) -> Row:
@@ -75,8 +89,10 @@ def of_change(record: Movement, statement: Statement | None, source: Source) -> 
     mrn = record.plan.mrn
     if timeline.readings and timeline.readings[-1].statement == source.statement:
         yield "readings", {"mrn": mrn, **_reading(timeline.readings[-1]), **source.columns()}
+    # The finding of an inspection does not name the statement that issued the result.
+    cause = None if statement is not None and statement.kind == "document.issue" else source.statement
     for finding in timeline.findings:
-        is_new = (finding.statement, finding.recorded_ms) == (source.statement, source.time_ms)
+        is_new = (finding.statement, finding.recorded_ms) == (cause, source.time_ms)
         if is_new or (finding.answer_statement, finding.answered_ms) == (source.statement, source.time_ms):
             yield "findings", {"mrn": mrn, **_finding(finding), **source.columns()}
 

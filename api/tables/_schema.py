@@ -8,8 +8,10 @@ from enum import Enum
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
-# Raise this when a table or its meaning changes: files of another layout are rebuilt from the log.
-LAYOUT = 1
+# Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
+LAYOUT = 2
+# The columns that layout 2 added to `loads`: the account of the goods.
+ACCOUNT_COLUMNS = ("under_way_g", "exported_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
 SOURCE_COLUMNS = ("entry", "statement", "recorded_at")
 
@@ -123,7 +125,7 @@ TABLES = {
             "the goods of one declaration on one movement",
             "mrn ucr",
             "planned_at",
-            "mass_g counted place planned_at",
+            f"mass_g counted place planned_at {' '.join(ACCOUNT_COLUMNS)}",
         ),
         _table(
             "readings",

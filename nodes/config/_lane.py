@@ -19,6 +19,8 @@ from comity.api.bridge._lane.passage import EXPECTING_STATES
 from comity.api.bridge._lane.readings import KINDS, ReaderConfig
 from comity.api.bridge.config import FleetConfig, LaneConfig
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.payloads import validate_payload
 from comity.ledger.errors import Malformed
 from comity.ledger.keys.loader import parse_key_location
 from comity.nodes.config._bridge import load_fleet_config, read_broker, read_ledger, read_url
@@ -87,6 +89,8 @@ def _rules(table: ConfigTable, weighbridge: ConfigTable | None) -> LaneRules:
     if len(name) > MAX_NAME_CHARS:
         raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(name)}")
     rules = LaneRules(name, signs, seal_class=seal_class)
+    if "not_weighed" in table:
+        rules = replace(rules, not_weighed=_not_weighed(table, weighbridge))
     if "patience_s" in table:
         rules = replace(rules, patience_s=float(table.number("patience_s", 1, 3600)))
     if "unseen_s" in table:
@@ -94,6 +98,17 @@ def _rules(table: ConfigTable, weighbridge: ConfigTable | None) -> LaneRules:
     if weighbridge is not None and "until_open" in weighbridge:
         rules = replace(rules, weighed_until_open=weighbridge.flag("until_open"))
     return rules
+
+
+def _not_weighed(table: ConfigTable, weighbridge: ConfigTable | None) -> str:
+    if weighbridge is not None:
+        raise table.fault("not_weighed", "expected it only in a lane without a [weighbridge] table")
+    reason = table.text("not_weighed")
+    try:
+        validate_payload("escort.accept", {"seals": [], "not_weighed": reason})
+    except PayloadError as error:
+        raise table.fault("not_weighed", str(error).removeprefix("not_weighed: ")) from error
+    return reason
 
 
 def _readings(table: ConfigTable, broker: Broker | None, http: bool) -> tuple[tuple[ReaderConfig, ...], dict[str, str]]:

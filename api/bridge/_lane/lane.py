@@ -3,7 +3,8 @@
 Guarantees:
 
 - The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
-- It stays shut while a finding blocks the movement, also during a later outage.
+- It stays shut while a finding blocks the movement, also during a later outage. If only another lane's weighing
+  blocks it, this lane signs its own weighing once, which may outvote that scale.
 - If the ledger is unreachable, the vehicle's crossing pass decides. The lane logs the vehicles that it let through,
   signs its readings and sends them later. If the ledger then refuses them, an officer is alerted.
 - A vehicle that still waits after `patience_s`, for whatever reason, is on the console with all its readings.
@@ -23,6 +24,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final, Protocol
 
+from comity.api._payload_fields import version_in_force
 from comity.api.bridge._drivers.barrier import Barrier, BarrierFailed
 from comity.api.bridge._lane.alerter import LaneAlerter
 from comity.api.bridge._lane.blocked import BlockedMovements
@@ -31,8 +33,10 @@ from comity.api.bridge._lane.passage import (
     DIFFERENCES,
     DIFFERS,
     EXPECTING_STATES,
+    READ,
     LaneReadings,
     MovementStatus,
+    can_weigh_again,
     further_readings,
     has_passed_lane,
     missing_readings,
@@ -73,7 +77,8 @@ SAME_VEHICLE_S: Final = 120.0
 SEALS_SETTLE_S: Final = 3.0
 # Signing, finality and the proof may take this long together, however short `patience_s` is.
 _STALLED_S: Final = 30.0
-_NEWEST_ESCORT: Final = 4
+_ESCORT_WITH_TRAILERS: Final = 4
+_ESCORT_WITH_SECOND_SCALE: Final = 5
 _WITH_TRAILER: Final = ("load", "offer", "accept")
 _UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
 
@@ -92,10 +97,14 @@ class LaneRules:
     weighed_until_open: bool = True
     # Whether a device reads trailers' plates, so that the lane waits for one if the movement has a trailer.
     reads_trailers: bool = False
+    # Why the lane has no scale. It signs this instead of waiting for a mass.
+    not_weighed: str = ""
 
 
 class Signer(Protocol):
     """The part of `api.client.onboard.OnboardDevice` that a lane needs to sign and send."""
+
+    participant: str
 
     @property
     def waiting(self) -> int: ...
@@ -184,7 +193,8 @@ class Lane:
         """Sign one event from the readings. Raises PayloadError, OSError or KeyUnavailable."""
         if seen.photo_sha256 is not None:
             self._pictures.name(seen.photo_sha256)
-        fields = payload(event, seen, self._rules.seal_class) | further_readings(event, seen, self._escort_version)
+        fields = payload(event, seen, self._rules.seal_class, self._rules.not_weighed)
+        fields |= further_readings(event, seen, self._escort_version)
         self._device.sign(f"escort.{event}", mrn, fields)
 
     def weighed(self, mass_g: int, tare_g: int | None = None) -> None:
@@ -339,6 +349,7 @@ class Lane:
                 unsent = sent.last_error
             await self._learn_version(passage.seen)
             found = await with_timeout(self._movement_status(passage))
+            weighs_again = found is not None and await self._weighs_again(found)
             self._last_offline_ms = 0
         except _UNAVAILABLE as error:
             if self._device.waiting < waiting:
@@ -354,6 +365,8 @@ class Lane:
         if found is None:
             return Halt("no_movement", passage.seen.vehicle)
         self._blocked.record(found.mrn, ", ".join(found.findings))
+        if weighs_again and passage.seen.mass_g is not None:
+            return self._sign_event(READ, passage, found, unsent)
         if found.findings:
             return Halt("finding", ", ".join(found.findings))
         if not has_passed_lane(self._rules.signs, found):
@@ -377,7 +390,12 @@ class Lane:
         if event is None:
             waits = waits_for_truck(self._rules.signs, standing)
             return Halt("truck_silent" if waits else "other_state", standing.state)
-        lacks = missing_readings(event, passage.seen, standing)
+        return self._sign_event(event, passage, standing, unsent)
+
+    def _sign_event(
+        self, event: str, passage: Passage, standing: MovementStatus, unsent: ClientError | None
+    ) -> Halt | None:
+        lacks = missing_readings(event, passage.seen, standing, weighs=not self._rules.not_weighed)
         if self._rules.reads_trailers and standing.trailer and not passage.seen.trailer and event in _WITH_TRAILER:
             lacks.append(f"trailer {standing.trailer}")
         if event in _WITH_TRAILER and repeats_misreading(passage.seen, standing):
@@ -400,9 +418,20 @@ class Lane:
 
     async def _learn_version(self, seen: LaneReadings) -> None:
         """Ask for the contract's version if a newer one would take more of the readings. Raises ClientError."""
-        if further_readings("offer", seen, self._escort_version) != further_readings("offer", seen, _NEWEST_ESCORT):
-            contracts = (await with_timeout(self._link.governance()))["contracts"]
-            self._escort_version = next(each["version"] for each in contracts if each["name"] == "escort")
+        known = further_readings("offer", seen, self._escort_version)
+        if known != further_readings("offer", seen, _ESCORT_WITH_TRAILERS):
+            await self._fetch_version()
+
+    async def _fetch_version(self) -> None:
+        self._escort_version = version_in_force(await with_timeout(self._link.governance()), "escort")
+
+    async def _weighs_again(self, standing: MovementStatus) -> bool:
+        """Return whether this lane's weighing could close the movement's findings. Raises ClientError."""
+        if not can_weigh_again(self._rules.signs, self._device.participant, standing):
+            return False
+        if self._escort_version < _ESCORT_WITH_SECOND_SCALE:
+            await self._fetch_version()
+        return self._escort_version >= _ESCORT_WITH_SECOND_SCALE
 
     async def _movement_status(self, passage: Passage) -> MovementStatus | None:
         """Return the status of the vehicle's movement according to the gateway, whether final or not."""
@@ -506,7 +535,7 @@ class Lane:
         for event in self._rules.signs[self._rules.signs.index(first or self._rules.signs[0]) :]:
             if self._device.waits(f"escort.{event}", standing.mrn):
                 continue
-            if missing_readings(event, passage.seen, standing):
+            if missing_readings(event, passage.seen, standing, weighs=not self._rules.not_weighed):
                 return
             with suppress(PayloadError):
                 self._sign(event, standing.mrn, passage.seen)

@@ -24,6 +24,8 @@ EXPECTING_STATES: Final[Mapping[str, tuple[str, ...]]] = {
     "arrive": (escort.HANDED_OVER, escort.OVERDUE),
 }
 DIFFERS: Final = "accept_with_differences"
+# A weighing that is only recorded. If it agrees with the record, it can outvote another scale.
+READ: Final = "read"
 # If `accept` is rejected with one of these outcomes, the gate reports a difference, and two officers decide.
 DIFFERENCES: Final = ("seal_readings_differ", "seal_not_intact", "mass_out_of_tolerance")
 _ON_THE_WAY: Final = (escort.SEALED, escort.STARTED, escort.AT_BORDER, escort.OFFERED, escort.HANDED_OVER)
@@ -41,7 +43,9 @@ _NEEDS: Final[Mapping[str, tuple[str, ...]]] = {
     "offer": ("seals", "mass", "photo"),
     "accept": ("seals", "mass"),
     "arrive": (),
+    READ: ("mass",),
 }
+_WEIGHINGS: Final = {"departure": frozenset(("load", "offer")), "destination": frozenset(("accept",))}
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +76,14 @@ class LaneReadings:
 
 
 @dataclass(frozen=True, slots=True)
+class DoubtedMass:
+    """A movement that only one scale's weighing blocks. `weighers` is that scale, and whoever has weighed since."""
+
+    side: str  # `departure` or `destination`
+    weighers: frozenset[str]
+
+
+@dataclass(frozen=True, slots=True)
 class MovementStatus:
     """The status of a movement, from the gateway or from a crossing pass."""
 
@@ -87,6 +99,7 @@ class MovementStatus:
     trailer: str = ""
     # The latest reading, if an officer has answered that it was misread.
     misread: LaneReadings | None = None
+    doubted_mass: DoubtedMass | None = None
 
     @classmethod
     def of_view(cls, view: Mapping[str, Any]) -> MovementStatus:
@@ -96,7 +109,7 @@ class MovementStatus:
         came_from = view["came_from"] or ""
         # A gateway of an earlier release has no findings, trailers or list of readings.
         findings = tuple(dict.fromkeys(each["kind"] for each in view.get("finding_details", ()) if each["open"]))
-        since_v4 = (findings, view.get("trailer") or "", _misread(view))
+        since_v4 = (findings, view.get("trailer") or "", _misread(view), _doubted_mass(view))
         return cls(view["mrn"], view["state"], seals, tuple(view["containers"]), at_border, came_from, *since_v4)
 
 
@@ -107,6 +120,23 @@ def _misread(view: Mapping[str, Any]) -> LaneReadings | None:
     last = view["readings"][-1]
     seals = {each["id"]: each["state"] for each in last["seals"] or ()}
     return LaneReadings(seals=seals, mass_g=last["mass_g"], tare_g=last["tare_g"], trailer=last["trailer"] or "")
+
+
+def _doubted_mass(view: Mapping[str, Any]) -> DoubtedMass | None:
+    found = [each for each in view.get("finding_details", ()) if each["open"]]
+    masses = [each for each in found if each["kind"] == "mass"]
+    if len({each["by"] for each in masses}) != 1 or any(each["kind"] not in ("mass", "excess") for each in found):
+        return None
+    first = masses[0]
+    since = (each for each in view["readings"] if each["mass_g"] and each["recorded_ms"] >= first["recorded_ms"])
+    side = "departure" if first["authority"] == view["departure"] else "destination"
+    return DoubtedMass(side, frozenset((first["by"], *(each["by"] for each in since))))
+
+
+def can_weigh_again(signs: tuple[str, ...], terminal: str, standing: MovementStatus) -> bool:
+    """Return whether this lane's scale would be a second opinion on the mass that blocks the movement."""
+    doubted = standing.doubted_mass
+    return doubted is not None and terminal not in doubted.weighers and not _WEIGHINGS[doubted.side].isdisjoint(signs)
 
 
 def repeats_misreading(seen: LaneReadings, standing: MovementStatus) -> bool:
@@ -153,7 +183,7 @@ def reads_seals(signs: tuple[str, ...]) -> bool:
     return any("seals" in _NEEDS[event] for event in signs)
 
 
-def missing_readings(event: str, seen: LaneReadings, standing: MovementStatus) -> list[str]:
+def missing_readings(event: str, seen: LaneReadings, standing: MovementStatus, *, weighs: bool = True) -> list[str]:
     """Return descriptions of the readings that the event requires and that are still missing."""
     found = []
     for part in _NEEDS[event]:
@@ -165,17 +195,18 @@ def missing_readings(event: str, seen: LaneReadings, standing: MovementStatus) -
             found += opened if seen.seals else ["seals"]
         elif part == "containers":
             found += [f"container {each}" for each in standing.containers if each not in seen.containers]
-        elif part == "mass" and seen.mass_g is None:
+        elif part == "mass" and weighs and seen.mass_g is None:
             found.append("mass")
         elif part == "photo" and seen.photo_sha256 is None:
             found.append("photo")
     return found
 
 
-def payload(event: str, seen: LaneReadings, seal_class: str) -> dict[str, Any]:
-    """Build an event's payload from the readings, without validating it."""
+def payload(event: str, seen: LaneReadings, seal_class: str, not_weighed: str = "") -> dict[str, Any]:
+    """Build an event's payload from the readings, without validating it. `not_weighed` is why there is no mass."""
     photo = {} if seen.photo_sha256 is None else {"photo_sha256": seen.photo_sha256}
-    mass = {} if seen.mass_g is None else {"mass_g": seen.mass_g}
+    unweighed = {"not_weighed": not_weighed} if not_weighed else {}
+    mass: Mapping[str, Any] = unweighed if seen.mass_g is None else {"mass_g": seen.mass_g}
     read = [{"id": number, "state": state} for number, state in sorted(seen.seals.items())]
     match event:
         case "load":
@@ -184,12 +215,14 @@ def payload(event: str, seen: LaneReadings, seal_class: str) -> dict[str, Any]:
             return {"seals": [{"id": number, "class": seal_class} for number in sorted(seen.seals)], **photo}
         case "offer" | "accept" | "accept_with_differences":
             return {"seals": read, **mass, **photo}
+        case "read":
+            return {**mass, **photo}
     return photo
 
 
 def further_readings(event: str, seen: LaneReadings, escort_version: int) -> dict[str, Any]:
     """Return the payload fields for tare and trailer, as far as they were read and this version accepts them."""
-    if event not in ("load", "offer", "accept", DIFFERS):
+    if event not in ("load", "offer", "accept", DIFFERS, READ):
         return {}
     fields: dict[str, Any] = {}
     takes_tare = escort_version >= (3 if event == "load" else 4)

@@ -5,7 +5,7 @@ Customs and auditors of either authority see everything. Everybody else sees onl
 - a declaration: its declarant, the declarant's successors, and its carrier;
 - a movement: its carrier, receiver, trucks and electronic seals, the terminals that took part, and the declarants of
   its goods. While it waits for a terminal or is at the border, every terminal of that side sees it too, because a
-  terminal must see an offer to accept it;
+  terminal must see an offer to accept it. The same holds while a mass finding stops it, for a second weighing;
 - a participant: itself;
 - an official document: its holders, and the agencies of both sides that are enrolled for its kind;
 - a record of another contract: the participants that the contract's `visible_to` names;
@@ -43,7 +43,14 @@ from comity.api.problems import Problem
 from comity.api.tokens import UnverifiedToken, audience_of, parse_token, verify_token
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort.record import Movement, active_terminal_authorities, movement_authors, movement_members
+from comity.contracts.escort.record import (
+    DISPUTED,
+    HELD,
+    Movement,
+    active_terminal_authorities,
+    movement_authors,
+    movement_members,
+)
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
 from comity.contracts.kernel.machine import AGENCY
 from comity.contracts.official_documents.record import agency_group
@@ -393,7 +400,14 @@ def _with_ids(viewers: Viewers, ids: frozenset[str]) -> Viewers:
 def named_by_movement(movement: Movement) -> Viewers:
     """Return the viewers that the record itself names. Its declarants, who see it too, are in other records."""
     members, speakers = movement_members(movement), movement_authors(movement)
-    return Viewers(members, active_terminal_authorities(movement), speakers, former_devices(movement))
+    terminals_of = active_terminal_authorities(movement) | _sides_that_may_weigh_again(movement)
+    return Viewers(members, terminals_of, speakers, former_devices(movement))
+
+
+def _sides_that_may_weigh_again(movement: Movement) -> frozenset[str]:
+    if movement.timeline is None or movement.state not in (HELD, DISPUTED):
+        return frozenset()
+    return frozenset(each.authority for each in movement.timeline.open_findings() if each.kind == "mass")
 
 
 def _named_by_declaration(declaration: Declaration) -> Viewers:

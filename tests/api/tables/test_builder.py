@@ -8,7 +8,7 @@ import pytest
 
 from comity.api.tables._builder import update_tables
 from comity.api.tables._database import TablesDatabase
-from comity.api.tables._schema import time_text
+from comity.api.tables._schema import ACCOUNT_COLUMNS, time_text
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import load_movement
 from comity.contracts.kernel.working_set import WorkingSet
@@ -16,7 +16,7 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry
 from tests.api.tables.log_support import QUERIES, archive, built, entries_of, everything, lodged, played
-from tests.contracts.escort.v4.post_support import CN, FAR, WHY
+from tests.contracts.escort.v4.post_support import CN, FAR, KZ, WHY
 from tests.contracts.timelines_support import ChainedPost, eventful_day
 from tests.ledger.archives import edit, flip
 
@@ -101,6 +101,38 @@ def test_a_loss_a_crossing_on_paper_and_a_breach_are_shown_as_what_they_are(tmp_
         1,
     )
     assert [(row["document"], row["kind"]) for row in tables["documents"]] == [(day.scan, "inspection")]
+
+
+def test_the_loads_have_the_account_of_the_goods_and_an_inspection_is_a_finding(tmp_path):
+    post = ChainedPost(5)
+    crossed, breached, started = (post.trip(post.declare(), state) for state in ("handed_over", "started", "started"))
+    post.rule(breached, "handed_over", breach="uncontrolled")
+    removed = {"ucr": post.view(started)["lots"][0]["ucr"], "mass_g": 10**7, "fate": "destroyed"}
+    post.do("amend", KZ, started, {"removed": [removed], **WHY})
+    found = {"method": "scan", "result": "differs", "findings": [{"code": "other"}]}
+    post.issue("inspection", "A", mrn=crossed, inspection=found)
+    tables = tables_of(post, tmp_path)
+    tonnes = {row["mrn"]: {name: row[name] / 1e6 for name in ACCOUNT_COLUMNS if row[name]} for row in tables["loads"]}
+    assert tonnes == {
+        crossed: {"exported_g": 30},
+        breached: {"breach_g": 30},
+        started: {"under_way_g": 20, "destroyed_g": 10},
+    }
+    assert [(row["mrn"], row["kind"], row["statement"]) for row in tables["findings"]] == [
+        (crossed, "inspection", post.last.id_hex)
+    ]
+
+
+def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries, tables, tmp_path):
+    with built(tmp_path, entries) as earlier:
+        for name in ACCOUNT_COLUMNS:
+            earlier.sql.execute(f"ALTER TABLE loads DROP COLUMN {name}")
+        earlier.set(layout=1)
+        path, position, instance = earlier.path, earlier.position, earlier.setting("instance")
+    with closing(TablesDatabase(path)) as database:
+        assert (everything(database), database.position) == (tables, position)
+        assert database.setting("instance") != instance
+    assert any(row["exported_g"] for row in tables["loads"])
 
 
 @pytest.mark.parametrize("escort", [3, 4])

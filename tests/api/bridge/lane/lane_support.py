@@ -16,12 +16,11 @@ from comity.api.bridge._lane.readings import ReaderConfig, read
 from comity.api.bridge.alerts import LaneAlert
 from comity.api.client.exchange import ClientError, RejectedStatement, Unreachable
 from comity.api.client.onboard import OnboardDevice
-from comity.api.gateway._access.access import Viewers, principal_of
-from comity.contracts.escort.record import active_terminal_authorities, movement_authors, movement_members
+from comity.api.gateway._access.access import named_by_movement, principal_of
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries.governed_settings import contracts_view
 from comity.contracts.views import movement_view
-from comity.ledger.algorithms import PrivateKey
+from comity.ledger.algorithms import PrivateKey, PublicKey
 from comity.ledger.statement import parse_statement
 from tests.contracts import corridor as c
 from tests.contracts.proving import POLICY, SIGNERS, Proven
@@ -56,6 +55,10 @@ class Link:
     signers: tuple[str, ...] = SIGNERS
     # Who asks: a gate sees the movements that wait for it, and those that it took part in.
     who: str = GATE
+    # How long before its arrival a statement was signed, by the ledger's clock.
+    age_s: int = 0
+    # The key of a signer that is not one of the corridor's.
+    key: PublicKey | None = None
 
     def __post_init__(self) -> None:
         self.proven = dict(self.ledger.state.records)
@@ -65,8 +68,7 @@ class Link:
             raise self.without
 
     def _sees(self) -> bool:
-        found = self.ledger.movement(c.MRN)
-        viewers = Viewers(movement_members(found), active_terminal_authorities(found), movement_authors(found))
+        viewers = named_by_movement(self.ledger.movement(c.MRN))
         return viewers.include(principal_of(self.ledger.participant(self.who), b""))
 
     def _there_to_see(self) -> None:
@@ -85,7 +87,9 @@ class Link:
     async def submit(self, raw: bytes, *, wait: str = "committed") -> Answer:
         await self._answers()
         statement = parse_statement(raw)
-        outcome = self.ledger.send(statement.kind, statement.iss, statement.sub, statement.payload)
+        outcome = self.ledger.send(
+            statement.kind, statement.iss, statement.sub, statement.payload, age_s=self.age_s, key=self.key
+        )
         if outcome is not Outcome.ACCEPTED:
             raise RejectedStatement("rejected", {"outcome": outcome.fact, "outcome_code": int(outcome)})
         self.said.append(statement.kind.removeprefix("escort."))

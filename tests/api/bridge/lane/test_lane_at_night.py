@@ -1,0 +1,107 @@
+"""What a lane does without an officer under `escort` 5: a faulty scale, no scale, no link, a vehicle without a key."""
+
+import pytest
+
+from comity.api.bridge._lane.readings import ReaderConfig
+from comity.nodes.config import ConfigError
+from comity.nodes.config._lane import load_lane_config
+from tests.api.bridge.lane.lane_support import (
+    FAR_GATE,
+    GATE,
+    LANE_FILE,
+    PLATE,
+    SEALS,
+    VEHICLE,
+    Gate,
+    Link,
+)
+from tests.contracts import corridor as c
+from tests.contracts.proving import POLICY, Proven, signed
+
+LIGHT_G = c.MASS - 5_000_000
+LANES = {"offer": ("at_border", GATE), "accept": ("offered", FAR_GATE)}
+
+
+async def weighed_twice(tmp_path, event, second_g, version=5, same_key=False):
+    """One lane finds the truck too light. It drives to another lane of that side."""
+    state, first = LANES[event]
+    ledger, second = c.at(state, version), first if same_key else f"{first}-2"
+    registrar = c.CAST[first][0]
+    ledger.send("registry.enrol", registrar, f"{first}-2", {"key": c.key_of("2").cose_key, "roles": ["terminal"]})
+    gates = []
+    for name, who, mass_g in (("a", first, LIGHT_G), ("b", second, second_g)):
+        (tmp_path / name).mkdir()
+        gates.append(Gate(tmp_path / name, Link(ledger, key=None if who == first else c.key_of("2")), (event,), who))
+        gates[-1].see_all(mass_g)
+        await gates[-1].go(10)
+    assert (gates[0].link.said, gates[0].barrier.opened) == ([event], 0)
+    return gates[1], ledger.movement(c.MRN)
+
+
+@pytest.mark.parametrize(("event", "said"), [("offer", ["read"]), ("accept", ["read", "accept"])])
+async def test_a_second_scale_that_agrees_with_the_record_opens_its_barrier(tmp_path, event, said):
+    gate, movement = await weighed_twice(tmp_path, event, c.MASS)
+    assert (gate.link.said, gate.barrier.opened) == (said, 1)
+    assert [each.answered_by for each in movement.timeline.findings] == ["rule"]
+
+
+async def test_a_second_scale_that_differs_too_signs_once_and_stays_shut(tmp_path):
+    gate, movement = await weighed_twice(tmp_path, "accept", LIGHT_G)
+    assert (gate.link.said, gate.barrier.opened, movement.custody.authority) == (["read"], 0, "kz-kgd")
+
+
+@pytest.mark.parametrize("why", [{"version": 4}, {"same_key": True}])
+async def test_a_weighing_that_could_close_nothing_is_not_signed(tmp_path, why):
+    gate, _ = await weighed_twice(tmp_path, "accept", c.MASS, **why)
+    assert (gate.link.said, gate.barrier.opened) == ([], 0)
+
+
+@pytest.mark.parametrize("version", [3, 4, 5])
+async def test_a_lane_without_a_scale_signs_why(tmp_path, version):
+    link = Link(c.at("offered", version))
+    gate = Gate(tmp_path, link, ("accept",), FAR_GATE, not_weighed="lane 2 has no scale")
+    gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}))
+    await gate.go()
+    assert (link.ledger.last_statement.payload["not_weighed"], gate.barrier.opened) == ("lane 2 has no scale", 1)
+
+
+def test_only_a_lane_without_a_weighbridge_may_say_that_it_does_not_weigh(tmp_path):
+    (tmp_path / "kz.policy").write_bytes(POLICY)
+    file, barrier = tmp_path / "lane.toml", '[barrier]\nurl = "http://barrier.invalid"\n'
+    file.write_text(f'{LANE_FILE}not_weighed = "no scale"\n{barrier}')
+    assert load_lane_config(file).rules.not_weighed == "no scale"
+    file.write_text(f'{file.read_text()}[weighbridge]\nlines = "scale.invalid:1"\n')
+    with pytest.raises(ConfigError, match="not_weighed"):
+        load_lane_config(file)
+
+
+async def test_an_acceptance_from_an_outage_passes_custody_although_the_offer_has_lapsed_since(tmp_path):
+    link = Link(c.at("offered", 5), away=True)
+    gate, crossed_s = Gate(tmp_path, link, ("accept",), FAR_GATE), link.ledger.now_ms // 1000
+    gate.now_ms = crossed_s * 1000
+    gate.see_all()
+    gate.see((ReaderConfig("qr", "pass"), signed(Proven(link.ledger.state.records).facts(at_s=crossed_s)).encode()))
+    for _ in range(2):
+        await gate.go()
+        gate.now_ms += 6_000
+    assert (link.said, gate.barrier.opened) == ([], 1)
+    link.ledger.now_ms += 7_200_000
+    link.away, link.age_s = False, 7_200
+    await gate.go()
+    movement = link.ledger.movement(c.MRN)
+    assert "offer_lapsed" in [step.what for step in movement.timeline.steps]
+    assert (movement.custody.authority, movement.custody.since_ms) == ("cn-gacc", crossed_s * 1000)
+
+
+async def test_a_lane_offers_an_unmanned_vehicle_that_has_no_key(tmp_path):
+    ledger = c.to_declaration(c.Ledger.of_corridor().under("escort", 5), "recognise")
+    for _, event, who, payload in c.ESCORT_STEPS:
+        if event == "plan":
+            payload = {name: value for name, value in payload.items() if name != "truck"} | {"manned": False}
+        assert ledger.send(f"escort.{event}", who, c.MRN, payload).fact == "accepted"
+        if event == "start":
+            break
+    gate = Gate(tmp_path, Link(ledger), ("reach_border", "offer"))
+    gate.see_all()
+    await gate.go(8)
+    assert (gate.link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
