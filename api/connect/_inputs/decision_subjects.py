@@ -2,6 +2,7 @@
 
 A message names its subject by `version` or `amendment`, or by a reference: that of a draft which the connector sent, or
 that of a file which it received. The newest version is never assumed, because the decision may be about an earlier one.
+A `version` takes precedence, because a system may know a declaration by its first reference for ever.
 """
 
 from __future__ import annotations
@@ -38,8 +39,8 @@ def with_subject(records: Records, intent: Intent, linked: DeclarationLink, own_
     record: Declaration | None = records.get(key)
     if record is None:
         raise NotYetError(f"the ledger has no record {key}", key)
-    if linked.version and payload.setdefault("version", linked.version) != linked.version:
-        raise BadMessageError(f"it names version {payload['version']!r:.20}, and its reference {linked.version}")
+    if linked.version:
+        payload.setdefault("version", linked.version)
     if type(payload.get("version")) is int:
         payload["version"] += own_versions
     statements = _statements_of(records, linked)
@@ -76,7 +77,7 @@ def _name_version(payload: dict[str, Any], record: Declaration, statements: set[
         payload.setdefault("version", record.version)
     elif statements <= {None, record.additions.amendment_statement}:
         raise NotYetError(f"the file that it names is not a version of {key} yet", key)
-    else:
+    elif "version" not in payload:
         raise BadMessageError(f"the file that it names is not the present version {record.version} of {key}")
 
 

@@ -103,6 +103,7 @@ class Planner:
     def _steps(
         self, source: Input, steps: Sequence[CodeStep], linked: DeclarationLink, values: Mapping[str, Any], seed: bytes
     ) -> Iterator[Intent]:
+        values = {"version": linked.version, **values} if linked.version else values
         intents = [Intent(step.kind, _subject(step.kind, linked.ucr), seed + step.kind.encode()) for step in steps]
         signed = [place for place, intent in enumerate(intents) if self._records.is_signed(intent)]
         yield from (intents[place] for place in signed)

@@ -149,6 +149,12 @@ def test_a_late_answer_does_not_decide_the_next_amendment(window, by_id):
     assert window.record.version == 1
 
 
+def test_a_system_may_keep_the_first_reference_if_it_names_the_version(window):
+    window.file("second", "B")
+    window.decide("accept_amendment", "B")
+    assert window.decide("release", "A", version=2).status == "released"
+
+
 def test_a_release_waits_for_the_amendment_that_it_is_about(window):
     window.file("second", "B")
     with pytest.raises(NotYetError):
