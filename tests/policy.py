@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 from pathlib import Path
 
@@ -22,8 +23,20 @@ def is_listed(node_id, entries):
     return any(node_id == entry or node_id.startswith((f"{entry}/", f"{entry}::", f"{entry}[")) for entry in entries)
 
 
+@functools.cache
+def slow_paths():
+    return {TESTS.parent / entry for entry in read_list("slow.txt")}
+
+
 def lacks_reference_data(item):
     return item.get_closest_marker("reference_data") is not None and not REFERENCE_DATA.is_dir()
+
+
+def pytest_ignore_collect(collection_path, config):
+    """Spare every worker of `make test` the import of files that have only slow tests."""
+    if config.getoption("markexpr").startswith("not slow") and collection_path in slow_paths():
+        return True
+    return None
 
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects

@@ -71,4 +71,6 @@ def test_only_the_policy_knows_where_the_reference_data_is():
 def test_no_test_module_is_imported():
     """Shared test code belongs in a support module."""
     imports = re.compile(r"^\s*(?:from tests[\w.]*(?:\.test_\w+ import| import test_)|import tests[\w.]*\.test_)", re.M)
-    assert [str(path) for path in TESTS.rglob("*.py") if imports.search(path.read_text(encoding="utf-8"))] == []
+    # The recorder's programs run in a release's own tree, which cannot be changed.
+    paths = [path for path in TESTS.rglob("*.py") if path.parent.name != "in_release"]
+    assert [str(path) for path in paths if imports.search(path.read_text(encoding="utf-8"))] == []

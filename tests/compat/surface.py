@@ -6,6 +6,7 @@ At a release, record them with `python -m tests.compat.surface tests/compat/rele
 from __future__ import annotations
 
 import ast
+import functools
 import importlib
 import inspect
 import sys
@@ -83,6 +84,7 @@ def commands(command, path="comity"):
             yield from commands(command.get_command(context, name), f"{path} {name}")
 
 
+@functools.cache
 def openapi():
     from comity.api.gateway.http import create_app
 

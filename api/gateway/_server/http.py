@@ -208,8 +208,8 @@ def create_app(gateway: Gateway) -> FastAPI:
             allow_headers=["*"],
             expose_headers=["Content-Disposition", "ETag", "Link", "Location", "Retry-After", "WWW-Authenticate"],
         )
-    for module in ROUTES:
-        app.include_router(module.router)
+    # `include_router` would analyse every operation again, for each application and during its first requests.
+    app.router.routes.extend(ALL_ROUTES)
 
     @app.exception_handler(Problem)
     async def on_problem(request: Request, problem: Problem) -> Response:

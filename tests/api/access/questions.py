@@ -17,7 +17,6 @@ from fastapi import FastAPI
 from starlette.routing import Match, Route
 
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, PHOTO, TELEMETRY
-from comity.api.gateway._server.http import ALL_ROUTES
 from comity.api.proto import gateway_pb2 as wire
 from comity.contracts.proofs.certificate import parse_certificate
 from tests.api.access import story as s
@@ -255,7 +254,7 @@ def calls(story: s.Story[Any]) -> tuple[Call, ...]:
 
 def served(app: FastAPI) -> list[Route]:
     """Return every route of a gateway, in matching order."""
-    return [*(route for route in app.routes if isinstance(route, Route)), *ALL_ROUTES]
+    return [route for route in app.routes if isinstance(route, Route)]
 
 
 def route_of(routes: Iterable[Route], question: Question) -> Route:

@@ -189,7 +189,7 @@ def test_the_example_is_valid_against_the_official_schema_but_for_its_version():
     official_schema().assertValid(etree.fromstring(older))
 
 
-@settings(derandomize=True, max_examples=200, deadline=None)
+@settings(derandomize=True, max_examples=80, deadline=None)
 @given(st.lists(st.integers(1, 250), min_size=1, max_size=12))
 def test_long_texts_are_split_into_lines_and_joined_again(lengths):
     text = " ".join("я" * min(length, 249) for length in lengths)

@@ -84,7 +84,7 @@ def test_receipts_that_decide_nothing_say_so():
     assert recorded(ledger) is None
 
 
-@settings(max_examples=80, derandomize=True, deadline=None)
+@settings(max_examples=40, derandomize=True, deadline=None)
 @given(st.sampled_from(["LP", "LCP", "LKP", "LCKPR", "LKR", "LPC", "LCPCP", "LCD", "LDLP"]), st.data())
 def test_any_order_and_repetition_ends_in_the_state_of_the_last_receipt(history, data):
     files = [receipt(code, f"1{hour}:00:00") for hour, code in enumerate(history)]

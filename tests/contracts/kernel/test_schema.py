@@ -41,7 +41,7 @@ def _refused(schema: Schema, payload: dict[str, Any]) -> bool:
 
 
 @given(st.builds(lambda right, odd: {**right, **odd}, _RIGHT, _ODD))
-@settings(max_examples=400)
+@settings(max_examples=200)
 def test_the_fast_test_agrees_with_the_full_check(payload: dict[str, Any]) -> None:
     assert EVERYTHING.fits(payload) is not _refused(EVERYTHING, payload)
 

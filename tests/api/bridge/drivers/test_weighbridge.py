@@ -270,6 +270,7 @@ async def test_an_indicator_that_falls_silent_counts_as_disconnected(
         writer.write(b"\r\n" + b"ST,GS,+0033400kg\r\n" * lines)
         await (asyncio.sleep(0.1) if is_watched else until(lambda: "unwatched" in told))
         writer.write(b"ST,GS,+0033400kg\r\nST,GS,+0044000kg\r\n")
+        monkeypatch.setattr(weighbridge, "SILENCE_S", 60)  # the silence that follows is not under test
         await asyncio.sleep(60)
 
     server = await asyncio.start_server(indicator, "127.0.0.1", 0)

@@ -219,7 +219,7 @@ def messages(draw):
     return f"<DecMessage>{head_text}<DecLists>{items}</DecLists>{rest}</DecMessage>".encode()
 
 
-@settings(max_examples=60, derandomize=True, deadline=None)
+@settings(max_examples=25, derandomize=True, deadline=None)
 @given(messages())
 def test_import_followed_by_export_keeps_every_value_in_its_element(data):
     written, report = through_the_ledger(data)

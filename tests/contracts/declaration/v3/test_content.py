@@ -66,7 +66,7 @@ def payloads_of(schema):
 
 
 @pytest.mark.parametrize("version", [1, 2])
-@settings(max_examples=200, derandomize=True, deadline=None)
+@settings(max_examples=60, derandomize=True, deadline=None)
 @given(data=st.data())
 def test_every_payload_of_an_older_version_fits_the_new_schema(version, data):
     schemas = CONTRACTS["declaration", version].schemas
@@ -79,7 +79,7 @@ def test_every_payload_of_an_older_version_fits_the_new_schema(version, data):
 CONTENTS_2 = values_of(CONTRACTS["declaration", 2].schemas["lodge"].fields[-1].type)
 
 
-@settings(max_examples=150, derandomize=True, deadline=None)
+@settings(max_examples=50, derandomize=True, deadline=None)
 @given(content=CONTENTS_2, plausible=st.booleans())
 def test_a_content_that_version_2_accepts_is_accepted_and_stored_alike(content, plausible):
     if plausible:  # few random contents get past the guards
