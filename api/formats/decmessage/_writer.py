@@ -82,6 +82,9 @@ _CERTIFICATE_KINDS = {
     "origin": model.CERTIFICATE_OF_ORIGIN,
 }
 _HEAD_DOCUMENTS = {model.CONTRACT: "ContrNo", model.WAYBILL: "BillNo", model.ROAD_WAYBILL: "BillNo"}
+# The mode of transport whose manifest has this kind of waybill.
+_WAYBILL_MODES = {"road waybill": "road", "rail waybill": "rail", "air waybill": "air", "bill of lading": "sea"}
+_NOT_LATIN = re.compile(r"[^\W\d_A-Za-z\u00c0-\u024f]")
 _CHINESE = re.compile("[\u4e00-\u9fff]")
 _CREDIT_CODE = re.compile("[0-9A-Z]{18}")
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -120,6 +123,7 @@ class _Writer:
         self._missing: list[MissingField] = []
         self._notes: dict[Message, None] = {}
         self._hints: dict[str, Message] = {}  # what is known about the empty elements being written
+        self._provisional: dict[str, Message] = {}  # elements whose text the importer must replace, and with what
         self._head_documents: _Fields = {}
         self._licences: list[_Fields] = []
         self._limits: dict[int, list[_Fields]] = {}
@@ -184,12 +188,14 @@ class _Writer:
 
     def _list_missing(self, path: str, required: dict[str, Message], fields: _Fields) -> None:
         for name in {**required, **self._hints}:
-            if not fields.get(name):
+            if name in self._provisional:
+                self._missing.append(MissingField(f"{path}/{name}", self._provisional[name]))
+            elif not fields.get(name):
                 what = required.get(name) or self._hints[name]
                 if name in required and name in self._hints:
                     what = Message("text.clauses", first=what, second=self._hints[name])
                 self._missing.append(MissingField(f"{path}/{name}", what))
-        self._hints = {}
+        self._hints, self._provisional = {}, {}
 
     # The head.
 
@@ -217,6 +223,8 @@ class _Writer:
         if self._own:
             date = declaration.date.strftime("%Y%m%d") if declaration.date else ""
             fields |= {"EntryId": declaration.number, "TradeMode": declaration.procedure, "PDate": date}
+        elif fields["PackNo"] == "0":
+            fields["PackNo"], self._hints["PackNo"] = "", Message("export.no_packages")
         if len(declaration.vehicles) > 1:
             self._note(Message("export.first_vehicle", count=len(declaration.vehicles)))
         if declaration.incoterm_place:
@@ -258,7 +266,9 @@ class _Writer:
         if not self._own and _CHINESE.search(other_name) and not _CHINESE.search(name):
             name, other_name = other_name, name
         if not self._own and name and not _CHINESE.search(name):
-            self._missing.append(MissingField("DecHead/TradeName", Message("export.registered_name")))
+            self._provisional["TradeName"] = Message("export.registered_name")
+        if not self._own and _NOT_LATIN.search(overseas.name):
+            self._provisional[f"{direction.overseas}Ename"] = Message("export.latin_name")
         usable = self._own or _CREDIT_CODE.fullmatch(domestic.business_number)
         address = overseas.address
         aeo_prefix = (
@@ -332,11 +342,18 @@ class _Writer:
         if not code and item.hs6:
             self._hints["CodeTS"] = Message("export.begins", code=item.hs6)
         elif 0 < len(code) < 10:
-            self._missing.append(MissingField(f"{path}/CodeTS", Message("export.remaining_digits")))
+            self._provisional["CodeTS"] = Message("export.remaining_digits")
         if item.net_mass_kg is not None:
             self._hints["FirstQty"] = Message("export.net_is", n=plain(item.net_mass_kg))
         if not self._own and item.description and not _CHINESE.search(item.description):
-            self._missing.append(MissingField(f"{path}/GName", Message("export.translated_name")))
+            self._provisional["GName"] = Message("export.translated_name")
+        # The declaration elements are a list in Chinese, separated by bars.
+        if (
+            not self._own
+            and item.specification
+            and not ("|" in item.specification and _CHINESE.search(item.specification))
+        ):
+            self._provisional["GModel"] = Message("export.replace_elements")
         fields = _merged(fields, _restored(item.national_fields, form.ITEM))
         self._list_missing(path, _REQUIRED_IN_ITEM | {direction.origin: Message("export.origin")}, fields)
         return fields
@@ -380,13 +397,18 @@ class _Writer:
         """Decide where the form lists a document. Another country's licences and codes mean nothing in China."""
         code = document.national_code if self._own else ""
         head_element = _HEAD_DOCUMENTS.get(document.kind, "")
+        mode = _WAYBILL_MODES.get(document.kind)
+        if mode and self._declaration.transport_mode in ("", mode):
+            head_element = "BillNo"
         if self._own and document.kind == form.LICENCE_KIND:
             head_element = "LicenseNo"
         if self._own and not code and document.kind == model.CERTIFICATE_OF_ORIGIN:
             self._link_origin(document)
             return
         if not code and self._importing:
-            kind = _CERTIFICATE_KINDS.get(document.certificate, document.kind)
+            # A national code is exact. Release 0.3.0 lodged rulings on origin as certificates.
+            is_exact = document.national_code and document.kind
+            kind = document.kind if is_exact else _CERTIFICATE_KINDS.get(document.certificate, document.kind)
             code = self._tables.get("cn-documents").to_national(kind) if kind in _CERTIFICATE_KINDS.values() else ""
         if head_element and head_element not in self._head_documents:
             self._head_documents[head_element] = document.number

@@ -36,7 +36,8 @@ _CERTIFICATES = {
     "01206": "health",
     "01401": "conformity",
     "01402": "conformity",
-    "060": "origin",
+    # The rest of section 06, such as advance rulings and declarations of origin, are not certificates.
+    **dict.fromkeys(("06011", "06013", "06014", "06017", "06018", "06019", "06020"), "origin"),
     "01": "permit",
 }
 # A person's identity document and power of attorney, whose numbers must not be open on the ledger.
@@ -389,10 +390,12 @@ def _producer(item: Element, to: str) -> Producer:
 
 
 def _package_kind(item: Element, to: str) -> str:
-    """Return the kind of the first packaging. Other entries describe inner packaging and pallets."""
-    for details in item.find_all("CargoPackagePalletDetails/PackagePalletDetails"):
-        if details.find("InformationKindCode").text in ("", "0"):
-            return details.find("PackageKindCode").take(to)
+    """Return the kind of the first packaging (0), else of unpacked cargo (2). Others are inner packs or pallets."""
+    entries = item.find_all("CargoPackagePalletDetails/PackagePalletDetails")
+    for kinds in (("", "0"), ("2",)):
+        for details in entries:
+            if details.find("InformationKindCode").text in kinds:
+                return details.find("PackageKindCode").take(to)
     return ""
 
 

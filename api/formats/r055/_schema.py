@@ -12,7 +12,7 @@ WRITTEN_VERSIONS = {"1.2.0": ("0.4.16", "1.10.4"), "1.0.0": ("0.4.14", "1.8.1")}
 MEMBER_STATES = ("KZ", "AM", "BY", "KG", "RU")
 DIRECTIONS = {"ЭК": "export", "ИМ": "import"}
 TEXT_LINE_CHARS = 250
-KILOGRAMS = {"KGM": Decimal(1), "TNE": Decimal(1000), "GRM": Decimal("0.001")}
+KILOGRAMS = {"KGM": Decimal(1), "TNE": Decimal(1000), "DTN": Decimal(100), "GRM": Decimal("0.001")}
 
 DOCUMENT_TABLE = "eaeu-documents"
 UNIT_TABLE = "eaeu-units"

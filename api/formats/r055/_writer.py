@@ -28,6 +28,8 @@ _PARTIES = {
     "consignee": Message("export.consignee"),
     "payer": Message("export.payer"),
 }
+_SEA_TERMS = ("FOB", "CFR", "CIF")
+_CYRILLIC = re.compile("[\u0400-\u04ff]")
 _KIND_CODES = {direction: code for code, direction in schema.DIRECTIONS.items()}
 
 
@@ -130,6 +132,9 @@ class _Writer:
             "casdo:DeliveryTermsCode", declaration.incoterm, Message("export.incoterm"), **self._list("delivery terms")
         )
         terms.add("casdo:PlaceName", declaration.incoterm_place, Message("export.delivery_place"))
+        by_sea = declaration.transport_mode in ("sea", "waterway")
+        if declaration.country == "CN" and declaration.incoterm in _SEA_TERMS and not by_sea:
+            self._notes[Message("export.sea_term", term=declaration.incoterm)] = None
         self._money(
             node, "CAValueAmount", declaration.value or _total(declaration.items), Message("export.invoice_total")
         )
@@ -160,9 +165,13 @@ class _Writer:
         domestic = role != ("consignee" if self._direction == "export" else "consignor")
         node.add("csdo:SubjectName", party.name or party.other_name, Message("export.party_name", party=_PARTIES[role]))
         node.add("casdo:CAUniqueCustomsNumberId", party.customs_number if self._own else "")
+        # The element is defined for the taxpayers of the member states only.
+        is_taxpayer = self._own or domestic
+        if party.business_number and not is_taxpayer:
+            self._notes[Message("export.foreign_number", party=_PARTIES[role], number=party.business_number)] = None
         node.add(
             "csdo:TaxpayerId",
-            party.business_number,
+            party.business_number if is_taxpayer else "",
             Message("export.party_bin", party=_PARTIES[role]) if domestic else None,
         )
         address = node.child("ccdo:SubjectAddressDetails")
@@ -192,11 +201,13 @@ class _Writer:
         transport.add(
             "csdo:UnifiedTransportModeCode", mode, Message("export.transport"), **self._list("transport modes")
         )
-        for number, vehicle in enumerate(declaration.vehicles, 1):
+        # In place of a vehicle, China's form may have @ and the number of a manifest or transit declaration.
+        vehicles = [each for each in declaration.vehicles if not each.id.startswith(("@", "＠"))]
+        for number, vehicle in enumerate(vehicles, 1):
             country = {"countryCode": vehicle.country, **self._list("countries", "countryCodeListId")}
             means = transport.child("cacdo:TransportMeansItemDetails", number)
             means.add("csdo:TransportMeansRegId", vehicle.id, **(country if vehicle.country else {}))
-        if not declaration.vehicles:
+        if not vehicles:
             transport.missing("TransportMeansItemDetails", Message("export.vehicles"))
         role = "exit" if self._direction == "export" else "entry"
         offices = [each for each in declaration.offices if each.role == role and each.country in schema.MEMBER_STATES]
@@ -225,6 +236,9 @@ class _Writer:
         main, additional = self._quantities(item)
         for quantity in main:
             self._quantity(node.child("cacdo:GoodsMeasureDetails"), quantity)
+        if not main and (lost := [each for each in item.quantities if not self._unit_code(each.unit)]):
+            stated = f"{plain(lost[0].amount)} {lost[0].unit}"
+            node.missing("GoodsMeasureDetails", Message("export.eaeu_quantity", quantity=stated))
         node.add("casdo:CommodityAddCode", item.tariff_extensions.get(member))
         for quantity in additional:
             self._quantity(node.child("cacdo:AddGoodsMeasureDetails"), quantity)
@@ -260,6 +274,8 @@ class _Writer:
         for line in lines or [""]:
             node.add("casdo:GoodsDescriptionText", line, Message("export.description"))
         if lines and not self._own:
+            if not _CYRILLIC.search(text):
+                node.missing("GoodsDescriptionText", Message("export.russian_description"))
             self._notes[Message("export.not_translated")] = None
 
     def _quantities(self, item: Item) -> tuple[list[Quantity], list[Quantity]]:
@@ -287,9 +303,11 @@ class _Writer:
     def _mass(self, node: Node, name: str, mass_kg: Decimal | None, needed: Message) -> None:
         node.add(f"csdo:{name}", None if mass_kg is None else plain(mass_kg), needed, **self._unit("KGM"))
 
+    def _unit_code(self, unit: str) -> str:
+        return self._tables.get(schema.UNIT_TABLE).to_national(unit)
+
     def _unit(self, unit: str) -> dict[str, str]:
-        code = self._tables.get(schema.UNIT_TABLE).to_national(unit)
-        return {"measurementUnitCode": code, **self._list("units", "measurementUnitCodeListId")}
+        return {"measurementUnitCode": self._unit_code(unit), **self._list("units", "measurementUnitCodeListId")}
 
     def _packing(self, node: Node, item: Item, whole: Declaration) -> None:
         cargo = node.child("cacdo:CargoPackagePalletDetails")

@@ -22,6 +22,7 @@ _NAMESPACES = {
 _TYPE_CODES = {"phytosanitary": "851", "veterinary": "853", "origin": "861"}
 # UN/EDIFACT 4405 has no code for every state. Anything but a valid document must not look issued.
 _ISSUED, _WITHDRAWN = "70", "40"
+_STANDARD_CLAUSE = "1"  # an ePhyto names its certifying statement by number, and leaves the text empty
 
 _View = Mapping[str, Any]
 
@@ -79,7 +80,9 @@ def _write_head(head: Any, view: _View) -> None:
     signature = _add(head, "SignatorySPSAuthentication")
     _add(signature, "ActualDateTime/udt:DateTimeString", view["valid_from"])
     _add(signature, "ProviderSPSParty/Name", view["issued"]["by"])
-    _add(signature, "IncludedSPSClause/Content")
+    clause = _add(signature, "IncludedSPSClause")
+    _add(clause, "ID", _STANDARD_CLAUSE)
+    _add(clause, "Content")
 
 
 def _write_consignment(consignment: Any, view: _View, countries: Mapping[str, str]) -> None:

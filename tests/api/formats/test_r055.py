@@ -164,7 +164,7 @@ def awkward():
     content = chinese_export()
     content["consignee"] = "<b>&\ufffe"
     content["value"] = {"amount": 1_001, "currency": "KWD"}
-    content["parties"] = [{"role": "consignor", "business_number": "9" * 64, "address": {"postcode": "ä"}}]
+    content["parties"] = [{"role": "consignee", "business_number": "9" * 64, "address": {"postcode": "ä"}}]
     content["documents"] = [{"kind": "Y", "code_list": "CN", "number": "N" * 100}]
     content["goods"][0] |= {"description": "长" * 1024, "packages": 10**9, "package_kind": "pallet"}
     return content

@@ -87,6 +87,11 @@ def test_an_export_reads_back_with_the_same_goods_and_quantity(goods):
     assert (fields["number"], fields["goods"], fields["mass_g"]) == ("\u2116 7/26", goods, 75 * s.T)
 
 
+def test_the_clause_of_an_export_has_the_id_that_the_ephyto_schema_requires():
+    clause = ElementTree.fromstring(written(*issued())).find(".//{*}IncludedSPSClause")
+    assert [(each.tag.rpartition("}")[2], each.text) for each in clause] == [("ID", "1"), ("Content", None)]
+
+
 def test_a_withdrawn_certificate_is_not_exported_as_issued():
     ledger, name = issued()
     ledger.must("document.withdraw", s.PLANTS, name, s.WHY)

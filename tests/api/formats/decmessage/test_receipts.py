@@ -21,6 +21,11 @@ def test_each_code_has_its_action():
     assert [one(receipt(code)).action for code in "7LCKPRDEQp"] == actions
 
 
+def test_only_codes_on_which_the_public_lists_agree_decide():
+    actions = ["release", "release", "cancel", "none", "none", "failure", "failure", ""]
+    assert [one(receipt(code)).action for code in "IFAWMHNS"] == actions
+
+
 @pytest.mark.parametrize(
     "time",
     [
