@@ -11,6 +11,8 @@ from decimal import Decimal
 
 from comity.api._messages import Message, message_of
 from comity.api.formats import model, xml
+from comity.api.formats._consistency import contradictions
+from comity.api.formats._units import KILOGRAMS
 from comity.api.formats.decmessage import _form as form
 from comity.api.formats.decmessage._form import CHINA, national_name
 from comity.api.formats.errors import FormatError
@@ -23,7 +25,6 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
 from comity.ledger.parsing.codes import code_digits, normalise_code
 from comity.ledger.parsing.text import UnparsableInput
 
-_KILOGRAMS = {"KGM": Decimal(1), "TNE": Decimal(1000), "DTN": Decimal(100), "GRM": Decimal("0.001")}
 _CERTIFICATES = {
     model.PHYTOSANITARY_CERTIFICATE: "phytosanitary",
     model.VETERINARY_CERTIFICATE: "veterinary",
@@ -113,6 +114,8 @@ class _Reader:
             for count, row in enumerate(self._message.find_all(f"{group}s/{group}"), 1):
                 self._keep(row, names, group=group, key=str(count))
         self._read_containers()
+        for warning in contradictions(self._declaration):
+            self._report.warn(warning)
         return self._declaration
 
     # National fields and codes.
@@ -289,6 +292,7 @@ class _Reader:
         self._number_item(row, position)
         self._read_tariff_code(row, item, to)
         self._read_quantities(row, item, to)
+        self._compare_quantities(row, position + 1)
         self._read_prices(row, item, to)
         item.origin = self._translate(row.find(self._direction.origin), f"{to}.origin", "cn-countries")
         final = row.find(self._direction.final_destination)
@@ -355,10 +359,31 @@ class _Reader:
                 standard = self._translate_exactly(unit, field, "cn-units", item.national_fields)
                 item.quantities.append(model.Quantity(number, standard, kind))
         # A mass in the tariff's units is the net mass by law. The sale's unit counts only if they have none.
-        masses = [each for each in item.quantities if each.unit in _KILOGRAMS]
+        masses = [each for each in item.quantities if each.unit in KILOGRAMS]
         if masses:
             mass = min(masses, key=lambda each: each.kind == "commercial")
-            item.net_mass_kg = mass.amount * _KILOGRAMS[mass.unit]
+            item.net_mass_kg = mass.amount * KILOGRAMS[mass.unit]
+
+    def _compare_quantities(self, row: Element, item_number: int) -> None:
+        """Compare counts by China's own unit: in the model, different counting words are all pieces."""
+        first: dict[str, Element] = {}
+        for names in form.QUANTITIES.values():
+            amount, unit = (row.find(name) for name in names)
+            standard = self._tables.get("cn-units").to_standard(unit.text)
+            if amount.fate is not ValueDisposition.MAPPED or standard in KILOGRAMS:
+                continue
+            other = first.setdefault(unit.text.lstrip("0"), amount)
+            if Decimal(other.text) != Decimal(amount.text):
+                self._report.warn(
+                    Message(
+                        "import.quantity_differs",
+                        item=item_number,
+                        name=amount.name,
+                        stated=amount.text,
+                        other_name=other.name,
+                        other=other.text,
+                    )
+                )
 
     def _read_prices(self, row: Element, item: model.Item, to: str) -> None:
         total = row.find("DeclTotal").decimal(f"{to}.value")

@@ -7,6 +7,8 @@ from decimal import Decimal
 
 from comity.api._messages import Message
 from comity.api.formats import xml
+from comity.api.formats._consistency import contradictions
+from comity.api.formats._units import KILOGRAMS
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import (
@@ -139,6 +141,8 @@ class _Reader:
             self._national_field(name, root.find(path))
         self._transport(shipment.find("GDConsignmentDetails"))
         self._items()
+        for warning in contradictions(declaration):
+            self._report.warn(warning)
         return declaration
 
     def _direction(self) -> None:
@@ -327,7 +331,7 @@ class _Reader:
         unit = element.attribute("measurementUnitCode")
         if amount is None or not unit.derive(to, "the unit of the mass"):
             return amount
-        factor = schema.KILOGRAMS.get(self._tables.get(schema.UNIT_TABLE).to_standard(unit.text))
+        factor = KILOGRAMS.get(self._tables.get(schema.UNIT_TABLE).to_standard(unit.text))
         if factor is None:
             unit.fault(to, Message("import.mass_unit", got=f"{unit.text!r:.40}"))
             return None

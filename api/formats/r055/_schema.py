@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from decimal import Decimal
-
 NAMESPACE_PREFIX = "urn:EEC:R:055:GoodsDeclaration:v"
 READ_VERSIONS = ("1.0.0", "1.1.0", "1.2.0")
 # For each version, those of the common data model and of the customs one.
@@ -12,7 +10,6 @@ WRITTEN_VERSIONS = {"1.2.0": ("0.4.16", "1.10.4"), "1.0.0": ("0.4.14", "1.8.1")}
 MEMBER_STATES = ("KZ", "AM", "BY", "KG", "RU")
 DIRECTIONS = {"ЭК": "export", "ИМ": "import"}
 TEXT_LINE_CHARS = 250
-KILOGRAMS = {"KGM": Decimal(1), "TNE": Decimal(1000), "DTN": Decimal(100), "GRM": Decimal("0.001")}
 
 DOCUMENT_TABLE = "eaeu-documents"
 UNIT_TABLE = "eaeu-units"

@@ -13,6 +13,7 @@ from collections import defaultdict
 from decimal import Decimal
 
 from comity.api._messages import Message
+from comity.api.formats._units import KILOGRAMS
 from comity.api.formats.interface import DeclarationDraft, WriteOptions
 from comity.api.formats.model import Declaration, Document, Item, Money, Party, Quantity, plain
 from comity.api.formats.r055 import _schema as schema
@@ -260,9 +261,7 @@ class _Writer:
             node.missing("CustomsPaymentDetails", Message("export.duties"))
 
     def _net_mass(self, item: Item, whole: Declaration) -> Decimal | None:
-        masses = [
-            each.amount * schema.KILOGRAMS[each.unit] for each in item.quantities if each.unit in schema.KILOGRAMS
-        ]
+        masses = [each.amount * KILOGRAMS[each.unit] for each in item.quantities if each.unit in KILOGRAMS]
         exact = [mass for mass in masses if mass == round(mass, 6)]
         return whole.net_mass_kg or (exact[0] if exact and not self._own else None)
 
@@ -285,9 +284,7 @@ class _Writer:
         for each in item.quantities:
             if not units.to_national(each.unit):
                 self._notes[Message("export.eaeu_unit", unit=each.unit, table=units.name)] = None
-            elif self._own or (
-                each.unit not in schema.KILOGRAMS and all(each.unit != other.unit for other in quantities)
-            ):
+            elif self._own or (each.unit not in KILOGRAMS and all(each.unit != other.unit for other in quantities)):
                 quantities.append(each)
         main = [each for each in quantities if each.kind == "supplementary" or not self._own][:1]
         if main and not self._own:

@@ -8,14 +8,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from decimal import Decimal
 from typing import Any
 
 from comity.api._messages import Message, message_of
+from comity.api.formats import model
+from comity.api.formats._consistency import contradictions
 from comity.api.formats.wco import field_locations
 from comity.api.formats.wco.import_report import ValueTracker
 from comity.api.formats.wco.mapping import ValueDisposition
 from comity.api.formats.wco.units import MeasureError, amount, count, mass_g
 from comity.api.formats.wco.xml_reader import Element
+from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity.contracts.identify import normalise_identifier, require_canonical
 from comity.contracts.kernel.dangerous_goods import parse_un_number
@@ -48,6 +52,13 @@ def checked_identifier(
     except IdentifierError as error:
         leaves.fault(element, to, message_of(error))
         return ""
+
+
+def _money(value: Payload | None) -> model.Money | None:
+    if value is None:
+        return None
+    digits = MINOR_UNIT_DIGITS.get(value["currency"], USUAL_MINOR_UNIT_DIGITS)
+    return model.Money(Decimal(value["amount"]).scaleb(-digits), value["currency"])
 
 
 class ContentReader:
@@ -107,7 +118,7 @@ class ContentReader:
         documents = self._documents()
         if documents:
             content["documents"] = documents
-        self._check_counts(content["goods"])
+        self._check_totals(content, items)
         self._transport(shipment)
         return {name: value for name, value in content.items() if value not in ("", None)}
 
@@ -418,19 +429,20 @@ class ContentReader:
 
     # Consistency checks, and data for the escort plan.
 
-    def _check_counts(self, goods: list[Payload]) -> None:
-        leaves = self._leaves
-        packages = sum(each.get("packages", 0) for each in goods)
-        for name, field_name, got in (
-            ("GoodsItemQuantity", "content.goods", self._items),
-            ("TotalPackageQuantity", "content.goods", packages),
-        ):
-            element = leaves.one(self._declaration, name)
-            declared = self._count(element, ValueDisposition.CHECK, f"compared with {field_name}")
-            if declared is not None and declared != got and name == "GoodsItemQuantity":
-                leaves.fault(element, field_name, Message("wco.item_count", declared=declared, got=got))
-            elif declared is not None and declared != got:
-                self.notes.append(f"{name} says {declared}, and the goods items have {got}")
+    def _check_totals(self, content: Payload, items: list[Element]) -> None:
+        leaves, goods, why = self._leaves, content["goods"], "compared with content.goods"
+        element = leaves.one(self._declaration, "GoodsItemQuantity")
+        declared = self._count(element, ValueDisposition.CHECK, why)
+        if declared not in (None, self._items):
+            leaves.fault(element, "content.goods", Message("wco.item_count", declared=declared, got=self._items))
+        packages = self._count(leaves.one(self._declaration, "TotalPackageQuantity"), ValueDisposition.CHECK, why)
+        figures = model.Declaration(packages=packages, value=_money(content["value"]))
+        for item, each in zip(items, goods, strict=True):
+            # An item without an invoice line has its statistical value, which need not add up to the invoice.
+            is_invoiced = leaves.value(leaves.one(item, "Commodity", "InvoiceLine", "ItemChargeAmount"))
+            value = _money(each.get("value")) if is_invoiced else None
+            figures.items.append(model.Item(packages=each.get("packages"), value=value))
+        self.warnings |= dict.fromkeys(contradictions(figures))
 
     def _value(self, to: str, *elements: Element | None) -> Payload | None:
         """Return the exact amount of the first element that has one, and ignore the others."""
