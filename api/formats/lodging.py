@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import secrets
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -10,7 +11,7 @@ from typing import Any
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.sealing import seal_content
-from comity.api.formats.importing import ImportResult
+from comity.api.formats.importing import WCO, ImportResult
 from comity.contracts.declaration.commitments import encode_openings
 from comity.contracts.declaration.goods_list import fold_if_large
 from comity.ledger.errors import Misuse
@@ -60,6 +61,10 @@ def seal(
     uploads = [Upload(kinds.DOCUMENT, each.raw) for each in attached]
     if attached:
         content["attachments"] = [*content.get("attachments", ()), *(each.sha256 for each in attached)]
+        sealed_hashes = {hashlib.sha256(f.data).digest(): each.sha256 for f, each in zip(files, attached, strict=True)}
+        # A WCO import seals every field that it can, so its documents need not stay open.
+        linked = _link_documents(content, sealed_hashes, skip=names if result.format == WCO else ())
+        names = tuple(name for name in names if name not in linked)
     if original is not None:
         content["original"] = {"format": result.format, **content.get("original", {}), "sha256": attached[0].sha256}
     openings = b""
@@ -72,6 +77,20 @@ def seal(
     if goods is not None:
         uploads.append(Upload(kinds.GOODS, goods.encode()))
     return Lodgement(result.payload | {"content": content}, tuple(uploads), tuple(names), openings)
+
+
+def _link_documents(content: dict[str, Any], sealed_hashes: Mapping[bytes, bytes], skip: Sequence[str]) -> set[str]:
+    """Give documents the hashes of their sealed files in place of the readable ones'. Return their field names."""
+    linked = set()
+    documents = list(content.get("documents", ()))
+    for position, document in enumerate(documents):
+        name = f"documents/{position}"
+        if document.get("sha256") in sealed_hashes and name not in skip:
+            documents[position] = document | {"sha256": sealed_hashes[document["sha256"]]}
+            linked.add(name)
+    if linked:
+        content["documents"] = documents
+    return linked
 
 
 def differences(ours: Mapping[str, Any], lodged: Mapping[str, Any]) -> list[str]:

@@ -134,9 +134,16 @@ def every_private_field(content: Mapping[str, Any]) -> list[str]:
 
 
 def default_sealed_fields(content: Mapping[str, Any]) -> list[str]:
-    """Return the names of the prices and personal details in a content, or in the figures of an import declaration."""
+    """Return the names of the prices and personal details in a content, or in the figures of an import declaration.
+
+    A document is among them if it has the hash of its readable file, against which the file's prices could be guessed.
+    The hash of a sealed attachment reveals nothing.
+    """
+    harmless = {None, *content.get("attachments", ())}
+    documents = enumerate(content.get("documents", ()))
+    left_open = {f"documents/{position}" for position, document in documents if document.get("sha256") in harmless}
     names = every_private_field(content)
-    return [name for name in names if not name.startswith("documents/") and not name.endswith(_OPEN_BY_DEFAULT)]
+    return [name for name in names if name not in left_open and not name.endswith(_OPEN_BY_DEFAULT)]
 
 
 def conceal(

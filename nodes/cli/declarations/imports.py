@@ -139,7 +139,7 @@ class _Arguments:
     "documents",
     multiple=True,
     metavar="NUMBER=FILE",
-    help="File of a declared document: it is attached sealed, and the payload gets its SHA-256. Repeat for each. If "
+    help="File of a declared document: it is attached sealed, and the document refers to it. Repeat for each. If "
     "two documents have the same number, write the kind before it: N380/1=FILE.",
 )
 @click.option("--attach", "attachments", multiple=True, type=_path, help="Attach any other file, sealed.")

@@ -181,7 +181,9 @@ export function Documents({ record, content, caller, title = t("field.documents"
   const { data: files = [], error } = useFiles(record, caller);
   const cited = content.documents ?? [];
   const hashOf = ({ sha256 }) => sha256?.hex ?? sha256;
-  const fileOf = (document) => files.find(({ plain_sha256: plain }) => plain && plain === hashOf(document));
+  // A document names its sealed file, or the readable one if it is sealed itself or was lodged by release 0.3.0.
+  const fileOf = (document) =>
+    files.find((file) => hashOf(document) && [file.sha256, file.plain_sha256].includes(hashOf(document)));
   const rows = [
     ...cited.map((document) => ({ document, file: fileOf(document) })),
     ...files.filter((file) => !cited.some((document) => fileOf(document) === file)).map((file) => ({ file })),

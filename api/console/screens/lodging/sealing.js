@@ -11,7 +11,7 @@ export const AMEND = "declaration.request_amendment";
 export const MAX_DOCUMENT_BYTES = 16 * 1024 * 1024;
 export const SLOW_MS = 120_000;
 
-/** @type {WeakMap<File, any>} Each has `subject`, `sha256` and `plain_sha256`. */
+/** @type {WeakMap<File, any>} Each has `subject`, and the `sha256` of the sealed file. */
 const sealedFiles = new WeakMap();
 
 export const checkFile = ({ size }) =>
@@ -41,7 +41,7 @@ async function withFiles(content, { subject, original, content: { documents = []
     return sealed;
   };
   for (const [at, { file }] of documents.entries()) {
-    if (file) result.documents[at].sha256 = { hex: (await attach(file)).plain_sha256 };
+    if (file) result.documents[at].sha256 = { hex: (await attach(file)).sha256 };
   }
   if (original)
     result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
