@@ -48,6 +48,7 @@ SUBJECTS: dict[str, str] = {
     "rejected statements of one participant": "nodes.intake.rejection_limits:REJECTIONS_MAX,WAIT_MAX_S",
     "HTTP": "api.gateway._server.http api.gateway._server.connections api.gateway.routes._log.statements",
     "gRPC": "api.gateway._server.grpc_service:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
+    "heavy requests (customs have as many imports and documents again)": "api.gateway._work_queues",
     "token": "api.tokens",
     "queries": "api.gateway.routes._records.records api.gateway.routes._network.reference"
     " api.gateway.routes._records.contracts api.gateway.routes._reports.statistics contracts.identify",

@@ -26,6 +26,7 @@ from comity.api.gateway._access.capacity import RESERVE_DIVISOR, CustomsCheck, S
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
+from comity.api.gateway._work_queues import MAX_CONCURRENT_DOCUMENTS, WorkQueues
 from comity.api.gateway.cache._reports import ReportCache
 from comity.api.gateway.cache.proofs import ProofCache
 from comity.api.gateway.cache.tiles import TileCache
@@ -56,8 +57,7 @@ from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statem
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.tiles import ENTRIES
 
-# Concurrent documents built from a complete history or declaration. Each needs memory and a CPU-bound thread.
-CONCURRENT_DOCUMENTS = 2
+CONCURRENT_DOCUMENTS = MAX_CONCURRENT_DOCUMENTS
 HEARTBEAT_S = 15.0
 RECHECK_S = 30.0  # how often an idle stream rechecks its caller; before it sends an event, `CACHE_TTL_S` applies
 LAGGING_PAUSE_S = 0.05
@@ -150,7 +150,7 @@ class Gateway:
             config, pool=pool, access=access, attachments=self.attaching, openings=self.metrics.openings
         )
         self.listing = ReferenceChecker(config.reference, self._is_on_log, self.metrics.registry)
-        self.documents = asyncio.Semaphore(CONCURRENT_DOCUMENTS)
+        self.work = WorkQueues()
         self.heartbeat_s = HEARTBEAT_S
         self.recheck_s = RECHECK_S
         self.shown_recheck_s = CACHE_TTL_S

@@ -490,7 +490,8 @@ class AttachmentService:
 
 @contextmanager
 def _slot(used: Counter[str], principal: Principal, in_all: int, of_one: int, action: str) -> Iterator[None]:
-    if used.total() >= in_all or used[principal.id] >= of_one:
+    # Customs and auditors are few, and other participants' waiting files must not shut them out.
+    if (used.total() >= in_all and not principal.sees_all) or used[principal.id] >= of_one:
         detail = f"{in_all} bodies are being {action} at most, {of_one} of one participant"
         raise Problem("overloaded", detail, retry_after_ms=1_000)
     used[principal.id] += 1

@@ -178,16 +178,15 @@ async def post_document(
 async def post_declaration(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     gateway.attaching.admit(caller, kinds.ENVELOPE)
     with gateway.attaching.uploading(caller):
-        draft = _parse_draft(await read_body(request, MAX_DRAFT_BYTES))
-        async with gateway.documents:
-            found = await asyncio.to_thread(declaration_problems, draft.kind, draft.subject, draft.payload)
+        queue = gateway.work.imports
+        draft = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
+        found = await queue.run(caller, declaration_problems, draft.kind, draft.subject, draft.payload)
         names = [] if found or draft.leave_open else list(default_sealed_fields(draft.payload["content"]))
         payload = None
         if not found and not draft.check_only:
             keys = await _envelope_keys(gateway) if names else {}
             try:
-                async with gateway.documents:
-                    payload, files = await asyncio.to_thread(_seal, draft, names, keys)
+                payload, files = await queue.run(caller, _seal, draft, names, keys)
             except (PayloadError, LedgerError) as error:
                 found, files = [FormProblem(message_of(error))], []
             for kind, data in files:

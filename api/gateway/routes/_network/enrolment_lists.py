@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Mapping
 from typing import Annotated, Any, Literal
 
@@ -98,8 +97,7 @@ async def post_enrolment_list(
     with gateway.attaching.uploading(caller):
         data = await read_body(request, MAX_LIST_BYTES)
         try:
-            async with gateway.documents:
-                listed = await asyncio.to_thread(read_enrolment_list, data, (role,))
+            listed = await gateway.work.imports.run(caller, read_enrolment_list, data, (role,))
         except FormatError as error:
             raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
     sound = [each for each in listed if not each.problems]

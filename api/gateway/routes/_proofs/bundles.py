@@ -101,7 +101,7 @@ async def _certificates(gateway: Gateway, caller: Principal, mrns: list[str]) ->
     missing = []
     for mrn in mrns:
         try:
-            async with gateway.documents:
+            async with gateway.work.documents.slot(caller):
                 certificate = await _certificate(gateway, caller, mrn, declarations=True)
         except Problem as problem:
             missing.append(f"{mrn}: {problem.detail or problem.code}\n")

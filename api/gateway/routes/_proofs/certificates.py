@@ -269,7 +269,7 @@ async def get_certificate(
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
     media_type = preferred_media_type(request.headers.get("accept", ""), (MEDIA_TYPE, PDF))
-    async with gateway.documents:
+    async with gateway.work.documents.slot(caller):
         raw = await _certificate(gateway, caller, mrn, declarations)
         if media_type == PDF:
             raw = await _render_pdf(gateway, raw, language, second)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 from collections import Counter
 from collections.abc import Sequence
@@ -252,8 +251,7 @@ async def get_pass_code(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) 
     await check_sees_movement(gateway, caller, mrn)
     raw = await gateway.crossing_pass(mrn)
     facts, text = parse_pass(raw).facts, encode_pass_code(raw)
-    async with gateway.documents:
-        code = await asyncio.to_thread(segno.make, text, error="l", micro=False)
+    code = await gateway.work.pass_codes.run(caller, lambda: segno.make(text, error="l", micro=False))
     document = {
         "mrn": facts.mrn,
         "vehicle": facts.vehicle,

@@ -184,14 +184,16 @@ def _document(content: bytes, media_type: str) -> Response:
     return Response(content, 200, {**NO_STORE, "Vary": "Accept"}, media_type=media_type)
 
 
-async def movement_epcis(gateway: Gateway, mrn: str, media_type: str = EPCIS) -> Response:
-    async with gateway.documents:
+async def movement_epcis(
+    gateway: Gateway, mrn: str, media_type: str = EPCIS, caller: Principal | None = None
+) -> Response:
+    async with gateway.work.documents.slot(caller):
         history = await _movement_history(gateway, mrn)
         return _document(await asyncio.to_thread(epcis.movement_document, mrn, history), media_type)
 
 
-async def declaration_wco(gateway: Gateway, ucr: str) -> Response:
-    async with gateway.documents:
+async def declaration_wco(gateway: Gateway, ucr: str, caller: Principal | None = None) -> Response:
+    async with gateway.work.documents.slot(caller):
         history = await history_of(gateway, ucr)
         try:
             return _document(await asyncio.to_thread(wco.notifications_document, ucr, history), XML)
@@ -217,7 +219,7 @@ async def get_movement_events(
     caller: CallerDep,
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
-    return await movement_epcis(gateway, mrn)
+    return await movement_epcis(gateway, mrn, caller=caller)
 
 
 @router.get(
@@ -241,7 +243,7 @@ async def get_notifications(
     caller: CallerDep,
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
-    return await declaration_wco(gateway, ucr)
+    return await declaration_wco(gateway, ucr, caller)
 
 
 @router.get(
@@ -314,8 +316,7 @@ async def get_national_draft(
     try:
         exporting.check_choice(name, version)
         opened = await gateway.opener.declaration(caller, ucr, purpose="export", required=False)
-        async with gateway.documents:
-            draft = await asyncio.to_thread(exporting.export_draft, name, ucr, opened.content, options)
+        draft = await gateway.work.documents.run(caller, exporting.export_draft, name, ucr, opened.content, options)
     except FormatError as error:
         raise Problem("bad_request", str(error)) from error
     head = {"subject": ucr, "version": opened.record.version, "format": name}
@@ -383,7 +384,7 @@ async def post_import(
         raise Problem("bad_request", f"mapping: {error}") from error
     if not all("=" in each for each in overrides or ()):
         raise Problem("bad_request", "set: expected FIELD=VALUE")
-    # Parsing competes with statements for CPU, so each caller may import only a few files at a time.
+    # A file waits for its turn in memory, so each caller may send only a few at a time.
     with gateway.attaching.uploading(caller):
         raw = await read_body(request, IMPORT_MAX_BYTES)
         if not raw:
@@ -399,12 +400,12 @@ async def post_import(
             authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
             contract_version=await _contract_version(gateway),
         )
-        result = await _import(gateway, raw, options)
+        result = await _import(gateway, caller, raw, options)
         if result.number and not ucr and (not result.subject or result.earlier_subjects):
             found = await _ucr_of_number(gateway, caller, result.number)
             found = found or await _lodged_before_registration(gateway, caller, result.earlier_subjects)
             if found and found != result.subject:
-                result = await _import(gateway, raw, replace(options, ucr=found))
+                result = await _import(gateway, caller, raw, replace(options, ucr=found))
         report = await asyncio.to_thread(result.as_dict)
     return json_response(report, 200, NO_STORE)
 
@@ -425,10 +426,9 @@ async def _contract_version(gateway: Gateway) -> int | None:
     return next((each["version"] for each in contracts if each["name"] == "declaration"), None)
 
 
-async def _import(gateway: Gateway, raw: bytes, options: ImportOptions) -> ImportResult:
+async def _import(gateway: Gateway, caller: Principal, raw: bytes, options: ImportOptions) -> ImportResult:
     try:
-        async with gateway.documents:
-            return await asyncio.to_thread(import_file, InputFile(raw), options)
+        return await gateway.work.imports.run(caller, import_file, InputFile(raw), options)
     except FormatError as error:
         text = located(error.found, located(error.where, error.message))
         detail = Message("import.refused", code=error.code, text=text)

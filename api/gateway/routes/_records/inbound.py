@@ -114,7 +114,7 @@ async def compare_imports(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep
     record: Declaration = read_record("declaration", raw)[1]
     content: dict[str, Any] = record.content.payload()
     reason = ""
-    async with gateway.documents:
+    async with gateway.work.documents.slot(caller):
         if any(each.figures for each in record.imports) and (has_sealed_values(content) or LISTED in content):
             try:
                 opened = await gateway.opener.declaration(caller, ucr, purpose=_PURPOSE, required=False)

@@ -116,7 +116,7 @@ async def get_declaration(
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
     if preferred_media_type(request.headers.get("accept", ""), (JSON, XML)) == XML:
-        return await declaration_wco(gateway, ucr)
+        return await declaration_wco(gateway, ucr, caller)
     key = f"declaration/{ucr}"
     raw, size = await _record(gateway, key, consistency)
     return json_response({"key": key, "size": size, "record": _view("declaration", raw)}, 200, NO_STORE)
@@ -143,7 +143,7 @@ async def get_movement(
     await check_sees_movement(gateway, caller, mrn)
     media_type = preferred_media_type(request.headers.get("accept", ""), (JSON, EPCIS, JSON_LD))
     if media_type != JSON:
-        return await movement_epcis(gateway, mrn, media_type)
+        return await movement_epcis(gateway, mrn, media_type, caller)
     key = f"{MOVEMENT_PREFIX}{mrn}"
     raw, size = await _record(gateway, key, consistency)
     return json_response({"key": key, "size": size, "record": _view("escort", raw)}, 200, NO_STORE)

@@ -240,8 +240,8 @@ async def test_the_number_of_documents_built_concurrently_is_limited(
             making -= 1
 
     monkeypatch.setattr(formats, "history_of", counted)
-    path, officer = f"/v1/movements/{MRN}/events", running.auth(OFFICER)
-    answers = await asyncio.gather(*(running.http.get(path, headers=officer) for _ in range(6)))
+    path, callers = f"/v1/movements/{MRN}/events", [OFFICER, "cn-gacc/system"]
+    answers = await asyncio.gather(*(running.http.get(path, headers=running.auth(each)) for each in callers * 2))
     assert {answer.status_code for answer in answers} == {200}
     assert most == CONCURRENT_DOCUMENTS
 
