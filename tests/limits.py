@@ -68,6 +68,7 @@ SUBJECTS: dict[str, str] = {
     " api.gateway.files.erasures",
     "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes._records.formats"
     " nodes.cli.declarations.imports",
+    "import report": "api.formats.importing api.formats._form_check",
     "national XML": "api.formats.xml",
     "Chinese declaration and receipt": "api.formats.decmessage.*",
     "EAEU declaration": "api.formats.r055.*",
@@ -129,6 +130,8 @@ _LABELS = {
     "MAX_PROTECTED_BYTES": "protected header",
     "MAX_SMALL_FILE_BYTES": "any other file",
     "IMPORT_MAX_BYTES": "over HTTP",
+    "MAX_HTTP_REPORTED_VALUES": "values in a report over HTTP",
+    "MAX_REPORTED_FINDINGS": "problems, warnings and notes, each",
     "MAX_SESSIONS": "snapshots served at once",
     "SCAN_MAX_RECORDS": "records scanned for a page",
     "MAX_RUN_BYTES": "text between two tags",

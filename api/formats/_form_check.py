@@ -1,8 +1,9 @@
-"""Checks a declaration that a person has edited, and reports every invalid field at once."""
+"""Checks a declaration that a person has edited, and reports its invalid fields together."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from itertools import islice
 from typing import Any
 
 from comity.api._messages import Message, message_of
@@ -14,11 +15,12 @@ from comity.contracts.payloads import SCHEMAS, validate_payload, validate_subjec
 from comity.ledger.errors import LedgerError
 
 _GOODS = "content.goods"
+MAX_FORM_PROBLEMS = 1_000
 
 
 def declaration_problems(kind: str, subject: str, payload: Mapping[str, Any]) -> list[Problem]:
     """Return what is wrong with an open payload whose goods items are all in place."""
-    errors = list(_map_errors(SCHEMAS[kind], "", payload))
+    errors = list(islice(_map_errors(SCHEMAS[kind], "", payload), MAX_FORM_PROBLEMS))
     try:
         validate_subject(kind, subject)
         if not errors:

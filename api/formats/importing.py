@@ -34,6 +34,9 @@ from comity.ledger.statement import is_participant_id
 WCO = "wco"
 # The first version of the contract `declaration` that can hold a national declaration.
 NATIONAL_CONTRACT_VERSION = 3
+MAX_REPORTED_VALUES = 100_000
+MAX_REPORTED_FINDINGS = 1_000  # of each: problems, warnings and notes
+_RANKS = {"fault": 0, "not carried": 1, "nowhere": 1}
 
 
 class Entry(Protocol):
@@ -87,22 +90,40 @@ class ImportResult:
     def ready(self) -> bool:
         return not self.problems
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self, max_values: int = MAX_REPORTED_VALUES) -> dict[str, Any]:
+        """Return the report. `omitted` counts what does not fit; values with a fault are the last to be left out."""
+        values, limit = _most_important(self.values, max_values), MAX_REPORTED_FINDINGS
+        findings = {"problems": self.problems, "warnings": self.warnings, "notes": self.notes}
+        omitted = {name: len(each) - limit for name, each in findings.items() if len(each) > limit}
+        warnings = list(self.warnings[:limit])
+        if omitted:
+            warnings.append(Message("import.more_findings", n=sum(omitted.values())))
+        if len(values) < len(self.values):
+            omitted["elements"] = len(self.values) - len(values)
         return {
             "ready": self.ready,
             "format": self.format,
-            "warnings": list(self.warnings),
-            "warning_messages": [message_json(warning) for warning in self.warnings],
+            "warnings": warnings,
+            "warning_messages": [message_json(warning) for warning in warnings],
             "kind": self.kind,
             "subject": self.subject or None,
             "payload": wco.as_json(self.payload),
             "commercial": list(self.sealed_by_default),
             "escort": dict(self.escort),
-            "problems": [problem.as_dict() for problem in self.problems],
-            "notes": list(self.notes),
+            "problems": [problem.as_dict() for problem in self.problems[:limit]],
+            "notes": list(self.notes[:limit]),
             "fates": dict(self.counts),
-            "elements": [value.as_dict() for value in self.values],
+            "elements": [value.as_dict() for value in values],
+            "omitted": omitted,
         }
+
+
+def _most_important(values: Sequence[Entry], limit: int) -> Sequence[Entry]:
+    """Return at most `limit` values, in the order of the file: faults first, then what was not carried."""
+    if len(values) <= limit:
+        return values
+    ranks = [_RANKS.get(getattr(value, "fate", ""), len(_RANKS)) for value in values]
+    return [values[at] for at in sorted(sorted(range(len(values)), key=ranks.__getitem__)[:limit])]
 
 
 def format_names() -> list[str]:

@@ -272,6 +272,7 @@ class ImportReport(Model):
     format: str = Field("wco", description="The format that was detected.")
     warnings: list[str] = Field([], description="Show these first: for example, a certificate that was dropped.")
     warning_messages: list[CodedMessage] = Field([], description="The same warnings, for translation.")
+    omitted: dict[str, int] = Field({}, description="How many entries each list lacks, if the report is cut short.")
 
 
 class MissingElement(CodedMessage):

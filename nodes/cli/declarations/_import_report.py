@@ -36,6 +36,8 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
         what = " ".join(filter(None, (element["fate"], element.get("to", ""))))
         why = f" ({element['why']})" if element.get("why") else ""
         yield f"  {element['line']:>5} {element['path']} = {element['value']!r}: {what}{why}"
+    if full and "elements" in report["omitted"]:
+        yield f"  and {report['omitted']['elements']:,} more values"
     if report.get("sealed") or report.get("attached"):
         yield f"  sealed: {len(report['sealed'])} fields; attached: {', '.join(report['attached']) or 'no file'}"
     if "statement" in report:

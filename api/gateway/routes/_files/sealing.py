@@ -162,7 +162,7 @@ async def post_document(
     operation_id="sealDeclaration",
     summary="Check an open declaration, seal its commercial fields, and return the payload to sign",
     description=(
-        "For declarants. `problems` has every invalid field. If there is none, the gateway stores the envelope and any "
+        "For declarants. `problems` has the invalid fields. If there is none, the gateway stores the envelope and any "
         "goods list. With `check_only` it stores nothing; with `leave_open` it seals nothing."
     ),
     response_model=SealedDraft,

@@ -56,6 +56,7 @@ from comity.ledger.parsing.toml_text import TomlText
 
 # A declaration of 999 items has tens of thousands of elements, and parsing it is CPU-bound.
 IMPORT_MAX_BYTES = MAX_FILE_BYTES
+MAX_HTTP_REPORTED_VALUES = 2_000
 FIRST_CHECKPOINT_WAIT_S = 1.0
 EPCIS = epcis.MEDIA_TYPE
 JSON_LD = "application/ld+json"
@@ -329,7 +330,7 @@ async def get_national_draft(
     summary="Turn a national declaration, WCO XML or a goods list into a payload that you can sign",
     description=(
         "The format is detected from the content. The gateway signs nothing, sends nothing, and does not keep the "
-        "file. The report says what became of every value. A file is `ready` if the contract accepts its payload. The "
+        "file. The report says what became of each value. A file is `ready` if the contract accepts its payload. The "
         "payload is open: seal the fields in `commercial` before you sign it. If a file has a national number, it is "
         "about the declaration with that number, if you may see it."
     ),
@@ -406,8 +407,9 @@ async def post_import(
             found = found or await _lodged_before_registration(gateway, caller, result.earlier_subjects)
             if found and found != result.subject:
                 result = await _import(gateway, caller, raw, replace(options, ucr=found))
-        report = await asyncio.to_thread(result.as_dict)
-    return json_response(report, 200, NO_STORE)
+        return await gateway.work.imports.run(
+            caller, lambda: json_response(result.as_dict(MAX_HTTP_REPORTED_VALUES), 200, NO_STORE)
+        )
 
 
 async def _lodged_before_registration(gateway: Gateway, caller: Principal, subjects: Sequence[str]) -> str:

@@ -47,3 +47,13 @@ async def test_a_wrong_file_or_option_is_named(running, data, query, problem, wo
     answer = (await post(running, data, "application/octet-stream", **query)).json()
     assert code_of(answer["type"]) == problem
     assert words in answer["detail"]
+
+
+async def test_a_report_is_cut_short_and_keeps_the_fault_at_the_end(running):
+    outer = "x" * 99
+    unknown = f"<{outer}><{outer}>{'<a>1</a>' * 10_000}</{outer}></{outer}><casdo:DeclarationKindCode>"
+    answer = await post(running, wheat(("<casdo:DeclarationKindCode>", unknown), ("8745.00", "dear")))
+    report = ImportReport.model_validate(answer.json())
+    assert len(answer.content) < 1 << 20
+    assert len(report.elements) + report.omitted["elements"] == sum(report.fates.values()) > 10_000
+    assert "dear" in [each.value for each in report.elements if each.fate == "fault"]
