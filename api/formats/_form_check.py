@@ -10,7 +10,7 @@ from comity.api._messages import Message, message_of
 from comity.api.formats.report import Problem
 from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity.contracts.declaration.goods_list import check_full_content, fold_if_large
-from comity.contracts.kernel.schema import PayloadError, Schema, Type
+from comity.contracts.kernel.schema import PayloadError, Schema, Type, list_of
 from comity.contracts.payloads import SCHEMAS, validate_payload, validate_subject
 from comity.ledger.errors import LedgerError
 
@@ -44,6 +44,9 @@ def _map_errors(schema: Schema, path: str, values: Mapping[str, Any]) -> Iterato
 def _errors(kind: Type, path: str, value: Any) -> Iterator[PayloadError]:
     if kind.schema is not None and isinstance(value, dict):
         yield from _map_errors(kind.schema, path, value)
+    elif path == _GOODS and isinstance(value, list) and not 0 < len(value) <= MAX_LISTED_ITEMS:
+        # The schema has the lower limit of a statement; more items go into a goods list.
+        yield from _caught(list_of(kind, 1, MAX_LISTED_ITEMS), path, value)
     elif kind.element is not None and isinstance(value, list) and 0 < len(value) <= MAX_LISTED_ITEMS:
         for position, element in enumerate(value):
             yield from _errors(kind.element, f"{path}[{position}]", element)

@@ -16,6 +16,7 @@ from xml.parsers import expat
 
 from comity.api._messages import Message
 from comity.api.formats.errors import FormatError, require
+from comity.api.formats.model import MAX_ITEMS
 from comity.api.formats.report import Report, Value
 from comity.ledger.parsing.text import UnparsableInput, detect_utf
 from comity.ledger.parsing.xml_encoding import xml_to_utf8
@@ -107,8 +108,11 @@ class Element(Value):
         return absent
 
 
-def parse(data: bytes, report: Report) -> Element:
-    """Parse a document, register its values in the report, and return the root. Raises FormatError."""
+def parse(data: bytes, report: Report, *, item: str = "") -> Element:
+    """Parse a document, register its values in the report, and return the root. Raises FormatError.
+
+    `item` is the name of the element of a goods item. Parsing stops at the first one beyond the limit.
+    """
     etree = require("lxml.etree")
     document = _utf8(data)
     parser = etree.XMLPullParser(
@@ -120,18 +124,25 @@ def parse(data: bytes, report: Report) -> Element:
         remove_comments=True,
         remove_pis=True,
     )
-    builder = _TreeBuilder(report)
+    builder = _TreeBuilder(report, item)
     try:
         for start in range(0, len(document), _CHUNK_BYTES):
             parser.feed(document[start : start + _CHUNK_BYTES])
             builder.consume(parser.read_events())
         parser.close()
         builder.consume(parser.read_events())
+    except _TooManyItems as error:
+        got = sum(1 for _ in re.finditer(rb"<(?:[\w.-]{1,99}+:)?%b[\s/>]" % item.encode(), document))
+        message = Message("import.too_many_items", limit=MAX_ITEMS, got=max(got, MAX_ITEMS + 1))
+        raise _refusal("too_many", message, error.args[0]) from None
     except etree.XMLSyntaxError as error:
-        message = re.sub(r", line \d+, column \d+.*", "", error.msg or "", flags=re.DOTALL).strip()
+        # Our limits are below libxml2's, whose advice is to raise them. What was read so far may already exceed one.
+        with suppress(_TooManyItems):
+            builder.consume(parser.read_events())
+        detail = re.sub(r", line \d+, column \d+.*", "", error.msg or "", flags=re.DOTALL).strip()
         raise FormatError(
             "malformed",
-            Message("xml.malformed", detail=f"{message:.200}"),
+            Message("xml.malformed", detail=f"{detail:.200}"),
             where=Message("import.line", line=error.lineno),
         ) from error
     root = builder.roots[0]
@@ -198,11 +209,16 @@ def _utf8(data: bytes) -> bytes:
     return document
 
 
+class _TooManyItems(Exception):
+    """Its argument is the first item beyond the limit."""
+
+
 class _TreeBuilder:
     """Turns lxml's events into Elements, within the limits, and frees lxml's own tree as it goes."""
 
-    def __init__(self, report: Report) -> None:
+    def __init__(self, report: Report, item: str) -> None:
         self.roots: list[Element] = []
+        self._item, self._items = item, 0
         self._report = report
         self._open: list[list[Element]] = [self.roots]
         self._nodes = 0
@@ -232,6 +248,9 @@ class _TreeBuilder:
         text = " ".join((node.text or "", *(child.tail or "" for child in node))) if children else node.text or ""
         element = self._element(node, node.tag, text)
         element.children = children
+        self._items += element.name == self._item
+        if self._items > MAX_ITEMS:
+            raise _TooManyItems(node)
         if attributes := node.items():
             element.attributes = tuple(self._element(node, name, value) for name, value in attributes)
         self._open[-1].append(element)

@@ -41,7 +41,7 @@ _AEO_COUNTRY = re.compile(r"(?:AEO)?([A-Z]{2})")
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> model.Declaration:
     """Return what the file declares, and account for every value in the report."""
-    root = xml.parse(file.data, report)
+    root = xml.parse(file.data, report, item="DecList")
     _drop_unfilled(root)
     message = only_message(root)
     if message is not root:

@@ -12,7 +12,6 @@ from comity.api.formats._units import KILOGRAMS
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import (
-    MAX_ITEMS,
     Address,
     Declaration,
     Document,
@@ -85,7 +84,7 @@ def detect(file: InputFile) -> bool:
 
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
-    document = xml.parse(file.data, report)
+    document = xml.parse(file.data, report, item="GDGoodsItemDetails")
     found = [element for element in document.walk() if element.name == "GoodsDeclaration"]
     if len(found) != 1:
         raise FormatError("malformed", Message("import.one_declaration", got=len(found)), where=document.path)
@@ -222,9 +221,6 @@ class _Reader:
 
     def _items(self) -> None:
         elements, declaration = self._shipment.find_all("GDGoodsItemDetails"), self._declaration
-        if len(elements) > MAX_ITEMS:
-            message = Message("import.too_many_items", limit=MAX_ITEMS, got=len(elements))
-            raise FormatError("too_many", message, where=elements[MAX_ITEMS].path)
         count = self._root.find("GoodsQuantity")
         if count.integer("items") not in (None, len(elements)):
             count.fault("items", Message("import.item_count", expected=count.text, got=len(elements)))

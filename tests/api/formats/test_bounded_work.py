@@ -2,10 +2,14 @@
 
 from dataclasses import replace
 
+import pytest
+
 from comity.api._messages import Message
+from comity.api.formats import xml
 from comity.api.formats._form_check import MAX_FORM_PROBLEMS, declaration_problems
+from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import MAX_REPORTED_FINDINGS
-from comity.api.formats.report import Problem
+from comity.api.formats.report import Problem, Report
 from tests.api.formats.support import imported, wheat
 
 
@@ -23,3 +27,21 @@ def test_a_report_says_how_many_problems_it_leaves_out():
 
 def test_checking_a_form_stops_at_the_limit_of_problems():
     assert len(form_problems(goods=[{"quantities": [{}] * 8}] * 999)) == MAX_FORM_PROBLEMS
+
+
+def test_a_form_with_too_many_items_is_told_the_true_limit():
+    (problem,) = form_problems(goods=[{}] * 9990)
+    assert "1 to 999" in problem.message
+
+
+def test_a_deep_document_is_refused_by_our_limit_and_not_by_the_librarys():
+    with pytest.raises(FormatError) as refused:
+        xml.parse(b"<a>" * 3000 + b"</a>" * 3000, Report())
+    assert refused.value.code == "too_deep"
+
+
+def test_nothing_is_read_beyond_the_last_allowed_item():
+    item = "<cacdo:GDGoodsItemDetails>"
+    damaged_end = (item, "<cacdo:GDGoodsItemDetails/>" * 3499 + item + "<")
+    with pytest.raises(FormatError, match="at most 999 items, got 3500"):
+        imported(wheat(damaged_end))

@@ -146,7 +146,7 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
     summary="Report that a lane no longer needs a person",
     description="For the terminal or truck that has asked for a person.",
     response_model=Told,
-    responses={200: example({"told": True}), **problems(*AUTHENTICATION, "not_found", "overloaded")},
+    responses={200: example({"told": True}), **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded")},
 )
 async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
     await asyncio.to_thread(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
