@@ -24,6 +24,7 @@ _IS_INTERNAL = re.compile(r"REMEMBERED|CACHED|SHOWN|BACKOFF|RETRY|_TIME_M?S$|^TI
 # One row each: what is limited, and the modules. `module:A,B` takes only these constants.
 SUBJECTS: dict[str, str] = {
     "statement": "ledger.statement",
+    "protocol buffer from a peer or device": "api.runtime._bounded_protobuf",
     "CBOR in any file": "ledger.cbor:MAX_CBOR_DEPTH,MAX_CBOR_ITEMS",
     "identifiers and texts in a statement": "contracts.kernel.identifiers contracts.kernel.schema",
     "declaration, versions 1 and 2": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS,MAX_DECLARED_CONTAINERS,"
@@ -130,6 +131,7 @@ _LABELS = {
     "MAX_PROTECTED_BYTES": "protected header",
     "MAX_SMALL_FILE_BYTES": "any other file",
     "IMPORT_MAX_BYTES": "over HTTP",
+    "MAX_JSON_VALUES": "commas and brackets in any JSON",
     "MAX_HTTP_REPORTED_VALUES": "values in a report over HTTP",
     "MAX_REPORTED_FINDINGS": "problems, warnings and notes, each",
     "MAX_SESSIONS": "snapshots served at once",

@@ -20,6 +20,21 @@ _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s"{}\[\],:]+')
 _is_clearly_valid = re.compile(r'["{\[].*|-?\d{1,19}|true|false|null', re.ASCII | re.DOTALL).fullmatch
 _WHOLE = re.compile(r"(-?\d+)\.0+", re.ASCII)
 MAX_NUMBER_CHARS = 40
+MAX_JSON_VALUES = 500_000
+
+
+def _value_count(text: str | bytes) -> int:
+    """Return an upper bound without parsing: every value follows a comma or bracket, and those in strings count too."""
+    return sum(map(text.count, ",[{")) if isinstance(text, str) else sum(map(text.count, b",[{"))
+
+
+def _check_value_count(text: str | bytes) -> None:
+    """Raise UnparsableInput for JSON that may have too many values: three bytes of `{},` become seventy in memory."""
+    count = _value_count(text)
+    if count > MAX_JSON_VALUES:
+        raise UnparsableInput(
+            f"has too many values: expected at most {MAX_JSON_VALUES} commas and brackets, got {count}"
+        )
 
 
 class JsonText:
@@ -27,6 +42,7 @@ class JsonText:
 
     def __init__(self, data: bytes | str) -> None:
         self._text = decode_text(data) if isinstance(data, bytes) else data
+        _check_value_count(self._text)
         try:
             self.value: Any = json.loads(self._text, object_pairs_hook=_unique_members, **_NUMBERS)
         except json.JSONDecodeError as error:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Sequence
+from functools import partial
 from typing import Any
 
 import grpc
 
+from comity.api.runtime._bounded_protobuf import decode_bounded
 from comity.api.runtime.connection_errors import detail_of
 from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.config import PeerEntry
@@ -18,6 +20,7 @@ from comity.nodes.transport._link import MAX_MESSAGE_BYTES
 from comity.nodes.transport.certificates import PeerAuthenticationFailed
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 
+PEER_SERVICE = peer_pb2.DESCRIPTOR.services_by_name["Peer"]
 # TCP, TLS, HTTP/2 and our own greeting take up to five round trips.
 WELCOME_TIMEOUT_S = 10.0
 # A relay acknowledges TCP for a peer that is gone, so only an unanswered ping reveals it. A snapshot's connection has
@@ -70,6 +73,12 @@ def open_channel(
     ]
     credentials = grpc.ssl_channel_credentials(cas, key, certificate)
     return grpc.aio.secure_channel(str(peer.address), credentials, options=options)
+
+
+def open_exchange(channel: grpc.aio.Channel) -> Any:
+    """Start the call `Exchange`. Unlike the generated stub, this limits what a response may hold."""
+    decode = partial(decode_bounded, peer_pb2.Welcome)
+    return channel.stream_stream(f"/{PEER_SERVICE.full_name}/Exchange", peer_pb2.Batch.SerializeToString, decode)()
 
 
 async def fetch_directly(

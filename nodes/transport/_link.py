@@ -16,6 +16,7 @@ from enum import IntEnum
 
 from google.protobuf.message import DecodeError
 
+from comity.api.runtime._bounded_protobuf import decode_bounded
 from comity.consensus.messages import MessageType
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport._window import SMALLEST_WINDOW_BYTES, SendWindow
@@ -92,7 +93,7 @@ def _decode(data: bytes, *, compressed: bool) -> peer_pb2.Envelope:
             data = inflater.decompress(data, MAX_MESSAGE_BYTES)
             if not inflater.eof:
                 raise LinkBroken(f"compressed message is truncated, or larger than {MAX_MESSAGE_BYTES} bytes")
-        return peer_pb2.Envelope.FromString(data)
+        return decode_bounded(peer_pb2.Envelope, data)
     except (zlib.error, DecodeError) as error:
         raise LinkBroken(f"message cannot be decoded: {error}") from error
 

@@ -9,7 +9,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from comity.consensus.errors import MessageRefused
-from comity.consensus.messages import Entry, EntryType, Message, MessageType, Snapshot, SnapshotMetadata
+from comity.consensus.messages import (
+    MAX_ENTRIES_PER_MESSAGE,
+    Entry,
+    EntryType,
+    Message,
+    MessageType,
+    Snapshot,
+    SnapshotMetadata,
+)
 from comity.consensus.quorum import Membership
 from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.proto import peer_pb2
@@ -72,10 +80,13 @@ def from_snapshot(raft: peer_pb2.RaftMessage, sender: str, to: str, membership: 
 
 
 def from_raft(raft: peer_pb2.RaftMessage, sender: str, to: str) -> Message:
-    """Decode a Raft message. Raises MessageRefused for an unknown message or entry type."""
+    """Decode a Raft message. Raises MessageRefused for an unknown message or entry type, or too many entries."""
     kind = _TYPES.get(raft.type)
     if kind is None:
         raise MessageRefused("unknown_type", f"message type: expected one of {sorted(_TYPES)}, got {raft.type}")
+    if len(raft.entries) > MAX_ENTRIES_PER_MESSAGE:
+        detail = f"entries: expected at most {MAX_ENTRIES_PER_MESSAGE}, got {len(raft.entries)}"
+        raise MessageRefused("too_many_entries", detail)
     entries = []
     for entry in raft.entries:
         entry_type = _ENTRY_TYPES.get(entry.type)

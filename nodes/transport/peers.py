@@ -27,6 +27,7 @@ import structlog
 
 from comity.api.gateway.supervisor import task_is_cancelled
 from comity.api.runtime._backoff import Backoff
+from comity.api.runtime._bounded_protobuf import add_bounded_service
 from comity.api.runtime.connection_errors import ReachabilityTracker, detail_of
 from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
@@ -38,10 +39,12 @@ from comity.nodes.transport._fetch_tunnel import ServeFetch as ServeFetch
 from comity.nodes.transport._greeting import Greeting
 from comity.nodes.transport._greeting import MembershipExchange as MembershipExchange
 from comity.nodes.transport._grpc_calls import (
+    PEER_SERVICE,
     PING_TIMEOUT,
     STREAM_ENDS,
     fetch_directly,
     open_channel,
+    open_exchange,
     serve_directly,
     status_of,
 )
@@ -192,7 +195,7 @@ class PeerTransport:
             self._certificates(), self._certificates, require_client_authentication=True
         )
         self._server = grpc.aio.server(options=SERVER_OPTIONS)
-        peer_pb2_grpc.add_PeerServicer_to_server(_Servicer(self), self._server)
+        add_bounded_service(self._server, PEER_SERVICE, _Servicer(self))
         ProbeService(self._network, lambda context: self._directory.identify(context)).add_to(self._server)
         address = str(self._config.peer_address)
         try:
@@ -319,7 +322,7 @@ class PeerTransport:
             try:
                 if not self.cut_off(peer.name):
                     async with self._channel(peer, PING_TIMEOUT) as channel:
-                        await self._stream(outgoing, peer_pb2_grpc.PeerStub(channel))
+                        await self._stream(outgoing, channel)
             except asyncio.CancelledError:
                 # gRPC also raises CancelledError when the other end cancels the stream.
                 if task_is_cancelled():
@@ -344,9 +347,9 @@ class PeerTransport:
         why = str(error) if isinstance(error, PeerAuthenticationFailed | IncompatibleVersions) else ""
         self._unreachable.failed(peer.name, str(peer.address), detail_of(error), self._clock.monotonic_s(), why)
 
-    async def _stream(self, peer: Peer, stub: Any) -> None:
+    async def _stream(self, peer: Peer, channel: grpc.aio.Channel) -> None:
         """Greet a peer that we have dialled, and run the stream until it ends."""
-        call = stub.Exchange()
+        call = open_exchange(channel)
         try:
             stream_queue = await self._greet(peer, call)
             self._unreachable.reached(peer.entry.name)

@@ -19,7 +19,7 @@ from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity.api.formats.report import Report
 from comity.api.inbound.inputs import DeclarationFile, ReceiptFile, read_input
-from comity.ledger.parsing.json_text import parse_json_text
+from comity.ledger.parsing.json_text import MAX_JSON_VALUES, _value_count, parse_json_text
 from comity.ledger.parsing.text import UnparsableInput, decode_text
 
 MAX_DECISION_BYTES = 1024 * 1024
@@ -59,7 +59,7 @@ def _looks_like_json(data: bytes) -> bool:
 
 def is_incomplete(data: bytes) -> bool:
     """Return whether this may be the beginning of a message that is still being written."""
-    if len(data) > MAX_FILE_BYTES:
+    if len(data) > MAX_FILE_BYTES or (_looks_like_json(data) and _value_count(data) > MAX_JSON_VALUES):
         return False
     try:
         if _looks_like_json(data):

@@ -37,7 +37,8 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.supervisor import keep_running
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
-from comity.api.proto.gateway_pb2_grpc import add_GatewayServicer_to_server
+from comity.api.proto import gateway_pb2
+from comity.api.runtime._bounded_protobuf import add_bounded_service
 from comity.api.runtime.gc import freeze_gc
 from comity.api.runtime.stop_signals import stop_signals
 from comity.api.runtime.tracing import tracer_of
@@ -299,7 +300,7 @@ def grpc_options(streams_max: int) -> list[tuple[str, int]]:
 
 async def _grpc_server(config: GatewayConfig, gateway: Gateway) -> tuple[grpc.aio.Server, int]:
     server = grpc.aio.server(options=grpc_options(config.limits.event_streams_max))
-    add_GatewayServicer_to_server(DeviceService(gateway), server)
+    add_bounded_service(server, gateway_pb2.DESCRIPTOR.services_by_name["Gateway"], DeviceService(gateway))
     address = f"[{config.grpc_host}]:{config.grpc_port}" if ":" in config.grpc_host else None
     address = address or f"{config.grpc_host}:{config.grpc_port}"
     try:

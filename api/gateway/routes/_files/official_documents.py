@@ -204,7 +204,8 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
             goods
         )
 
-    return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
+    async with gateway.work.documents.slot(caller):
+        return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
 
 
 @router.get(

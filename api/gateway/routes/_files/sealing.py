@@ -46,6 +46,7 @@ from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.payloads import validate_signable
 from comity.ledger.errors import LedgerError
+from comity.ledger.parsing.json_text import _check_value_count
 
 MAX_DRAFT_BYTES = 4 * 1024 * 1024
 _UPLOAD_TIMEOUT_S = 120.0
@@ -197,6 +198,7 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
 
 def _parse_draft(body: bytes) -> SealingRequest:
     try:
+        _check_value_count(body)
         draft = SealingRequest.model_validate_json(body)
         draft.payload = {name: payload_from_json(value, name) for name, value in draft.payload.items()}
     except ValidationError as error:
