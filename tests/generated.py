@@ -96,6 +96,12 @@ def _limits() -> dict[str, bytes]:
     return {"docs/limits.md": render().encode()}
 
 
+def _imported_names() -> dict[str, bytes]:
+    from tests.compat.imported_names import render
+
+    return {"comity/compat/_imported_names.py": render().encode()}
+
+
 def _access_table() -> dict[str, bytes]:
     import asyncio
 
@@ -119,6 +125,7 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _format_tables,
     _verify_page_tables,
     _limits,
+    _imported_names,
     _access_table,
 )
 # Folders in which nothing but what is generated may lie: a file that nothing writes any more is told of, and removed.

@@ -9,10 +9,13 @@ from collections.abc import Callable
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from comity.compat._renames import KEYWORDS, MEMBERS, MODULES, NAMES
+from comity.compat._imported_names import IMPORTED_NAMES
+from comity.compat._renames import KEYWORDS, MEMBERS, MODULES
+from comity.compat._renames import NAMES as RENAMED_NAMES
 
 _PREFIX = "comity."
 _Function = Callable[..., Any]
+NAMES = {each: IMPORTED_NAMES.get(each, {}) | RENAMED_NAMES.get(each, {}) for each in IMPORTED_NAMES | RENAMED_NAMES}
 
 
 class Adapter(NamedTuple):
@@ -123,7 +126,7 @@ def _accept_keywords(module: ModuleType, path: str, keywords: dict[str, str]) ->
     def either_name(*args: Any, **kwargs: Any) -> Any:
         for old in keywords:
             if old in kwargs:
-                kwargs[keywords[old]] = kwargs.pop(old)  # it wins, because `dataclasses.replace` passes both
+                kwargs[keywords[old]] = kwargs.pop(old)
         return current(*args, **kwargs)
 
     form, released = inspect.signature(current), {new: old for old, new in keywords.items()}

@@ -2072,11 +2072,6 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
             "were_before": "ended_before_key_of",
         },
     },
-    "api.history": {
-        "History": {
-            "course": "timeline",
-        },
-    },
     "consensus.log": {
         "Log": {
             "unvouched": "uncommitted_since_start",
@@ -2089,7 +2084,6 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
     },
     "contracts.escort.record": {
         "Movement": {
-            "course": "timeline",
             "more": "extension",
         },
     },
@@ -2101,11 +2095,6 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
     "ledger.chain.chain": {
         "Chain": {
             "order_of_block": "raft_index_of_block",
-        },
-    },
-    "nodes.demo.traffic": {
-        "Trip": {
-            "turn": "incident",
         },
     },
     "nodes.execution.apply_loop": {
@@ -2159,22 +2148,12 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
 # Current module -> function or method -> released name of an argument -> current name.
 KEYWORDS: Final[dict[str, dict[str, dict[str, str]]]] = {
     "api.history": {
-        "History.__init__": {"course": "timeline"},
         "ruling_statements": {"course": "timeline"},
-    },
-    "contracts.escort.record": {
-        "Movement.__init__": {"course": "timeline"},
-        "Movement.amended": {"course": "timeline"},
     },
     "contracts.escort.v3.effects": {
         "new_record": {"course": "timeline"},
     },
     "contracts.queries.dwell": {
         "advance_state": {"course": "state"},
-    },
-    "nodes.demo.traffic": {
-        "Trip.__init__": {
-            "turn": "incident",
-        },
     },
 }

@@ -229,8 +229,12 @@ class Movement:
     # Since version 3.
     particulars: MovementExtension | None = None
     before: bytes | None = None  # undo data of the last decision, while it can be undone
-    # Since version 4, which derives `state`, `came_from`, `custody`, `differences` and `findings` from it.
-    timeline: Timeline | None = None
+    course: Timeline | None = None  # `timeline`, under the field's released name
+
+    @property
+    def timeline(self) -> Timeline | None:
+        """Since version 4, which derives `state`, `came_from`, `custody`, `differences` and `findings` from it."""
+        return self.course
 
     def seals_in_force(self) -> tuple[str, ...]:
         return tuple(seal.id for seal in self.seals if seal.state == INTACT)
@@ -307,7 +311,7 @@ _NAMES = tuple(each.name for each in fields(Movement))
 _TRACKING_NAMES = ("position", "position_count", "batch_count", "flagged")
 _V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
 _V2_DEFAULTS = (0, None, None, ())
-_LATER_NAMES = ("particulars", "before", "timeline")
+_LATER_NAMES = ("particulars", "before", "course")
 _PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _LATER_NAMES)
 _amend = make_replacer(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
@@ -373,7 +377,7 @@ def decode_movement(raw: bytes) -> Movement:
         incidents=tuple(IncidentReport(*incident) for incident in incidents),
         particulars=None if particulars is None else decode_extension(particulars),
         before=before,
-        timeline=decode_timeline(found[-1]) if has_timeline else None,
+        course=decode_timeline(found[-1]) if has_timeline else None,
         **values,
     )
 

@@ -6,6 +6,7 @@ Each key is removed as it is read, and `end` refuses those that are left, so a t
 from __future__ import annotations
 
 import copy
+import difflib
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from pathlib import Path
@@ -47,7 +48,9 @@ class TomlTable(ABC):
     def take(self, key: str, kind: type | UnionType, expected: str, placeholder: object = None) -> Any:
         """Remove and return a required value. A boolean is accepted only as `bool`, never as a number."""
         if key not in self:
-            self.refuse(key, f"is missing: expected {expected}")
+            similar = difflib.get_close_matches(key, self._left, n=1, cutoff=0.85)
+            hint = f" (is {similar[0]} misspelt?)" if similar else ""
+            self.refuse(key, f"is missing: expected {expected}{hint}")
             return placeholder
         value = self._left.pop(key)
         if not isinstance(value, kind) or (kind is not bool and isinstance(value, bool)):

@@ -35,7 +35,9 @@ class TomlText:
         lines = self._text.split("\n")
         line, column = (int(place[1]), int(place[2])) if place and place[1] else (len(lines), 0)
         found = lines[line - 1][column - 1 : column] if column else ""
-        what = look_alike_error(found) or _PLACE.sub("", message)
+        is_invisible = not found.isprintable() and not found.isspace()
+        advice = f": remove the invisible character U+{ord(found):04X}" if is_invisible else ""
+        what = look_alike_error(found) or _PLACE.sub("", message) + advice
         return UnparsableInput(f"is not TOML: {what}", line, column)
 
     def line_of(self, field: str) -> int:

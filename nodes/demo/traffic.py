@@ -255,12 +255,12 @@ class TrafficGenerator:
 
 @dataclass
 class Trip:
-    """One truck's trip from declaration to discharge. `incident` selects what happens on the way."""
+    """One truck's trip from declaration to discharge. `turn` selects the incident on the way."""
 
     traffic: TrafficGenerator
     truck: Truck
     number: int
-    incident: int
+    turn: int
     carrier: str = ""  # the truck's own carrier by default
     rng: random.Random = field(default_factory=random.Random)
 
@@ -368,7 +368,7 @@ class Trip:
         await self.customs(home, "declaration.release", self.ucr, {})
         recognition = recognition_of(self.traffic.scenario, 1, "checked")
         recognition["number"] = self.national_number(partner)
-        if self.incident == WAITS:
+        if self.turn == WAITS:
             state = await self._people_may_decide("declarations", partner, lambda each: each["recognition"]["state"])
             if state == "recognised":
                 return
@@ -443,8 +443,8 @@ class Trip:
         count = self.traffic.pace.positions
         for number, point in enumerate(positions_along(self.route.points, count)[: count // 2]):
             await self.drive(self.home, point)
-            if self.incident == BROKEN and number == count // POSITIONS:
-                self.incident = 0  # once
+            if self.turn == BROKEN and number == count // POSITIONS:
+                self.turn = 0  # once
                 await self.break_seal()
                 return
         await self.reach_border()
@@ -490,7 +490,7 @@ class Trip:
             finder = self.traffic.scenario.authority(findings[0]["authority"])
             numbers = [each["number"] for each in findings if each["authority"] == finder.name]
             answer = {"findings": numbers, "verdict": "misread", "reason": "checked"}
-            self.incident = 0
+            self.turn = 0
             await self.traffic.say(finder.officer, finder.name, "escort.answer", self.mrn, answer)
         else:
             seals = [new_seal(self._seal(3 + self.rng.randrange(7), None))]
@@ -508,7 +508,7 @@ class Trip:
 
     async def answer(self) -> None:
         answer = {"seals": await self._readings(), "mass_g": self.mass_g}
-        if self.incident != DIFFERS:
+        if self.turn != DIFFERS:
             await self.terminal(self.enters, "weighbridge", "accept", answer)
             return
         answer["mass_g"] = int(self.mass_g * DISPUTED_MASS_SHARE)

@@ -14,6 +14,8 @@ from pathlib import Path
 
 import click
 
+from tests.compat.imported_names import imported
+
 PACKAGES = ("api", "consensus", "contracts", "ledger", "nodes")
 
 
@@ -131,6 +133,7 @@ def record(root, folder):
     files = {
         "names": ([name, *sorted(dict(defined(tree.body)))] for name, tree in trees.items()),
         "calls": ([name, *calls(importlib.import_module(name), tree)] for name, tree in trees.items()),
+        "imports": ([name, *imported(tree)] for name, tree in trees.items()),
         "commands": commands(comity),
         "operations": operations(description),
         "answers": ([name, *schema["properties"]] for name, schema in schemas.items() if "properties" in schema),

@@ -137,4 +137,4 @@ def test_a_movement_accepts_and_shows_its_timeline_under_the_released_name():
     for record in (plain.amended(course=timeline), dataclasses.replace(plain, course=timeline)):
         assert record.course is record.timeline is timeline
         assert record.more is record.extension
-        assert dataclasses.replace(record, course=None) == dataclasses.replace(plain, timeline=None)
+        assert dataclasses.replace(record, course=None) == dataclasses.replace(plain, course=None)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import importlib
 import inspect
 import subprocess
@@ -18,6 +19,7 @@ import pytest
 from comity.nodes.cli import comity, main
 from comity.nodes.config import load_gateway_config, load_validator_config
 from tests.compat import surface
+from tests.compat.imported_names import lost_names
 
 RELEASED = Path(__file__).parent / "released"
 MISSING = object()
@@ -95,6 +97,29 @@ def test_every_released_call_is_accepted(release):
             ):
                 wrong[f"{module}:{path}"] = reasons[-1]
     assert wrong == {}
+
+
+def test_every_name_that_a_released_module_imported_is_still_there():
+    modules = ((importlib.import_module(f"comity.{module}"), name) for module, name, _ in lost_names())
+    assert [f"{module.__name__}:{name}" for module, name in modules if not hasattr(module, name)] == []
+
+
+def test_a_star_import_has_the_released_names():
+    names = {}
+    exec("from comity.nodes.config import *", names)
+    assert names["LineSettings"] is names["LinkSettings"]
+
+
+def test_no_field_of_a_dataclass_is_renamed():
+    """An alias would not do: `asdict`, `fields` and the constructors of subclasses use the field's own name."""
+    renamed = []
+    for module, *calls in lines("0.3.0", "calls.txt"):
+        for path, _, arguments in (call.rstrip(")").partition("(") for call in calls):
+            target = resolve(importlib.import_module(module), path)
+            if dataclasses.is_dataclass(target):
+                names = {each.strip("*=") for each in arguments.split(",")} - {""}
+                renamed += [f"{module}:{path}.{name}" for name in names - target.__dataclass_fields__.keys()]
+    assert renamed == []
 
 
 def test_an_incompatible_signature_is_reported():

@@ -70,7 +70,7 @@ def commit(draft: MovementDraft) -> Movement:
         vehicle=draft.vehicle,
         # An extension that was never set is left out of the encoding.
         particulars=None if draft.extension is EMPTY_EXTENSION else draft.extension,
-        timeline=timeline.freeze(draft.before),
+        course=timeline.freeze(draft.before),
         **changes,
     )
     if _may_affect_documents(draft):

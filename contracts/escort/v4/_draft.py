@@ -122,4 +122,4 @@ class MovementDraft:
     def preview(self) -> Movement:
         """Return the record with the load and the vehicle of this draft, for checks that take a record."""
         parts = {"plan": self.plan, "seals": self.seals, "truck": self.truck, "vehicle": self.vehicle}
-        return self.record.amended(timeline=self.timeline, particulars=self.extension, **parts)
+        return self.record.amended(course=self.timeline, particulars=self.extension, **parts)

@@ -25,6 +25,8 @@ def files(tmp_path: Path) -> tuple[Path, Path]:
     ("old", "new", "match"),
     [
         ('name = "kz-kgd-1"', "", "name: is missing"),
+        ('name = "kz-kgd-1"', 'namex = "kz-kgd-1"', "is namex misspelt"),
+        ('name = "kz-kgd-1"', '\x1aname = "kz-kgd-1"', "remove the invisible character U"),
         ('name = "kz-kgd-1"', "name = 7", "name: expected text"),
         ('data = "data"', 'data = ""', "data: is empty"),
         ('data = "data"', 'data = "data"\nnmae = "x"', "nmae: is not a known key"),

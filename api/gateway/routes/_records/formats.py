@@ -174,7 +174,7 @@ async def _movement_history(gateway: Gateway, mrn: str) -> History:
         return await history_of(gateway, mrn)
     history = await history_of(gateway, mrn, final.proof.checkpoint.size)
     entries = sorted((*history.entries, *final.rulings_elsewhere), key=lambda each: each.index)
-    return replace(history, entries=tuple(entries), timeline=final.record.timeline)
+    return replace(history, entries=tuple(entries), course=final.record.timeline)
 
 
 def _name(authority: Authority) -> str:

@@ -1,0 +1,108 @@
+"""Names that a released module imported from another, and imports no longer. Written by `make generate`."""
+
+from typing import Final
+
+# Current module -> released name -> `module:name` that has it now.
+IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
+    "api.bridge.alerts": {
+        "ClientError": "api.client.exchange:ClientError",
+        "KeyUnavailable": "ledger.keys.token:KeyUnavailable",
+    },
+    "api.certificates.builder": {
+        "CourseSelector": "contracts.proofs.certificate_selection:CourseSelector",
+        "may_introduce_courses": "contracts.queries._timelines:may_introduce_timelines",
+    },
+    "api.certificates.check_summary": {
+        "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+    },
+    "api.certificates.pdf": {
+        "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+        "course_sections": "api.certificates._timeline_sections:timeline_sections",
+    },
+    "api.formats.exporting": {
+        "Draft": "api.formats.interface:Draft",
+    },
+    "api.formats.wco.importer": {
+        "GOODS_ITEM_3": "contracts.declaration.v3.payloads:GOODS_ITEM_3",
+    },
+    "api.gateway._server.serve": {
+        "add_GatewayServicer_to_server": "api.proto.gateway_pb2_grpc:add_GatewayServicer_to_server",
+    },
+    "api.gateway.files.opening": {
+        "find_box": "api.attachments.envelope:find_box",
+        "open_envelope": "api.attachments.envelope:open_envelope",
+        "parse_envelope": "api.attachments.envelope:parse_envelope",
+    },
+    "api.gateway.routes._proofs.certificates": {
+        "CourseSelector": "contracts.proofs.certificate_selection:CourseSelector",
+    },
+    "api.history": {
+        "Course": "contracts.escort.timeline:Course",
+        "introduces_courses": "contracts.queries._timelines:introduces_timelines",
+    },
+    "contracts.declaration.numbers": {
+        "NATIONAL_NUMBERS": "contracts.kernel.identifiers:NATIONAL_NUMBERS",
+        "parse_ucr": "contracts.kernel.identifiers:parse_ucr",
+    },
+    "contracts.declaration.v1.contract": {
+        "parse_national_number": "contracts.kernel.identifiers:parse_national_number",
+    },
+    "contracts.escort.changeover": {
+        "Course": "contracts.escort.timeline:Course",
+    },
+    "contracts.escort.record": {
+        "Course": "contracts.escort.timeline:Course",
+        "decode_course": "contracts.escort.timeline:decode_course",
+    },
+    "contracts.escort.v3.effects": {
+        "Course": "contracts.escort.timeline:Course",
+    },
+    "contracts.escort.v4.contract": {
+        "Draft": "contracts.escort.v4._draft:MovementDraft",
+        "course_of": "contracts.escort.changeover:course_of",
+    },
+    "contracts.escort.views": {
+        "course_of": "contracts.escort.changeover:course_of",
+        "course_view": "contracts.escort._timeline_views:timeline_view",
+    },
+    "contracts.proofs.certificate_check": {
+        "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+    },
+    "contracts.proofs.certificate_facts": {
+        "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+    },
+    "contracts.queries.audit_figures": {
+        "introduces_courses": "contracts.queries._timelines:introduces_timelines",
+    },
+    "contracts.queries.dwell": {
+        "may_introduce_courses": "contracts.queries._timelines:may_introduce_timelines",
+    },
+    "contracts.registry.v4.contract": {
+        "ROLES": "contracts.kernel.machine:ROLES",
+    },
+    "nodes.config": {
+        "KeyLocation": "ledger.keys.loader:KeyLocation",
+        "Malformed": "ledger.errors:Malformed",
+        "PrivateKey": "ledger.algorithms:PrivateKey",
+        "SCHEME": "ledger.keys.token_uri:SCHEME",
+        "TomlText": "ledger.parsing.toml_text:TomlText",
+        "TracingTarget": "api.runtime.tracing:TracingTarget",
+        "UnparsableInput": "ledger.parsing.text:UnparsableInput",
+        "parse_key_location": "ledger.keys.loader:parse_key_location",
+        "read_map_settings": "nodes.config._map:read_map_settings",
+        "tracing_is_installed": "api.runtime.tracing:tracing_is_installed",
+    },
+    "nodes.docgen.verify_tables": {
+        "Course": "contracts.escort.timeline:Course",
+    },
+    "nodes.execution.log_index": {
+        "course_dwell_writes": "nodes.execution.dwell_index:course_dwell_writes",
+        "keeps_courses": "contracts.queries._timelines:keeps_timelines",
+    },
+    "nodes.intake.pending": {
+        "LineAdmission": "nodes.intake._backlog:LinkAdmission",
+    },
+    "nodes.ordering.raft_ordering": {
+        "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
+    },
+}

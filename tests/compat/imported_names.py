@@ -1,0 +1,82 @@
+"""Keeps the names that a released module imported from another of Comity's modules: programs could import them too.
+
+`make generate` writes an alias for each one that the module no longer imports.
+"""
+
+from __future__ import annotations
+
+import ast
+import importlib
+from pathlib import Path
+
+RELEASED = Path(__file__).parent / "released"
+# Names from private modules, which have no aliases of their own: where each is now, or None if it is deleted.
+SUCCESSORS = {
+    "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+    "Draft": "contracts.escort.v4._draft:MovementDraft",
+    "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
+    "LineAdmission": "nodes.intake._backlog:LinkAdmission",
+    "ReportWords": None,
+    "course_sections": "api.certificates._timeline_sections:timeline_sections",
+    "course_view": "contracts.escort._timeline_views:timeline_view",
+    "introduces_courses": "contracts.queries._timelines:introduces_timelines",
+    "keeps_courses": "contracts.queries._timelines:keeps_timelines",
+    "may_introduce_courses": "contracts.queries._timelines:may_introduce_timelines",
+}
+HEADER = '''"""Names that a released module imported from another, and imports no longer. Written by `make generate`."""
+
+from typing import Final
+
+# Current module -> released name -> `module:name` that has it now.
+IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
+'''
+
+
+def imported(tree):
+    """Yield `module:name,name` for each of Comity's modules from which this one imports public names at run time."""
+    for node in tree.body:
+        if isinstance(node, ast.ImportFrom) and (node.module or "").startswith("comity."):
+            names = [each.name for each in node.names if each.asname in (None, each.name) and each.name[0] != "_"]
+            if names:
+                yield f"{node.module.removeprefix('comity.')}:{','.join(names)}"
+
+
+def find(home, name):
+    """Return the current name of `home` if it has `name`. A private module may have lost it, or may be gone."""
+    try:
+        module = importlib.import_module(f"comity.{home}")
+    except ModuleNotFoundError:
+        return None
+    return module.__name__.removeprefix("comity.") if hasattr(module, name) else None
+
+
+def lost_names():
+    """Yield the current module, the name, and the module from which the release imported it."""
+    from comity.compat._renames import NAMES
+
+    for record in sorted(RELEASED.glob("*/imports.txt")):
+        for released, *sources in map(str.split, record.read_text(encoding="utf-8").splitlines()):
+            module = importlib.import_module(released)
+            current = module.__name__.removeprefix("comity.")
+            for home, _, names in (source.partition(":") for source in sources):
+                for name in names.split(","):
+                    if name not in vars(module) and name not in NAMES.get(current, ()) and SUCCESSORS.get(name, home):
+                        yield current, name, home
+
+
+def render():
+    aliases = {}
+    for module, name, home in lost_names():
+        found = find(home, name)
+        target = SUCCESSORS.get(name) if found in (None, module) else f"{found}:{name}"
+        if target is None:
+            raise SystemExit(f"{module} imported {name} from {home}, which has lost it: add it to SUCCESSORS")
+        aliases.setdefault(module, {})[name] = target
+    lines = []
+    for module, names in sorted(aliases.items()):
+        lines += [
+            f'    "{module}": {{',
+            *(f'        "{old}": "{new}",' for old, new in sorted(names.items())),
+            "    },",
+        ]
+    return HEADER + "\n".join(lines) + "\n}\n"
