@@ -24,6 +24,7 @@ _IS_INTERNAL = re.compile(r"REMEMBERED|CACHED|SHOWN|BACKOFF|RETRY|_TIME_M?S$|^TI
 # One row each: what is limited, and the modules. `module:A,B` takes only these constants.
 SUBJECTS: dict[str, str] = {
     "statement": "ledger.statement",
+    "protocol buffer from a peer or device": "api.runtime._bounded_protobuf",
     "CBOR in any file": "ledger.cbor:MAX_CBOR_DEPTH,MAX_CBOR_ITEMS",
     "identifiers and texts in a statement": "contracts.kernel.identifiers contracts.kernel.schema",
     "declaration, versions 1 and 2": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS,MAX_DECLARED_CONTAINERS,"
@@ -48,6 +49,7 @@ SUBJECTS: dict[str, str] = {
     "rejected statements of one participant": "nodes.intake.rejection_limits:REJECTIONS_MAX,WAIT_MAX_S",
     "HTTP": "api.gateway._server.http api.gateway._server.connections api.gateway.routes._log.statements",
     "gRPC": "api.gateway._server.grpc_service:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
+    "heavy requests (customs have as many imports and documents again)": "api.gateway._work_queues",
     "token": "api.tokens",
     "queries": "api.gateway.routes._records.records api.gateway.routes._network.reference"
     " api.gateway.routes._records.contracts api.gateway.routes._reports.statistics contracts.identify",
@@ -67,6 +69,7 @@ SUBJECTS: dict[str, str] = {
     " api.gateway.files.erasures",
     "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes._records.formats"
     " nodes.cli.declarations.imports",
+    "import report": "api.formats.importing api.formats._form_check",
     "national XML": "api.formats.xml",
     "Chinese declaration and receipt": "api.formats.decmessage.*",
     "EAEU declaration": "api.formats.r055.*",
@@ -128,6 +131,9 @@ _LABELS = {
     "MAX_PROTECTED_BYTES": "protected header",
     "MAX_SMALL_FILE_BYTES": "any other file",
     "IMPORT_MAX_BYTES": "over HTTP",
+    "MAX_JSON_VALUES": "commas and brackets in any JSON",
+    "MAX_HTTP_REPORTED_VALUES": "values in a report over HTTP",
+    "MAX_REPORTED_FINDINGS": "problems, warnings and notes, each",
     "MAX_SESSIONS": "snapshots served at once",
     "SCAN_MAX_RECORDS": "records scanned for a page",
     "MAX_RUN_BYTES": "text between two tags",

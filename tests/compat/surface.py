@@ -6,12 +6,15 @@ At a release, record them with `python -m tests.compat.surface tests/compat/rele
 from __future__ import annotations
 
 import ast
+import functools
 import importlib
 import inspect
 import sys
 from pathlib import Path
 
 import click
+
+from tests.compat.imported_names import imported
 
 PACKAGES = ("api", "consensus", "contracts", "ledger", "nodes")
 
@@ -83,6 +86,7 @@ def commands(command, path="comity"):
             yield from commands(command.get_command(context, name), f"{path} {name}")
 
 
+@functools.cache
 def openapi():
     from comity.api.gateway.http import create_app
 
@@ -129,6 +133,7 @@ def record(root, folder):
     files = {
         "names": ([name, *sorted(dict(defined(tree.body)))] for name, tree in trees.items()),
         "calls": ([name, *calls(importlib.import_module(name), tree)] for name, tree in trees.items()),
+        "imports": ([name, *imported(tree)] for name, tree in trees.items()),
         "commands": commands(comity),
         "operations": operations(description),
         "answers": ([name, *schema["properties"]] for name, schema in schemas.items() if "properties" in schema),

@@ -7,10 +7,11 @@ from decimal import Decimal
 
 from comity.api._messages import Message
 from comity.api.formats import xml
+from comity.api.formats._consistency import contradictions
+from comity.api.formats._units import KILOGRAMS
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import (
-    MAX_ITEMS,
     Address,
     Declaration,
     Document,
@@ -36,7 +37,8 @@ _CERTIFICATES = {
     "01206": "health",
     "01401": "conformity",
     "01402": "conformity",
-    "060": "origin",
+    # The rest of section 06, such as advance rulings and declarations of origin, are not certificates.
+    **dict.fromkeys(("06011", "06013", "06014", "06017", "06018", "06019", "06020"), "origin"),
     "01": "permit",
 }
 # A person's identity document and power of attorney, whose numbers must not be open on the ledger.
@@ -82,7 +84,7 @@ def detect(file: InputFile) -> bool:
 
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
-    document = xml.parse(file.data, report)
+    document = xml.parse(file.data, report, item="GDGoodsItemDetails")
     found = [element for element in document.walk() if element.name == "GoodsDeclaration"]
     if len(found) != 1:
         raise FormatError("malformed", Message("import.one_declaration", got=len(found)), where=document.path)
@@ -138,6 +140,8 @@ class _Reader:
             self._national_field(name, root.find(path))
         self._transport(shipment.find("GDConsignmentDetails"))
         self._items()
+        for warning in contradictions(declaration):
+            self._report.warn(warning)
         return declaration
 
     def _direction(self) -> None:
@@ -217,9 +221,6 @@ class _Reader:
 
     def _items(self) -> None:
         elements, declaration = self._shipment.find_all("GDGoodsItemDetails"), self._declaration
-        if len(elements) > MAX_ITEMS:
-            message = Message("import.too_many_items", limit=MAX_ITEMS, got=len(elements))
-            raise FormatError("too_many", message, where=elements[MAX_ITEMS].path)
         count = self._root.find("GoodsQuantity")
         if count.integer("items") not in (None, len(elements)):
             count.fault("items", Message("import.item_count", expected=count.text, got=len(elements)))
@@ -326,7 +327,7 @@ class _Reader:
         unit = element.attribute("measurementUnitCode")
         if amount is None or not unit.derive(to, "the unit of the mass"):
             return amount
-        factor = schema.KILOGRAMS.get(self._tables.get(schema.UNIT_TABLE).to_standard(unit.text))
+        factor = KILOGRAMS.get(self._tables.get(schema.UNIT_TABLE).to_standard(unit.text))
         if factor is None:
             unit.fault(to, Message("import.mass_unit", got=f"{unit.text!r:.40}"))
             return None
@@ -389,10 +390,12 @@ def _producer(item: Element, to: str) -> Producer:
 
 
 def _package_kind(item: Element, to: str) -> str:
-    """Return the kind of the first packaging. Other entries describe inner packaging and pallets."""
-    for details in item.find_all("CargoPackagePalletDetails/PackagePalletDetails"):
-        if details.find("InformationKindCode").text in ("", "0"):
-            return details.find("PackageKindCode").take(to)
+    """Return the kind of the first packaging (0), else of unpacked cargo (2). Others are inner packs or pallets."""
+    entries = item.find_all("CargoPackagePalletDetails/PackagePalletDetails")
+    for kinds in (("", "0"), ("2",)):
+        for details in entries:
+            if details.find("InformationKindCode").text in kinds:
+                return details.find("PackageKindCode").take(to)
     return ""
 
 

@@ -82,7 +82,7 @@ def new_record(draft: MovementDraft) -> Movement:
         vehicle=draft.vehicle,
         # An extension that was never set is left out of the encoding.
         particulars=None if draft.extension is EMPTY_EXTENSION else draft.extension,
-        timeline=draft.timeline.freeze(draft.before),
+        course=draft.timeline.freeze(draft.before),
         **draft.changes,
     )
 

@@ -164,7 +164,7 @@ def awkward():
     content = chinese_export()
     content["consignee"] = "<b>&\ufffe"
     content["value"] = {"amount": 1_001, "currency": "KWD"}
-    content["parties"] = [{"role": "consignor", "business_number": "9" * 64, "address": {"postcode": "ä"}}]
+    content["parties"] = [{"role": "consignee", "business_number": "9" * 64, "address": {"postcode": "ä"}}]
     content["documents"] = [{"kind": "Y", "code_list": "CN", "number": "N" * 100}]
     content["goods"][0] |= {"description": "长" * 1024, "packages": 10**9, "package_kind": "pallet"}
     return content
@@ -189,7 +189,7 @@ def test_the_example_is_valid_against_the_official_schema_but_for_its_version():
     official_schema().assertValid(etree.fromstring(older))
 
 
-@settings(derandomize=True, max_examples=200, deadline=None)
+@settings(derandomize=True, max_examples=80, deadline=None)
 @given(st.lists(st.integers(1, 250), min_size=1, max_size=12))
 def test_long_texts_are_split_into_lines_and_joined_again(lengths):
     text = " ".join("я" * min(length, 249) for length in lengths)

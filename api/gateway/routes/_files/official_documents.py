@@ -218,7 +218,8 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
         tolerance = parameters.mass_tolerance_permille
         return _matcher(working)(working, direction, time_ms, tolerance_permille=tolerance).cover_goods(goods)
 
-    return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
+    async with gateway.work.documents.slot(caller):
+        return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
 
 
 @router.get(

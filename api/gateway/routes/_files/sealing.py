@@ -46,6 +46,7 @@ from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.payloads import validate_signable
 from comity.ledger.errors import LedgerError
+from comity.ledger.parsing.json_text import _check_value_count
 
 MAX_DRAFT_BYTES = 4 * 1024 * 1024
 _UPLOAD_TIMEOUT_S = 120.0
@@ -162,7 +163,7 @@ async def post_document(
     operation_id="sealDeclaration",
     summary="Check an open declaration, seal its commercial fields, and return the payload to sign",
     description=(
-        "For declarants. `problems` has every invalid field. If there is none, the gateway stores the envelope and any "
+        "For declarants. `problems` has the invalid fields. If there is none, the gateway stores the envelope and any "
         "goods list. With `check_only` it stores nothing; with `leave_open` it seals nothing."
     ),
     response_model=SealedDraft,
@@ -178,16 +179,15 @@ async def post_document(
 async def post_declaration(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     gateway.attaching.admit(caller, kinds.ENVELOPE)
     with gateway.attaching.uploading(caller):
-        draft = _parse_draft(await read_body(request, MAX_DRAFT_BYTES))
-        async with gateway.documents:
-            found = await asyncio.to_thread(declaration_problems, draft.kind, draft.subject, draft.payload)
+        queue = gateway.work.imports
+        draft = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
+        found = await queue.run(caller, declaration_problems, draft.kind, draft.subject, draft.payload)
         names = [] if found or draft.leave_open else list(default_sealed_fields(draft.payload["content"]))
         payload = None
         if not found and not draft.check_only:
             keys = await _envelope_keys(gateway) if names else {}
             try:
-                async with gateway.documents:
-                    payload, files = await asyncio.to_thread(_seal, draft, names, keys)
+                payload, files = await queue.run(caller, _seal, draft, names, keys)
             except (PayloadError, LedgerError) as error:
                 found, files = [FormProblem(message_of(error))], []
             for kind, data in files:
@@ -198,6 +198,7 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
 
 def _parse_draft(body: bytes) -> SealingRequest:
     try:
+        _check_value_count(body)
         draft = SealingRequest.model_validate_json(body)
         draft.payload = {name: payload_from_json(value, name) for name, value in draft.payload.items()}
     except ValidationError as error:

@@ -56,6 +56,7 @@ from comity.ledger.parsing.toml_text import TomlText
 
 # A declaration of 999 items has tens of thousands of elements, and parsing it is CPU-bound.
 IMPORT_MAX_BYTES = MAX_FILE_BYTES
+MAX_HTTP_REPORTED_VALUES = 2_000
 FIRST_CHECKPOINT_WAIT_S = 1.0
 EPCIS = epcis.MEDIA_TYPE
 JSON_LD = "application/ld+json"
@@ -173,7 +174,7 @@ async def _movement_history(gateway: Gateway, mrn: str) -> History:
         return await history_of(gateway, mrn)
     history = await history_of(gateway, mrn, final.proof.checkpoint.size)
     entries = sorted((*history.entries, *final.rulings_elsewhere), key=lambda each: each.index)
-    return replace(history, entries=tuple(entries), timeline=final.record.timeline)
+    return replace(history, entries=tuple(entries), course=final.record.timeline)
 
 
 def _name(authority: Authority) -> str:
@@ -184,14 +185,16 @@ def _document(content: bytes, media_type: str) -> Response:
     return Response(content, 200, {**NO_STORE, "Vary": "Accept"}, media_type=media_type)
 
 
-async def movement_epcis(gateway: Gateway, mrn: str, media_type: str = EPCIS) -> Response:
-    async with gateway.documents:
+async def movement_epcis(
+    gateway: Gateway, mrn: str, media_type: str = EPCIS, caller: Principal | None = None
+) -> Response:
+    async with gateway.work.documents.slot(caller):
         history = await _movement_history(gateway, mrn)
         return _document(await asyncio.to_thread(epcis.movement_document, mrn, history), media_type)
 
 
-async def declaration_wco(gateway: Gateway, ucr: str) -> Response:
-    async with gateway.documents:
+async def declaration_wco(gateway: Gateway, ucr: str, caller: Principal | None = None) -> Response:
+    async with gateway.work.documents.slot(caller):
         history = await history_of(gateway, ucr)
         try:
             return _document(await asyncio.to_thread(wco.notifications_document, ucr, history), XML)
@@ -217,7 +220,7 @@ async def get_movement_events(
     caller: CallerDep,
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
-    return await movement_epcis(gateway, mrn)
+    return await movement_epcis(gateway, mrn, caller=caller)
 
 
 @router.get(
@@ -241,7 +244,7 @@ async def get_notifications(
     caller: CallerDep,
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
-    return await declaration_wco(gateway, ucr)
+    return await declaration_wco(gateway, ucr, caller)
 
 
 @router.get(
@@ -314,8 +317,7 @@ async def get_national_draft(
     try:
         exporting.check_choice(name, version)
         opened = await gateway.opener.declaration(caller, ucr, purpose="export", required=False)
-        async with gateway.documents:
-            draft = await asyncio.to_thread(exporting.export_draft, name, ucr, opened.content, options)
+        draft = await gateway.work.documents.run(caller, exporting.export_draft, name, ucr, opened.content, options)
     except FormatError as error:
         raise Problem("bad_request", str(error)) from error
     head = {"subject": ucr, "version": opened.record.version, "format": name}
@@ -328,7 +330,7 @@ async def get_national_draft(
     summary="Turn a national declaration, WCO XML or a goods list into a payload that you can sign",
     description=(
         "The format is detected from the content. The gateway signs nothing, sends nothing, and does not keep the "
-        "file. The report says what became of every value. A file is `ready` if the contract accepts its payload. The "
+        "file. The report says what became of each value. A file is `ready` if the contract accepts its payload. The "
         "payload is open: seal the fields in `commercial` before you sign it. If a file has a national number, it is "
         "about the declaration with that number, if you may see it."
     ),
@@ -383,7 +385,7 @@ async def post_import(
         raise Problem("bad_request", f"mapping: {error}") from error
     if not all("=" in each for each in overrides or ()):
         raise Problem("bad_request", "set: expected FIELD=VALUE")
-    # Parsing competes with statements for CPU, so each caller may import only a few files at a time.
+    # A file waits for its turn in memory, so each caller may send only a few at a time.
     with gateway.attaching.uploading(caller):
         raw = await read_body(request, IMPORT_MAX_BYTES)
         if not raw:
@@ -399,14 +401,15 @@ async def post_import(
             authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
             contract_version=await _contract_version(gateway),
         )
-        result = await _import(gateway, raw, options)
+        result = await _import(gateway, caller, raw, options)
         if result.number and not ucr and (not result.subject or result.earlier_subjects):
             found = await _ucr_of_number(gateway, caller, result.number)
             found = found or await _lodged_before_registration(gateway, caller, result.earlier_subjects)
             if found and found != result.subject:
-                result = await _import(gateway, raw, replace(options, ucr=found))
-        report = await asyncio.to_thread(result.as_dict)
-    return json_response(report, 200, NO_STORE)
+                result = await _import(gateway, caller, raw, replace(options, ucr=found))
+        return await gateway.work.imports.run(
+            caller, lambda: json_response(result.as_dict(MAX_HTTP_REPORTED_VALUES), 200, NO_STORE)
+        )
 
 
 async def _lodged_before_registration(gateway: Gateway, caller: Principal, subjects: Sequence[str]) -> str:
@@ -425,10 +428,9 @@ async def _contract_version(gateway: Gateway) -> int | None:
     return next((each["version"] for each in contracts if each["name"] == "declaration"), None)
 
 
-async def _import(gateway: Gateway, raw: bytes, options: ImportOptions) -> ImportResult:
+async def _import(gateway: Gateway, caller: Principal, raw: bytes, options: ImportOptions) -> ImportResult:
     try:
-        async with gateway.documents:
-            return await asyncio.to_thread(import_file, InputFile(raw), options)
+        return await gateway.work.imports.run(caller, import_file, InputFile(raw), options)
     except FormatError as error:
         text = located(error.found, located(error.where, error.message))
         detail = Message("import.refused", code=error.code, text=text)
