@@ -6,7 +6,7 @@ from typing import Any
 
 from comity.api.tables._rows import Rows, Source, joined, time_or_none
 from comity.api.tables._schema import ACCOUNT_COLUMNS, Row, time_text
-from comity.contracts.escort._account import account_of
+from comity.contracts.escort._account import CROSSED, account_of
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Finding, Reading, Timeline
@@ -59,8 +59,8 @@ def account_columns(record: Movement) -> dict[str, dict[str, int]]:
     for entry in account_of(record):
         columns = accounts[entry.ucr]
         if entry.crossed:
-            columns["breach_g" if entry.breach else "exported_g"] += entry.mass_g
-        if (name := f"{entry.status}_g") in columns:
+            columns["breach_g" if entry.breach else "crossed_g"] += entry.mass_g
+        if entry.status != CROSSED and (name := f"{entry.status}_g") in columns:
             columns[name] += entry.mass_g
     return accounts
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
 LAYOUT = 2
 # The columns that layout 2 added to `loads`: the account of the goods.
-ACCOUNT_COLUMNS = ("under_way_g", "exported_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
+ACCOUNT_COLUMNS = ("under_way_g", "crossed_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
 SOURCE_COLUMNS = ("entry", "statement", "recorded_at")
 

@@ -114,7 +114,7 @@ def test_the_loads_have_the_account_of_the_goods_and_an_inspection_is_a_finding(
     tables = tables_of(post, tmp_path)
     tonnes = {row["mrn"]: {name: row[name] / 1e6 for name in ACCOUNT_COLUMNS if row[name]} for row in tables["loads"]}
     assert tonnes == {
-        crossed: {"exported_g": 30},
+        crossed: {"crossed_g": 30},
         breached: {"breach_g": 30},
         started: {"under_way_g": 20, "destroyed_g": 10},
     }
@@ -132,7 +132,7 @@ def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries,
     with closing(TablesDatabase(path)) as database:
         assert (everything(database), database.position) == (tables, position)
         assert database.setting("instance") != instance
-    assert any(row["exported_g"] for row in tables["loads"])
+    assert any(row["crossed_g"] for row in tables["loads"])
 
 
 @pytest.mark.parametrize("escort", [3, 4])
