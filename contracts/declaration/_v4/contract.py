@@ -94,9 +94,12 @@ def _documents_covered(find_shortfall: FindShortfall) -> Guard:
         if found is not None:
             position, ctx.detail = found
             return _REFUSALS[position]
-        # No movement has checked goods that leave on other evidence, and the release was of an earlier version.
-        is_unchecked = "evidence" in ctx.payload and ctx.record.version > 1 and not ctx.record.recognised()
-        return documents_cover_the_goods(ctx) if is_unchecked else None
+        if "evidence" not in ctx.payload or ctx.record.version == 1:
+            return None
+        # No movement has checked these goods, and the release may have been of an earlier version. Once the partner
+        # has recognised this one, its documents may have expired since the exit, but they must exist.
+        refusal = documents_cover_the_goods(ctx)
+        return refusal if refusal is _REFUSALS[0] or not ctx.record.recognised() else None
 
     return documents_covered_the_exits
 

@@ -47,8 +47,8 @@ def obstacles(draft: MovementDraft, crossed_ms: int | None = None, *, starting: 
 
 
 def as_findings(found: Iterable[Violation]) -> list[Violation]:
-    """Return the obstacles that are not findings yet, as all parties of the movement may read them."""
-    return [each._replace(detail=each.summary) for each in found if each.kind != OPEN_FINDING]
+    """Return the obstacles that are not findings yet."""
+    return [each for each in found if each.kind != OPEN_FINDING]
 
 
 def _began_later(draft: MovementDraft, violation: Violation, crossed_ms: int | None) -> bool:

@@ -7,11 +7,12 @@ from typing import Any
 
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._v5 import amendments, reports, scales, settlement
-from comity.contracts.escort._v5.crossing import as_findings, uncovered_gain
+from comity.contracts.escort._v5.crossing import uncovered_gain
+from comity.contracts.escort._v5.handover import is_late, lapse_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import GRAMS, Finding, Reading
 from comity.contracts.escort.v3.sides import terminal_is_on_route
-from comity.contracts.escort.v4._draft import MovementDraft
+from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._readings import find_violations
 from comity.contracts.kernel.machine import TERMINAL, Context
 from comity.contracts.registry.record import load_participant
@@ -25,10 +26,17 @@ class MovementDraft5(MovementDraft):
     def __init__(self, ctx: Context, record: Movement | None = None) -> None:
         super().__init__(ctx, record)
         self._ctx = ctx
+        if is_late(ctx) and lapse_of(self.timeline) is not None:
+            # A lapse is no event at the post, so a statement that was signed before it does not have to follow it.
+            offers = (each.happened_ms for each in self.timeline.readings if each.event == "offer")
+            self.happened_ms = max([ctx.statement.iat_s * 1000, *offers])
         if "shares" in self.payload:
             shares, stowage = amendments.split_shares(self.payload["shares"])
             self.payload = {**self.payload, "shares": shares}
             self.timeline.supplement = self.timeline.supplement._replace(stowage=stowage)
+
+    def public_detail(self, violation: Violation) -> str:
+        return violation.summary
 
     def explains_new_tare(self) -> bool:
         """Only a weighing of other equipment does. A trailer that is named for the first time was there before."""
@@ -53,7 +61,7 @@ class MovementDraft5(MovementDraft):
             self.outvoted = scales.outvote(self, reading)
         if timeline.lots is not self.before.lots and self.has_crossed:
             crossed_ms = crossed_at_ms(self.plan, timeline) or self.time_ms
-            find_violations(self, as_findings(uncovered_gain(self, crossed_ms)))
+            find_violations(self, uncovered_gain(self, crossed_ms))
 
     def before_following(self, finding: Finding) -> bool:
         if self.event == "give_up" and finding.authority != self.authority:

@@ -19,7 +19,7 @@ from comity.contracts.escort._v5.crossing import (
 from comity.contracts.escort._v5.reports import read_from_afar
 from comity.contracts.escort._v5.scales import close_by_rule
 from comity.contracts.escort.changeover import timeline_of
-from comity.contracts.escort.timeline import BREACH, CONFIRMED, FINDING, GRAMS, OFFERED, Reading
+from comity.contracts.escort.timeline import BREACH, CONFIRMED, FINDING, GRAMS, OFFERED, Reading, Step, Timeline
 from comity.contracts.escort.v4 import _events as v4
 from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._quantities import agrees
@@ -30,8 +30,20 @@ from comity.contracts.kernel.outcome import Outcome
 _OUT_OF_PLACE = "out_of_place"
 
 
-def _is_late(ctx: Context) -> bool:
+def is_late(ctx: Context) -> bool:
     return ctx.time_ms > (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000
+
+
+def lapse_of(timeline: Timeline) -> Step | None:
+    """Return the lapse of an offer, if the movement has reached no milestone since."""
+    lapses = (step for step in timeline.steps if step.what == "offer_lapsed" and not step.void)
+    return next((step for step in lapses if step.happened_ms == timeline.moved_ms), None)
+
+
+def _void(draft: MovementDraft, lapse: Step) -> None:
+    steps = draft.timeline.steps
+    draft.timeline.steps = tuple(step._replace(void=draft.time_ms) if step is lapse else step for step in steps)
+    draft.undoable = False
 
 
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
@@ -40,7 +52,7 @@ def acceptance_was_delayed(ctx: Context) -> Outcome | None:
     timeline = timeline_of(ctx.record)
     was_offered = any(step.what == "offered" for step in timeline.steps)
     overtaken = was_offered and len({each.authority for each in timeline.custody}) == 1
-    if _is_late(ctx) or (overtaken and (ctx.statement.iat_s + 1) * 1000 <= timeline.moved_ms):
+    if is_late(ctx) or (overtaken and (ctx.statement.iat_s + 1) * 1000 <= timeline.moved_ms):
         return None
     return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
@@ -50,10 +62,13 @@ def _released_reading(reading: Reading) -> states.Reading:
 
 
 def _document_obstacles(draft: MovementDraft) -> list[Violation]:
-    return as_findings((*missing_documents(draft), *adverse_inspections(draft)))
+    offered_ms = draft.happened_ms if draft.happened_ms < draft.time_ms else None
+    return [*missing_documents(draft, offered_ms), *adverse_inspections(draft)]
 
 
 def offer(ctx: Context, draft: MovementDraft) -> None:
+    if is_late(ctx) and (lapse := lapse_of(draft.timeline)) is not None and draft.happened_ms < lapse.happened_ms:
+        _void(draft, lapse)  # the offer was renewed in time
     acceptance = _waiting_acceptance(ctx, draft) if draft.timeline.findings else None
     if acceptance is None:
         v4.offer(ctx, draft, _document_obstacles)
@@ -103,6 +118,16 @@ def accept(ctx: Context, draft: MovementDraft) -> None:
     else:
         draft.happened_ms = _earliest_ms(draft, draft.happened_ms)
         v4.accept(ctx, draft, _obstacles_then)
+        if not draft.has_crossed and _saw_no_difference(ctx):
+            find(draft, _OUT_OF_PLACE)
+
+
+def _saw_no_difference(ctx: Context) -> bool:
+    """Return whether an offline gate had no reason of its own to keep the barrier closed."""
+    alone = MovementDraft(ctx)
+    alone.timeline.findings = ()
+    read(alone)
+    return alone.event == "accept" and not alone.timeline.findings
 
 
 def _obstacles_then(draft: MovementDraft) -> list[Violation]:
@@ -126,8 +151,8 @@ def _reopen_lapsed_offer(ctx: Context, draft: MovementDraft) -> bool:
     lapsed_ms = min(lapse.happened_ms, offers[-1].recorded_ms + draft.parameters.offer_lapse_s * 1000)
     if signed_ms < offered_ms - draft.parameters.iat_skew_soft_s * 1000 or happened_ms > lapsed_ms:
         return False
-    timeline.steps = (*timeline.steps[:-1], lapse._replace(void=draft.time_ms))
-    draft.happened_ms, draft.undoable = happened_ms, False
+    _void(draft, lapse)
+    draft.happened_ms = happened_ms
     draft.changes.update(offer=_released_reading(offers[-1]), reason="")
     draft.move(states.OFFERED)
     return True

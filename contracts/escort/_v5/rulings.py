@@ -9,6 +9,7 @@ from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._v5.crossing import INSPECTION, OPEN_FINDING, obstacles, uncovered_gain
 from comity.contracts.escort._v5.draft import MovementDraft5, commit
 from comity.contracts.escort._v5.inspections import take_up_inspections
+from comity.contracts.escort._v5.settlement import number_the_load
 from comity.contracts.escort.record import Movement, movement_key
 from comity.contracts.escort.timeline import BREACH, MISREAD, Proposal
 from comity.contracts.escort.v4 import _rulings as v4
@@ -32,6 +33,11 @@ def _contradictions(draft: MovementDraft, entry: Terms, crossed_ms: int) -> Iter
         too_early = step.what == "arrived" and step.happened_ms < crossed_ms - skew_ms
         if (too_late or too_early) and not step.void and f"{step.what}_ms" not in entry:
             yield step.what, step.statement, step.happened_ms
+    if crossed_at_ms(draft.plan, timeline) is None:
+        weighings = [each for each in timeline.readings if each.event == "read" and each.mass_g is not None]
+        for weighing in [each for each in weighings if each.authority == draft.plan.departure][-1:]:
+            if weighing.happened_ms > crossed_ms + skew_ms:
+                yield "weighed by the departure side", weighing.statement, weighing.happened_ms
     for each in timeline.open_findings() if draft.payload.get("verdict") != MISREAD else ():
         is_abroad = each.kind == "out_of_place" and each.authority == draft.plan.destination
         if is_abroad and each.happened_ms < crossed_ms - skew_ms:
@@ -62,7 +68,13 @@ def breaches_of(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]
     # Findings are answered, not punished. Who could be liable matters only to a handover that happens now.
     ignored = (OPEN_FINDING, INSPECTION, *(("liable",) if draft.event == "rule" else ()))
     judged_ms = crossed_ms or known_ms
-    return [] if judged_ms is None else [each for each in obstacles(draft, judged_ms) if each.kind not in ignored]
+    if judged_ms is None:
+        return []
+    if crossed_at_ms(draft.plan, draft.before) is None:  # what this ruling confirms has changed the load that crossed
+        latest_ms = judged_ms + draft.parameters.iat_skew_soft_s * 1000
+        seals = [each for each in draft.before.open_findings() if each.kind.startswith("seal_")]
+        number_the_load(draft, with_seals=all(each.happened_ms <= latest_ms for each in seals))
+    return [each for each in obstacles(draft, judged_ms) if each.kind not in ignored]
 
 
 def resolve(ctx: Context, draft: MovementDraft) -> None:

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from comity.contracts.escort.timeline import BY_RULE, MISREAD, Finding, Reading
+from comity.contracts.escort.timeline import BY_RULE, GRAMS, MISREAD, Finding, Reading
 from comity.contracts.escort.v4._draft import MovementDraft
-from comity.contracts.escort.v4._readings import answer
+from comity.contracts.escort.v4._readings import _differs_from, answer
 from comity.contracts.kernel.listing import Task
 from comity.contracts.kernel.machine import OFFICER, TERMINAL
 from comity.contracts.kernel.notes import notes_of
@@ -33,17 +33,27 @@ def close_by_rule(draft: MovementDraft, findings: Sequence[Finding], verdict: st
     )
 
 
+def _agrees(draft: MovementDraft, weighing: Reading) -> bool:
+    goods_g = weighing.goods_g or 0
+    return _differs_from(draft, GRAMS, goods_g, (weighing.mass_g or 0) - goods_g) is None
+
+
 def outvote(draft: MovementDraft, reading: Reading) -> str | None:
     """Close the mass findings that a terminal's weighing contradicts, and return the scale that made them.
 
-    It is two against one only if the weighing agrees with the record, and no third scale of this side differs.
+    It is two against one only if the weighing agrees with a mass that is not this scale's word alone, and no third
+    scale of this side differs.
     """
     timeline, found = draft.timeline, draft.timeline.open_findings()
-    if any(each.statement == reading.statement and each.kind in ("mass", "excess", "tare") for each in found):
-        return None
     masses = [each for each in found if each.kind == "mass" and each.authority == reading.authority]
-    scales = {each.by for each in masses}
-    if len(scales) != 1 or reading.by in scales:
+    if not masses:
+        return None
+    # The weighings vote, not the findings: a difference that is open already gets no second finding.
+    votes = [(each, _agrees(draft, each)) for each in timeline.readings if each.goods_g is not None]
+    since = [(each, agrees) for each, agrees in votes if each.recorded_ms >= masses[0].recorded_ms]
+    against = {each.by for each, agrees in since if not agrees and each.authority == reading.authority}
+    against |= {each.by for each in masses}
+    if len(against) != 1 or reading.by in against or {each.by for each, agrees in votes[:-1] if agrees} == {reading.by}:
         return None
     scale = load_participant(draft.working, masses[0].by)
     if scale is None or TERMINAL not in scale.roles or scale.authority != reading.authority:

@@ -32,6 +32,7 @@ from comity.contracts.escort.trip_request import PLANNED as REQUEST_PLANNED
 from comity.contracts.escort.v4._commit import new_record, record_progress
 from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.escort.v4._invariants import is_unweighed
+from comity.contracts.escort.v4._quantities import agrees
 from comity.contracts.escort.v4._reservations import book_lots, due_booking, final_booking, update_claims
 from comity.contracts.escort.v4._rulings import record_breaches
 from comity.contracts.kernel.plain_record import load_plain
@@ -50,7 +51,7 @@ def commit(draft: MovementDraft) -> Movement:
     timeline, before = draft.timeline, draft.before
     same_goods = timeline.lots is before.lots and timeline.findings is before.findings
     if not draft.has_crossed:
-        _number_the_load(draft)
+        number_the_load(draft)
     elif not same_goods and before.custody[-1].authority == draft.plan.destination:
         _judge_gain(draft)
     if before.phase == CLOSED:  # a later finding is answered, not undone
@@ -77,11 +78,12 @@ def settle(draft: MovementDraft) -> None:
         _follow_request(draft)
 
 
-def _number_the_load(draft: MovementDraft) -> None:
+def number_the_load(draft: MovementDraft, *, with_seals: bool = True) -> None:
     """Begin a new load if an inspection could now see something else. A further seal hides nothing."""
     timeline, before, record = draft.timeline, draft.before, draft.record
     changed = draft.event == "load" or (
-        draft.seals is not record.seals
+        with_seals
+        and draft.seals is not record.seals
         and not {*record.seals_in_force()} <= {seal.id for seal in draft.seals if seal.state == states.INTACT}
     )
     if not changed and timeline.amendments is not before.amendments:
@@ -89,9 +91,10 @@ def _number_the_load(draft: MovementDraft) -> None:
         changed = any(change[0] in inspected for change in timeline.amendments[-1].changes)
     if not changed and timeline.measures is not before.measures:
         old, new = before.measure(GRAMS), timeline.measure(GRAMS)
-        changed = old is not None and new is not None and old.reference != new.reference
+        tare_g = draft.extension.tare_g or 0
+        changed = old is not None and new is not None and not agrees(draft, GRAMS, new.reference, old.reference, tare_g)
     if changed:
-        timeline.supplement = Supplement(timeline.supplement.load_number + 1, draft.time_ms, *timeline.supplement[2:])
+        timeline.supplement = Supplement(before.supplement.load_number + 1, draft.time_ms, *timeline.supplement[2:])
 
 
 def _judge_gain(draft: MovementDraft) -> None:

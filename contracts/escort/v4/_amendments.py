@@ -195,7 +195,7 @@ def restate_declarations(draft: MovementDraft, ucrs: Sequence[str], how: str = "
         divide(draft, goods_g, anew=True)
     elif leaving:
         # Counts in other units are not known by declaration, so they begin again.
-        off_g = sum(lot.mass_g for lot in leaving)
+        off_g = sum(lot.mass_g - timeline.supplement.removed_g(lot.ucr, abroad=True) for lot in leaving)
         lighter = () if measure is None else (measure.reference - off_g, measure.latest - off_g)
         timeline.measures = (Measure(GRAMS, *lighter, timeline.finding_count),) if lighter else ()
 

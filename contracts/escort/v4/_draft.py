@@ -144,6 +144,10 @@ class MovementDraft:
         supplement = self.timeline.supplement
         return sum(supplement.removed_g(lot.ucr, abroad=True) for lot in self.aboard()) if supplement.removed else 0
 
+    def public_detail(self, violation: Violation) -> str:
+        """Return what a finding, which every party of the movement reads, says about a violation."""
+        return violation.detail
+
     def explains_new_tare(self) -> bool:
         """Return whether the statement may state another tare after the start without a finding."""
         before = (self.record.vehicle, self.before.trailer, self.record.plan.containers)

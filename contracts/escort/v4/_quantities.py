@@ -48,7 +48,7 @@ def divided(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) ->
     weights = [lot.mass_g for lot in lots]
     if "shares" in draft.payload:
         stated = {each["ucr"]: each["mass_g"] for each in draft.payload["shares"]}
-        weights = [stated.get(lot.ucr, 0) for lot in lots]
+        weights = [stated.get(lot.ucr, 0) + draft.timeline.supplement.removed_g(lot.ucr, abroad=True) for lot in lots]
     elif anew or not any(weights):
         weights = [_left_g(draft, lot) for lot in lots]
         if goods_g is not None and goods_g * 10 < sum(weights) * 9:

@@ -68,7 +68,7 @@ def find(
 def find_violations(draft: MovementDraft, violations: Iterable[Violation]) -> None:
     for each in violations:
         if not any((known.kind, known.subject) == each[:2] for known in draft.timeline.open_findings()):
-            find(draft, each.kind, each.subject, seen=each.detail or None)
+            find(draft, each.kind, each.subject, seen=draft.public_detail(each) or None)
 
 
 def find_reported(draft: MovementDraft) -> None:

@@ -193,3 +193,72 @@ def test_a_control_after_the_discharge_is_answered_and_cannot_be_undone(p):
     p.do("control", FAR, m, {"control": "scan", "result": "findings"})
     assert p.say("undo", CN, m, {"statement": p.last_statement.id, **WHY}) == "decision_stands"
     assert (p.open(m), p.answer(CN, m), p.open(m)) == (["inspection"], "discharged", [])
+
+
+def inspected():
+    p = Border(inspection="all")
+    m = p.trip(p.declare(60), "at_border", seals=[bolt("S1")])
+    p.inspect(m, "A", "scan", "conforms")
+    return p, m
+
+
+def test_two_officers_who_settle_a_dispute_about_a_gain_do_not_pass_it_on_the_old_inspection():
+    p, m = inspected()
+    p.on(m, "offered")
+    assert p.say("accept", FAR, m, p.weighed(m, 65)) == "disputed"
+    answers = [p.say("resolve", officer, m, {"decision": "handed_over", **WHY}) for officer in (KZ, CN)]
+    assert answers == ["disputed", "movement_document_not_in_force"]
+
+
+@pytest.mark.parametrize(("tonnes", "breaches"), [(30.04, []), (50, ["document"])])
+def test_a_ruled_mass_that_was_not_inspected_is_a_breach(tonnes, breaches):
+    p, m = inspected()
+    p.rule(m, "handed_over", goods_g=round(tonnes * T))
+    assert p.breaches(m) == breaches
+
+
+@pytest.mark.parametrize(("found_after_s", "breaches"), [(0, ["document"]), (HOUR, [])])
+def test_a_seal_outdates_an_inspection_only_if_it_was_found_broken_by_the_ruled_crossing(found_after_s, breaches):
+    p, m = inspected()
+    crossed_ms = p.now_ms
+    p.wait(found_after_s)
+    p.do("read", FAR, m, {"seals": [{"id": "S1", "state": "broken"}]})
+    p.rule(m, "handed_over", happened_ms=crossed_ms)
+    assert p.breaches(m) == breaches
+
+
+@pytest.mark.parametrize("then", ["unload", "amend"])
+def test_goods_that_were_delivered_on_the_way_are_counted_once(p, then):
+    first, second = p.declare(20), p.declare(20)
+    m = p.trip([first, second], "handed_over", mass=55)
+    p.do("amend", CN, m, {"removed": [{"ucr": first, "mass_g": 10 * T, "fate": "delivered"}], **WHY})
+    if then == "unload":
+        p.do("arrive", FAR, m)
+        p.do("unload", CN, m, p.weighed(m, 45, as_declared=True, declarations=[first], new_seals=[bolt("NEXT")]))
+    else:
+        p.say("amend", CN, m, {"shares": [{"ucr": first, "mass_g": 10 * T}, {"ucr": second, "mass_g": 20 * T}], **WHY})
+    assert (p.unload(m, 35 if then == "unload" else 45), p.exported(first), p.exported(second)) == (
+        "discharged",
+        20,
+        20,
+    )
+
+
+@pytest.mark.parametrize(
+    ("is_recognised", "has_certificate", "outcome"),
+    [
+        (True, False, "required_document_missing"),
+        (False, True, "required_document_not_in_force"),
+        (True, True, "accepted"),
+    ],
+)
+def test_goods_that_are_amended_and_cleared_on_other_evidence_need_documents(
+    p, is_recognised, has_certificate, outcome
+):
+    u = p.declare(30)
+    p.amend_declaration(u, p.content(30, hs=WHEAT, **CITES))
+    if is_recognised:
+        p.recognise(u)
+    if has_certificate:
+        p.do("document.suspend", PLANTS, p.certificate(30), {"reason": "doubt"})
+    assert p.clear(u, evidence={"kind": "letter", "number": "1", "sha256": c.PHOTO}) == outcome

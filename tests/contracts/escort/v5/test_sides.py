@@ -144,3 +144,27 @@ def test_a_request_is_declined_while_its_plan_is_cancelled(p):
     assert state() == "declined"
     p.do("undo", KZ, m, {"statement": p.last_statement.id, **WHY})
     assert state() == "planned"
+
+
+def test_two_scales_that_find_the_same_loss_do_not_outvote_each_other(p, second):
+    m = p.trip(p.declare(), "offered")
+    assert [p.say("accept", scale, m, p.weighed(m, 40)) for scale in (FAR, second)] == ["disputed", "disputed"]
+    p.do("accept", p.enrol("cn/terminal/third", "terminal"), m, p.weighed(m, 45))
+    assert p.open(m) == ["mass"]
+
+
+def test_the_scale_of_the_loading_does_not_outvote_another_by_repeating_itself(p):
+    m = p.trip(p.declare(), "at_border")
+    p.do("read", p.enrol("kz/terminal/second", "terminal"), m, {"mass_g": grams(43.65)})
+    p.do("read", GATE, m, {"mass_g": 45 * T})
+    assert p.open(m) == ["mass"]
+    p.do("read", p.enrol("kz/terminal/third", "terminal"), m, {"mass_g": 45 * T})
+    assert p.open(m) == []
+
+
+def test_a_seal_that_is_in_use_does_not_name_the_other_movement(p):
+    other = p.trip(p.declare(), "started", seals=[bolt("TAKEN")])
+    first, second = p.declare(15), p.declare(15)
+    m = p.trip([first, second], "arrived")
+    p.do("unload", CN, m, p.weighed(m, 45, as_declared=True, declarations=[first], new_seals=[bolt("TAKEN")]))
+    assert (p.open(m), other in str(p.view(m))) == (["in_use"], False)

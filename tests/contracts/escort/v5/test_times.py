@@ -121,3 +121,41 @@ def test_a_suspension_and_a_new_version_do_not_reach_back_to_an_earlier_crossing
     p.do("declaration.suspend_recognition", CN, u, c.decision())
     p.correct(u, 30)
     assert (p.rule(m, "delivered", happened_ms=then_ms), p.exported(u)) == ("discharged", 30)
+
+
+def test_an_offer_that_was_renewed_offline_is_not_moved_to_the_lapse_of_the_first(p):
+    certificate = p.certificate(30)
+    m = p.trip(p.wheat(30), "offered")
+    p.wait(20 * MINUTE)
+    crossed_s = p.now_ms // 1000 - 10 * MINUTE
+    p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
+    p.wait(HOUR)
+    for event, gate in (("offer", GATE), ("accept", FAR)):
+        p.do(event, gate, m, p.weighed(m, 45), age_s=p.now_ms // 1000 - crossed_s)
+    view = p.view(m)
+    assert (view["state"], view["findings"], "offer_lapsed" in p.story(m)) == ("handed_over", [], False)
+    assert view["custody_periods"][-1]["happened_ms"] == pytest.approx(crossed_s * 1000, abs=2000, rel=0)
+
+
+@pytest.mark.parametrize(("tonnes", "status"), [(45, "under_way"), (40, "returned")])
+def test_a_gate_that_saw_nothing_wrong_has_let_the_truck_through_whatever_held_it_here(p, tonnes, status):
+    m = p.trip(p.declare(), "offered")
+    p.do("control", KZ, m, {"control": "scan", "result": "findings", "note": "doubt"})
+    p.wait(20 * MINUTE)
+    for _ in range(2):
+        p.do("accept", FAR, m, p.weighed(m, tonnes), age_s=10 * MINUTE)
+    p.do("turn_back", KZ, m, WHY)
+    p.say("discharge", KZ, m, WHY)
+    assert [each[0] for each in p.account(m)] == [status]
+
+
+def test_a_ruling_must_deny_a_later_weighing_by_the_departure_side(p):
+    m, then_ms = p.trip(p.declare(), "at_border"), p.now_ms
+    p.wait(HOUR)
+    p.do("read", GATE, m, {"mass_g": 45 * T})
+    weighing = p.last_statement.id
+    p.do("read", GATE, m, {"seals": p.weighed(m, 45)["seals"]})
+    p.do("read", FAR, m, {"mass_g": 45 * T})
+    assert p.try_to_rule(m, "handed_over", happened_ms=then_ms) == "ruling_contradicts_record"
+    assert p.try_to_rule(m, "handed_over", happened_ms=then_ms, denies=[weighing]) == "handed_over"
+    assert p.try_to_rule(m, "handed_over", happened_ms=then_ms + 1) == "handed_over"
