@@ -22,7 +22,7 @@ from comity.contracts.escort._v5 import guards, handover, inspections, reports, 
 from comity.contracts.escort._v5.crossing import obstacles
 from comity.contracts.escort._v5.draft import MovementDraft5, commit
 from comity.contracts.escort._v5.payloads import SCHEMAS
-from comity.contracts.escort._v5.scales import scale_tasks
+from comity.contracts.escort._v5.scales import answer_findings, scale_tasks
 from comity.contracts.escort.listing import LISTING
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.required_documents import documents_allow_start
@@ -118,6 +118,7 @@ _CHANGES: dict[str, v4._Change] = {
     "resume": reports.resume,
     "seen": reports.seen,
     "read": reports.reading,
+    "answer": answer_findings,
 }
 _REPLACED_GUARDS = {
     guards_4.parties_are_known: guards.parties_are_known,

@@ -11,7 +11,7 @@ from comity.contracts.escort.timeline import BY_RULE, GRAMS, MISREAD, Finding, R
 from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.escort.v4._readings import _differs_from, answer
 from comity.contracts.kernel.listing import Task
-from comity.contracts.kernel.machine import OFFICER, TERMINAL
+from comity.contracts.kernel.machine import OFFICER, TERMINAL, Context
 from comity.contracts.kernel.notes import notes_of
 from comity.contracts.kernel.parameters import DAY_S
 from comity.contracts.kernel.working_set import WorkingSet
@@ -31,6 +31,17 @@ def close_by_rule(draft: MovementDraft, findings: Sequence[Finding], verdict: st
         each._replace(answered_by=BY_RULE, reason_code=reason_code, reason="") if each.number in numbers else each
         for each in timeline.findings
     )
+
+
+def answer_findings(ctx: Context, draft: MovementDraft) -> None:
+    """A weighing that was misread leaves no finding, or confirming that one would still make it the mass on record."""
+    found, verdict = draft.timeline.open_findings(), ctx.payload["verdict"]
+    numbers = {*ctx.payload["findings"]}
+    if verdict == MISREAD:
+        weighed = [each for each in found if each.kind in ("mass", "excess") and isinstance(each.seen, int)]
+        misread = {each.statement for each in weighed if each.number in numbers}
+        numbers |= {each.number for each in weighed if each.statement in misread}
+    answer(draft, [each for each in found if each.number in numbers], verdict)
 
 
 def _agrees(draft: MovementDraft, weighing: Reading) -> bool:

@@ -168,3 +168,12 @@ def test_a_seal_that_is_in_use_does_not_name_the_other_movement(p):
     m = p.trip([first, second], "arrived")
     p.do("unload", CN, m, p.weighed(m, 45, as_declared=True, declarations=[first], new_seals=[bolt("TAKEN")]))
     assert (p.open(m), other in str(p.view(m))) == (["in_use"], False)
+
+
+@pytest.mark.parametrize(("verdict", "left", "tonnes"), [("misread", [], 30), ("confirmed", ["excess"], 35)])
+def test_a_weighing_cannot_be_confirmed_once_it_was_found_misread(p, verdict, left, tonnes):
+    m = p.trip(p.declare(), "at_border", seals=[bolt("S1")])
+    p.do("read", GATE, m, {"mass_g": 50 * T, "seals": []})
+    p.do("read", GATE, m, {"mass_g": 40 * T})
+    p.do("answer", KZ, m, {"findings": [1], "verdict": verdict, **WHY})
+    assert (p.open(m), p.view(m)["goods_g"]) == ([*left, "seal_missing", "mass"], tonnes * T)
