@@ -15,6 +15,8 @@ from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.records import Intent, Records
 from comity.api.connect._links import DeclarationLink
 from comity.contracts.declaration.record import Declaration
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.payloads import validate_payload
 
 _ANSWERS = ("declaration.accept_amendment", "declaration.refuse_amendment")
 # They report what became of the goods, so a message need not name a version.
@@ -38,6 +40,7 @@ def with_subject(records: Records, intent: Intent, linked: DeclarationLink, own_
         return payload
     record: Declaration | None = records.get(key)
     if record is None:
+        _check_fields(kind, payload)
         raise NotYetError(f"the ledger has no record {key}", key)
     if linked.version:
         payload.setdefault("version", linked.version)
@@ -55,6 +58,15 @@ def with_subject(records: Records, intent: Intent, linked: DeclarationLink, own_
     if "version" not in fields_of(kind, records.contract_version("declaration")):
         _check_here(record, kind, payload.pop("version", record.version), payload.pop("amendment", None), key)
     return payload
+
+
+def _check_fields(kind: str, payload: Mapping[str, Any]) -> None:
+    """Refuse at once what no record could make right. A content or figures are checked when they are sealed."""
+    try:
+        if payload.keys().isdisjoint(("content", "figures")):
+            validate_payload(kind, {"version": 1, **payload})
+    except PayloadError as error:
+        raise BadMessageError(f"{kind}: {error}") from error
 
 
 def _statements_of(records: Records, linked: DeclarationLink) -> set[bytes | None]:

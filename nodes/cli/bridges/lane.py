@@ -54,7 +54,8 @@ class _DryRunSigner:
 
     waiting = 0
 
-    def __init__(self, output: BridgeOutput) -> None:
+    def __init__(self, participant: str, output: BridgeOutput) -> None:
+        self.participant = participant
         self._output = output
         self._printed: set[tuple[str, str]] = set()
 
@@ -87,7 +88,7 @@ async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, 
 
     if dry_run:
         with TemporaryDirectory() as folder:
-            await _run(config, _DryRunSigner(said), _DryRunBarrier(said), Path(folder), told, said)
+            await _run(config, _DryRunSigner(config.participant, said), _DryRunBarrier(said), Path(folder), told, said)
         return
     with ExitStack() as stack:
         try:

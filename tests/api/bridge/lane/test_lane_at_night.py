@@ -45,6 +45,11 @@ async def test_a_second_scale_that_agrees_with_the_record_opens_its_barrier(tmp_
     assert [each.answered_by for each in movement.timeline.findings] == ["rule"]
 
 
+async def test_a_second_scale_that_differs_too_signs_once_and_stays_shut(tmp_path):
+    gate, movement = await weighed_twice(tmp_path, "accept", LIGHT_G)
+    assert (gate.link.said, gate.barrier.opened, movement.custody.authority) == (["read"], 0, "kz-kgd")
+
+
 @pytest.mark.parametrize("why", [{"version": 4}, {"same_key": True}])
 async def test_a_weighing_that_could_close_nothing_is_not_signed(tmp_path, why):
     gate, _ = await weighed_twice(tmp_path, "accept", c.MASS, **why)

@@ -155,6 +155,17 @@ def test_a_system_may_keep_the_first_reference_if_it_names_the_version(window):
     assert window.decide("release", "A", version=2).status == "released"
 
 
+def test_a_decision_on_an_unknown_declaration_waits_unless_it_is_malformed(window):
+    def decide(control):
+        message = {"kind": "declaration.control", "subject": today.OTHER, "payload": {"control": control}}
+        window.run(read_documents(SOURCE, "m", json.dumps(message).encode(), CodeTables()))
+
+    with pytest.raises(NotYetError):
+        decide("physical")
+    with pytest.raises(BadMessageError, match="control"):
+        decide("psychic")
+
+
 def test_a_release_waits_for_the_amendment_that_it_is_about(window):
     window.file("second", "B")
     with pytest.raises(NotYetError):
