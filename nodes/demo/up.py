@@ -14,9 +14,9 @@ import tempfile
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, cast
 from urllib.parse import quote
 
 import httpx
@@ -30,6 +30,7 @@ from comity.contracts.registry.v1_2.contract import MAX_KEYS
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
+from comity.ledger.tlog.entry import Genesis, parse_entry
 from comity.nodes.demo._clerks import Clerks
 from comity.nodes.demo._history import DAY_S, RecordedTraffic
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
@@ -108,6 +109,9 @@ async def demonstration(
     scenario = load_scenario(shipped_scenario())
     history_days = 0 if (root / "network").exists() else history_days
     network = _network(root, scenario, history_days)
+    # A network that an earlier release made rejects the fields of newer contract versions.
+    versions = cast(Genesis, parse_entry(network.genesis.read_bytes())).contracts
+    scenario = replace(scenario, contracts=(f"declaration:{versions.get('declaration', 1)}",))
     keys = _keys(root, network, scenario)
     history = await _record_history(scenario, keys, network) if history_days else None
     (root / "logs").mkdir(exist_ok=True)
