@@ -177,3 +177,56 @@ def test_a_weighing_cannot_be_confirmed_once_it_was_found_misread(p, verdict, le
     p.do("read", GATE, m, {"mass_g": 40 * T})
     p.do("answer", KZ, m, {"findings": [1], "verdict": verdict, **WHY})
     assert (p.open(m), p.view(m)["goods_g"]) == ([*left, "seal_missing", "mass"], tonnes * T)
+
+
+def test_each_side_outvotes_only_its_own_scales(p, second):
+    m = p.trip(p.declare(), "offered")
+    p.do("read", FAR, m, {"mass_g": grams(43.65)})
+    p.do("read", GATE, m, {"mass_g": 50 * T})
+    p.do("read", p.enrol("cn/terminal/camera", "terminal"), m, {"seals": p.weighed(m, 45)["seals"]})
+    p.do("read", second, m, {"mass_g": 45 * T})
+    assert [(each["kind"], each["by"]) for each in p.view(m)["finding_details"] if each["open"]] == [
+        ("mass", GATE),
+        ("excess", GATE),
+    ]
+
+
+@pytest.mark.parametrize("reporter", [KZ, FAR])
+def test_a_scale_outvotes_no_officer_and_no_scale_of_the_other_side(p, reporter):
+    m = p.trip(p.declare(), "started")
+    p.do("read", reporter, m, {"mass_g": grams(43.65)})
+    p.do("read", p.enrol("kz/terminal/second", "terminal"), m, {"mass_g": 45 * T})
+    assert p.open(m) == ["mass"]
+
+
+def test_a_weighing_that_an_officer_found_misread_has_no_vote(p, second):
+    m = p.trip(p.declare(), "offered")
+    p.do("read", p.enrol("cn/terminal/third", "terminal"), m, {"mass_g": 40 * T})
+    p.answer(CN, m, "misread")
+    p.do("read", FAR, m, {"mass_g": grams(43.65), "vehicle": "fleet/OTHER"})
+    p.do("read", second, m, {"mass_g": 45 * T})
+    assert p.open(m) == ["vehicle"]
+
+
+def test_a_further_loading_is_no_second_opinion(p):
+    m = p.trip(p.declare(), "started")
+    p.do("read", GATE, m, {"mass_g": grams(43.65)})
+    p.do("load", p.enrol("kz/terminal/second", "terminal"), m, {"containers": [], "mass_g": 45 * T})
+    assert p.open(m) == ["mass"]
+
+
+def test_only_a_note_by_its_own_authority_clears_the_task_on_a_scale(p, second):
+    p.govern("outvoted_scale_limit", 1)
+    assert p.tasks("registry", p.participant(FAR)) == ()
+    m = p.trip(p.declare(), "offered")
+    p.do("accept", FAR, m, p.weighed(m, 43.65))
+    p.do("accept", second, m, p.weighed(m, 45))
+    p.say("registry.note", KZ, FAR, {"kind": "remark", "note": "looks fine"})
+    assert [task.event for task in p.tasks("registry", p.participant(FAR))] == ["note"]
+
+
+def test_a_misread_mass_leaves_the_stated_tare_of_the_same_report_open(p):
+    m = p.trip(p.declare(), "at_border")
+    p.do("read", GATE, m, {"mass_g": 40 * T, "tare_g": 10 * T})
+    p.do("answer", KZ, m, {"findings": [2], "verdict": "misread", **WHY})
+    assert p.open(m) == ["tare"]
