@@ -63,3 +63,10 @@ def test_other_evidence_does_not_clear_an_amendment_that_lacks_its_documents():
     u = p.declare()
     p.amend_declaration(u, p.content(30, hs=BEEF))
     assert p.clear(u, evidence={"kind": "letter", "number": "1", "sha256": c.PHOTO}) == "required_document_missing"
+
+
+def test_only_an_answer_has_to_name_the_pending_amendment(p):
+    u = accepted(p)
+    request(p, u, 31)
+    p.govern("named_decisions", 1)
+    assert p.say("declaration.control", KZ, u, {"control": "scan", "version": 1}) == "accepted"
