@@ -49,6 +49,8 @@ class ChangeAction(IntEnum):
     ADD_WITNESS = 2
     ADD_LEARNER = 3
     REMOVE = 4
+    # Alters no member, whichever it names. It gives an authorisation a position in the log.
+    KEEP = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +68,7 @@ class ChangeStep:
                 raise ChangeRefused(
                     "malformed", f"voter {self.member} has no authority: name one, or add the member as a witness"
                 )
-        elif self.action in (ChangeAction.ADD_WITNESS, ChangeAction.REMOVE):
+        elif self.action in (ChangeAction.ADD_WITNESS, ChangeAction.REMOVE, ChangeAction.KEEP):
             raise ChangeRefused("malformed", f"{self.action.name} {self.member}: expected no authority")
         elif not 0 < len(self.authority) <= MAX_ID_CHARS:
             raise ChangeRefused("malformed", f"authority: expected 1..{MAX_ID_CHARS} characters")
@@ -189,6 +191,10 @@ def begin_change(membership: Membership, change: ConfigurationChange) -> Members
     if not change.steps:
         raise ChangeRefused("nothing_changes", "change has no steps: expected at least one, got none")
     before = membership.incoming
+    if any(step.action is ChangeAction.KEEP for step in change.steps):
+        if len(change.steps) > 1 or change.recovery:
+            raise ChangeRefused("malformed", "a change that keeps all members must have no other step")
+        return Membership(before, None, membership.lost)
     voters, witnesses, learners = dict(before.voters), set(before.witnesses), set(before.learners)
     for step in change.steps:
         _verify_step(before, step)

@@ -20,6 +20,7 @@ from comity.nodes.execution.apply_loop import ApplyLoop
 from comity.nodes.execution.executor import Accepted, BlockProcessor, ExecutedBlock, Rejected
 from comity.nodes.execution.signature_checks import PublicKeyCache, SignatureChecker
 from comity.nodes.finality._history_draft import HistoryDrafter
+from comity.nodes.finality._history_ends import PeriodEnds
 from comity.nodes.finality._history_keeper import HistoryKeeper, HistoryPeers
 from comity.nodes.finality.attestations import AttestationService, AttesterContext
 from comity.nodes.finality.cosignature_broadcast import CosignatureBroadcaster
@@ -35,6 +36,7 @@ from comity.nodes.intake.pending import StatementQueue
 from comity.nodes.intake.rejection_limits import RejectionLimits
 from comity.nodes.intake.service import LedgerChangeNotifier, ValidatorService
 from comity.nodes.intake.submissions import SubmissionHandler
+from comity.nodes.membership._retired_signers import RetiredSigners
 from comity.nodes.membership.active_keys import read_active_keys
 from comity.nodes.membership.changes import ChangeDependencies, MembershipCoordinator
 from comity.nodes.membership.identity import ValidatorIdentity, check_against_own_data
@@ -86,6 +88,11 @@ class ValidatorComponents(ABC):
         self.roster = self.stores.roster
         self.keys_in_force = read_active_keys(config, identity, self.chain, self.environment.files)
         check_against_own_data(config, identity, self.roster, self.keys_in_force.keys)
+        self._signers = RetiredSigners(self.chain, self.roster)
+        order = self.stores.order
+        self._ends = PeriodEnds(
+            config.name, self.chain, self.roster, order.store, lambda: self.execution.applied, order.entries
+        )
         self.participation = MembershipView(config, identity, self.roster, self.keys_in_force)
         self.versions = ProtocolVersions(
             config.name,
@@ -179,7 +186,7 @@ class ValidatorComponents(ABC):
             send=self.transport.send,
             missing_authorities=self.missing_authorities,
             applied=lambda: self.execution.applied,
-            due_ms=lambda: self.execution.next_due_ms,
+            due_ms=lambda: 0 if self._ends.awaits_block() else self.execution.next_due_ms,
             on_garbage=self.offences.add,
             all_final=lambda: self.finality.final_size >= self.chain.size,
             links=self.transport.links,
@@ -304,6 +311,9 @@ class ValidatorComponents(ABC):
             self.roster,
             self.participation,
             on_removed=self._removed,
+            signers=self._signers,
+            lacks_history=lambda name: self.key_history.is_lacking_at(name),
+            is_history_stale=lambda: self.key_history.is_stale,
         )
         self.changes.take_effect()
         self.applying = ApplyLoop(
@@ -346,10 +356,21 @@ class ValidatorComponents(ABC):
             self.participation.policy,
             self.offences.add,
         )
+        drafter = HistoryDrafter(
+            self.chain,
+            self.roster,
+            lambda: self.execution.applied,
+            self._ends,
+            dates_by_clock=lambda: any(
+                self.versions.said(name) and not self.versions.peer_speaks(name, ProtocolFeature.PERIOD_ENDS)
+                for name in self.roster.voters()
+            ),
+            estimate_up_to=config.estimate_ends_up_to,
+        )
         self.key_history = HistoryKeeper(
             self.identity.genesis,
             self.roster,
-            HistoryDrafter(self.chain, self.roster, lambda: self.execution.applied),
+            drafter,
             HistoryPeers(
                 config.name,
                 self.attesting.sign_history,
@@ -361,6 +382,8 @@ class ValidatorComponents(ABC):
             self.clock,
             environment.files,
             config.data,
+            self.stores.order.store,
+            self.identity.key_history,
         )
         self.expiry = ExpiryMonitor(
             config,
@@ -433,10 +456,15 @@ class ValidatorComponents(ABC):
             expiry=self.expiry,
             halt_reason=lambda: self.halted,
             is_key_history_stale=lambda: self.key_history.is_stale,
+            retired_signers=lambda: len(self._signers.pending),
+            keys_to_do=self._keys_to_do,
             reachable=self.reachable,
             missing_authorities=self.missing_authorities,
         )
         self.report = StatusReport(sources)
+
+    def _keys_to_do(self) -> list[str]:
+        return [*self._signers.to_do(), *self.key_history.to_do()]
 
     def _assemble_service(self) -> None:
         """Build the service for gateways and register the metrics."""

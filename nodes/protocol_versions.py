@@ -67,7 +67,7 @@ class VersionRange:
 
 # Version 1 predates announcements: a peer that announces nothing supports only that version.
 UNANNOUNCED = VersionRange(1, 1)
-SUPPORTED_VERSIONS = VersionRange(1, 6)
+SUPPORTED_VERSIONS = VersionRange(1, 7)
 
 
 class ProtocolFeature(Enum):
@@ -80,6 +80,8 @@ class ProtocolFeature(Enum):
     ATTESTATIONS = "receipts and crossing passes"
     RECOVERY = "recoveries of an authority that lost all its validators"
     SLOW_LINKS = "flow control, relayed entries and early commits"
+    SIGNER_CHANGES = "membership changes that only trust or distrust keys"
+    PERIOD_ENDS = "ends of periods that are dated by the Raft log"
 
 
 # The first version that has each feature. An entry never changes once it is released.
@@ -91,6 +93,8 @@ FEATURE_VERSIONS = {
     ProtocolFeature.ATTESTATIONS: 4,
     ProtocolFeature.RECOVERY: 5,
     ProtocolFeature.SLOW_LINKS: 6,
+    ProtocolFeature.SIGNER_CHANGES: 7,
+    ProtocolFeature.PERIOD_ENDS: 7,
 }
 
 

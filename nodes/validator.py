@@ -214,6 +214,7 @@ class Validator(ValidatorComponents):
         await asyncio.Event().wait()
 
     async def _run_periodic_tasks(self) -> None:
+        self._signers.refresh()
         self.key_history.tick()  # a newcomer needs the history before its predecessors are removed
         while True:
             await asyncio.sleep(EXCHANGE_S)
@@ -222,6 +223,8 @@ class Validator(ValidatorComponents):
             self.messages.exchange()
             self.changes.remind()
             self.concluding.retry()
+            self._ends.record()
+            self._signers.refresh()
             if self.versions.speak(ProtocolFeature.SNAPSHOTS):
                 with contextlib.suppress(StoreUnavailable):  # compaction is retried in the next round
                     self.ordering.compact(self.snapshots.compactable())

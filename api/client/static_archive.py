@@ -6,15 +6,17 @@ The size of each response is limited. The caller must verify the files before us
 from __future__ import annotations
 
 import http.client
+import json
 import time
 import urllib.error
 import urllib.request
 
 from comity.api.runtime.proxies import open_url
-from comity.ledger.archive.export import CHECKPOINT, TRUST
+from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, TRUST
 from comity.ledger.archive.proofs import NoTrustFile, tile_file_limit
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
+from comity.ledger.tlog.signed_changes import MAX_CHAIN_BYTES, split_chain
 from comity.ledger.tlog.trust import MAX_TRUST_BYTES
 
 TIMEOUT_S = 30.0
@@ -35,7 +37,7 @@ def log_at(url: str) -> ArchiveSite:
     """Return the log at a URL: a gateway has it under /log, a web server with an archive at the URL itself."""
     scheme, _, rest = url.partition("://")
     url = f"{scheme.lower()}://{rest.rstrip('/')}"
-    site = ArchiveSite(f"{url}/log")
+    site: ArchiveSite = _GatewayLog(url)
     try:
         site.checkpoint()
     except _NotFound as error:
@@ -67,6 +69,13 @@ class ArchiveSite:
         except _NotFound as error:
             raise NoTrustFile from error
 
+    def claimed_changes(self) -> tuple[int, bool]:
+        """See `TrustSource`."""
+        try:
+            return len(split_chain(self._get(MEMBERSHIP, MAX_CHAIN_BYTES))), False
+        except _NotFound:
+            return 0, False
+
     def tile(self, path: str) -> bytes:
         return self._get(path, tile_file_limit(path))
 
@@ -94,3 +103,20 @@ class ArchiveSite:
         if content_length.isascii() and content_length.isdigit() and len(data) < int(content_length):
             raise ArchiveUnreachable(f"{url}: the answer broke off after {len(data)} of {content_length} bytes")
         return bytes(data)
+
+
+class _GatewayLog(ArchiveSite):
+    """Reads the log of a gateway, which has the membership in its API."""
+
+    def __init__(self, url: str) -> None:
+        super().__init__(f"{url}/log")
+        self._api = ArchiveSite(f"{url}/v1")
+
+    def claimed_changes(self) -> tuple[int, bool]:
+        try:
+            found = json.loads(self._api._get("membership", MAX_TRUST_BYTES * 2))
+            return len(found["changes"]), found.get("key_history_stale") is True
+        except _NotFound:
+            return super().claimed_changes()
+        except (ValueError, TypeError, KeyError, RecursionError) as error:
+            raise Malformed("bad_archive", "/v1/membership: expected a JSON object with `changes`") from error

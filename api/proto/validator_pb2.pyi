@@ -800,7 +800,7 @@ class MemberStatus(_message.Message):
     def __init__(self, name: _Optional[str] = ..., party: _Optional[str] = ..., role: _Optional[str] = ..., address: _Optional[str] = ..., reachable: _Optional[bool] = ..., leader: _Optional[bool] = ..., size: _Optional[int] = ..., behind: _Optional[int] = ...) -> None: ...
 
 class Membership(_message.Message):
-    __slots__ = ("number", "digest", "text", "committed", "joint", "members", "changes", "own", "trust_file")
+    __slots__ = ("number", "digest", "text", "committed", "joint", "members", "changes", "own", "trust_file", "pending_steps", "key_history_stale")
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     DIGEST_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
@@ -810,6 +810,8 @@ class Membership(_message.Message):
     CHANGES_FIELD_NUMBER: _ClassVar[int]
     OWN_FIELD_NUMBER: _ClassVar[int]
     TRUST_FILE_FIELD_NUMBER: _ClassVar[int]
+    PENDING_STEPS_FIELD_NUMBER: _ClassVar[int]
+    KEY_HISTORY_STALE_FIELD_NUMBER: _ClassVar[int]
     number: int
     digest: bytes
     text: str
@@ -819,7 +821,9 @@ class Membership(_message.Message):
     changes: _containers.RepeatedScalarFieldContainer[bytes]
     own: str
     trust_file: bytes
-    def __init__(self, number: _Optional[int] = ..., digest: _Optional[bytes] = ..., text: _Optional[str] = ..., committed: _Optional[bool] = ..., joint: _Optional[bool] = ..., members: _Optional[_Iterable[_Union[MemberStatus, _Mapping]]] = ..., changes: _Optional[_Iterable[bytes]] = ..., own: _Optional[str] = ..., trust_file: _Optional[bytes] = ...) -> None: ...
+    pending_steps: _containers.RepeatedScalarFieldContainer[str]
+    key_history_stale: bool
+    def __init__(self, number: _Optional[int] = ..., digest: _Optional[bytes] = ..., text: _Optional[str] = ..., committed: _Optional[bool] = ..., joint: _Optional[bool] = ..., members: _Optional[_Iterable[_Union[MemberStatus, _Mapping]]] = ..., changes: _Optional[_Iterable[bytes]] = ..., own: _Optional[str] = ..., trust_file: _Optional[bytes] = ..., pending_steps: _Optional[_Iterable[str]] = ..., key_history_stale: _Optional[bool] = ...) -> None: ...
 
 class MembershipSubmission(_message.Message):
     __slots__ = ("change",)

@@ -85,6 +85,7 @@ async function parseTrust(bytes) {
     authority,
     majority: quorum === "majority",
     further: further === "yes",
+    signedBy: [],
     decisions: [],
     pins: new Map(),
   };
@@ -93,6 +94,8 @@ async function parseTrust(bytes) {
     trust.registers.push(await after(trust.registers.at(-1), parseNote(encoder.encode(step))));
   if (steps.length) await readHistory(trust, parseNote(encoder.encode(steps.at(-1))));
   trust.periods = await periodsOf(trust);
+  checkEnds(trust);
+  trust.furtherTerms = await furtherTerms(trust);
   const first = genesis.authorities.find(({ name }) => name === authority).logKey;
   const keys = [first, ...about(trust, `log_key/${authority}`).map(({ value }) => value)];
   const logKeys = keys.map(async (key, at) => ({
@@ -107,6 +110,13 @@ const about = (trust, topic) => trust.decisions.filter((each) => each.topic === 
 
 // --- the membership
 
+// Return the public key of a COSE_Key, or null if it is not an Ed25519 key. Early ledgers allowed
+// `true` for the key type 1.
+function ed25519Of(coseKey) {
+  const key = decode(coseKey, 1 << 16);
+  return key instanceof Map && Number(key.get(1)) === 1 && key.get(-1) === 6 ? key.get(-2) : null;
+}
+
 async function firstRegister(raw) {
   const genesis = decode(raw, 1 << 20);
   const register = {
@@ -117,6 +127,8 @@ async function firstRegister(raw) {
     retired: new Map(),
     signers: new Map(),
     signersChanged: false,
+    // The key with which each authority signed the change that led here.
+    signedWith: new Map(),
   };
   try {
     for (const authority of genesis.get("authorities")) {
@@ -125,13 +137,8 @@ async function firstRegister(raw) {
         const { name, vkey } = await keyOf(validator.get("name"), COSIGNATURE, validator.get("cosigner_key"));
         register.members.set(name, { role: "voter", party, address: "-", credential: vkey });
       }
-      const key = decode(authority.get("registrar_key"), 1 << 16);
-      register.signers.set(
-        party,
-        key.get(1) === 1 && key.get(-1) === 6
-          ? [await keyOf(authority.get("registrar_id"), SIGNATURE, key.get(-2))]
-          : [],
-      );
+      const key = ed25519Of(authority.get("registrar_key"));
+      register.signers.set(party, key ? [await keyOf(authority.get("registrar_id"), SIGNATURE, key)] : []);
     }
     for (const witness of genesis.get("witnesses") ?? []) {
       register.members.set(witness.get("name"), {
@@ -171,15 +178,18 @@ async function after(before, { text, signatures }) {
   if (!text.startsWith(place)) throw new Untrue(`change ${number} does not follow from the step before it`);
   if (signatures.length !== before.signers.size)
     throw new Untrue(`change ${number}: expected one signature of each authority`);
+  const signedWith = new Map();
   for (const [at, [party, keys]] of [...before.signers].entries()) {
     const { name, keyId, signature } = signatures[at];
     const key = keys.find((each) => each.name === name && each.id === keyId);
     if (!key) throw new Untrue(`change ${number}: ${name} does not sign for ${party}`);
     await verifyEd25519(key.publicKey, encoder.encode(text), signature, name);
+    signedWith.set(party, hex(key.publicKey));
   }
   const register = {
     ...before,
     number,
+    signedWith,
     members: new Map(before.members),
     retired: new Map(before.retired),
     signers: new Map(before.signers),
@@ -257,10 +267,12 @@ async function readHistory(trust, { text, signatures }) {
     )
   )
     throw new Untrue("key history: not enough validators of each authority have signed it");
+  trust.signedBy = signatures.map(({ name }) => name);
   for (const line of text.slice(place.length).split("\n").slice(0, -1)) {
     const [word, subject, size, ...rest] = line.split(" ");
     if (rest.length !== 2 || !["decision", "end"].includes(word))
       throw new Malformed(`key history: expected a decision or end line, got ${line.slice(0, 80)}`);
+    if (word === "end" && trust.pins.has(subject)) throw new Malformed("key history: a period ends twice");
     if (word === "end")
       trust.pins.set(subject, {
         subject,
@@ -298,25 +310,91 @@ async function periodsOf(trust) {
   return periods;
 }
 
-// Return whether `offered` is an update of `held`: it has the same terms and all of its steps.
+// Only retired voters and replaced log keys have an end.
+function checkEnds(trust) {
+  const retired = new Set(trust.periods.map(({ end }) => end?.subject));
+  for (const { name } of trust.genesis.authorities)
+    for (const at of about(trust, `log_key/${name}`).keys()) retired.add(`log_key/${name}/${at}`);
+  for (const subject of trust.pins.keys())
+    if (!retired.has(subject)) throw new Malformed(`key history: ${subject.slice(0, 80)} is no retired period`);
+}
+
+// --- updates
+
+// Return whether `offered` is an update of `held`, by the rules of `comity trust update`: it has
+// the same terms, alters nothing that `held` knows, and does not rest on a replaced key.
 export function continues({ trust: held }, { trust: offered }) {
   if (!held || !offered || held.terms !== offered.terms) return false;
-  const keepsPin = (pin, other) => other && (other.size !== pin.size || equal(other.root, pin.root));
+  const keepsPin = (pin, other) => other?.size === pin.size && other.time === pin.time && equal(other.root, pin.root);
+  const keepsDecisions = ({ topic }) =>
+    about(held, topic).every(({ line }, at) => about(offered, topic)[at]?.line === line);
+  const requiresFurther = held.further && about(held, "further_cosigners").at(-1)?.value.length > 0;
   return (
     held.registers.every(({ digest }, at) => offered.registers[at]?.digest === digest) &&
-    held.decisions.every(({ line }) => offered.decisions.some((each) => each.line === line)) &&
-    [...held.pins.values()].every((pin) => keepsPin(pin, offered.pins.get(pin.subject)))
+    held.decisions.every(keepsDecisions) &&
+    [...held.pins.values()].every((pin) => keepsPin(pin, offered.pins.get(pin.subject))) &&
+    held.genesis.authorities.every(({ name }) => isConfirmed(held, offered, name)) &&
+    (!requiresFurther || held.furtherTerms === offered.furtherTerms)
   );
 }
 
+// Return whether valid keys of an authority confirm the new changes: by signing the last one, or
+// as validators from before a replaced registrar key was used, by signing the key history.
+function isConfirmed(held, offered, authority) {
+  const keys = [
+    held.registers[0].signers.get(authority)[0]?.publicKey,
+    ...about(held, `registrar_key/${authority}`).map(({ value }) => ed25519Of(value)),
+  ].map((key) => key && hex(key));
+  const current = keys.pop();
+  let trusted = offered.registers[held.registers.length - 1];
+  for (const register of offered.registers.slice(held.registers.length)) {
+    const signer = register.signedWith.get(authority);
+    const isListed = trusted.signers.get(authority).some(({ publicKey }) => hex(publicKey) === signer);
+    if (signer === current || (isListed && !keys.includes(signer))) trusted = register;
+  }
+  if (trusted === offered.registers.at(-1)) return true;
+  const voters = [...trusted.members].filter(([, { role, party }]) => role === "voter" && party === authority);
+  const signed = voters.filter(([name]) => offered.signedBy.includes(name));
+  return signed.length > (held.majority ? voters.length >> 1 : 0);
+}
+
+// Return everything that decides which further cosigners are required, as text. A cosigner whose
+// key becomes a validator's is no longer required.
+async function furtherTerms(trust) {
+  const agreed = trust.further ? about(trust, "further_cosigners") : [];
+  const voters = new Set(trust.periods.flatMap(({ voters }) => voters.witnesses.map(({ key }) => hex(key.publicKey))));
+  const lines = [];
+  for (const { line, value } of agreed) {
+    const witnesses = value.length ? (await parsePolicy(value)).witnesses : [];
+    lines.push(line, ...witnesses.map(({ key }) => hex(key.publicKey)).filter((key) => voters.has(key)));
+  }
+  return lines.join("\n");
+}
+
 // --- period selection
+
+// A validator's own cosignature never counts as a further one. Return null if no cosigner is left.
+function withoutValidatorKeys(voters, agreed) {
+  const keys = new Set(voters.witnesses.map(({ key }) => hex(key.publicKey)));
+  const witnesses = agreed.witnesses.filter(({ key }) => !keys.has(hex(key.publicKey)));
+  const left = new Set(witnesses.map(({ name }) => name));
+  const groups = [];
+  for (const group of agreed.groups) {
+    const members = group.members.filter((name) => left.has(name));
+    if (!members.length) continue;
+    groups.push({ ...group, members, threshold: Math.min(group.threshold, members.length) });
+    left.add(group.name);
+  }
+  return left.has(agreed.quorum) ? { witnesses, groups, quorum: agreed.quorum } : null;
+}
 
 async function policyOfPeriod(trust, { voters }, logs, size) {
   const policy = { ...voters, logs };
   const agreed = trust.further ? about(trust, "further_cosigners") : [];
   const demanded = agreed.findLast((each) => size === null || each.size < size) ?? agreed[0];
   if (!demanded?.value.length) return policy;
-  const further = await parsePolicy(demanded.value);
+  const further = withoutValidatorKeys(voters, await parsePolicy(demanded.value));
+  if (!further) return policy;
   const taken = new Set([...policy.witnesses, ...policy.groups].map(({ name }) => name));
   const own = (name) => (taken.has(name) || name === "everybody" ? `${name} (further)` : name);
   return {

@@ -34,6 +34,15 @@ class _ValidatorView:
     def files(self) -> Any:
         return self._validator.environment.files
 
+    def keys_to_do(self) -> Any:
+        return self._validator._keys_to_do()
+
+    def retired_signers(self) -> Any:
+        return len(self._validator._signers.pending)
+
+    def is_key_history_stale(self) -> Any:
+        return self._validator.key_history.is_stale
+
     def halt_reason(self) -> Any:
         return self._validator.halted
 

@@ -84,6 +84,8 @@ tests:
         values: 30+0x180
       - series: 'comity_key_history_stale{job="comity-validator", instance="v"}'
         values: 0+0x180
+      - series: 'comity_retired_signers{job="comity-validator", instance="v"}'
+        values: 0+0x180
       - series: 'comity_gateway_reference_fault{job="comity-gateway", instance="g"}'
         values: 0+0x180
       - series: 'comity_dwell_seconds_bucket{job="comity-validator", instance="v", interval="answer", le="900"}'
@@ -220,6 +222,8 @@ tests:
         values: 600+0x180
       - series: 'comity_key_history_stale{job="comity-validator", instance="v"}'
         values: 1+0x180
+      - series: 'comity_retired_signers{job="comity-validator", instance="v"}'
+        values: 1+0x180
       - series: 'comity_gateway_gate_alerts{job="comity-gateway", instance="g", kind="barrier"}'
         values: 1+0x180
       - series: 'comity_gateway_gate_alerts{job="comity-gateway", instance="g", kind="device"}'
@@ -343,6 +347,8 @@ tests:
           - labels: '{alertname="ComityFurtherLate"}'
             value: 1
           - labels: '{alertname="ComityKeyHistoryStale"}'
+            value: 1
+          - labels: '{alertname="ComityRetiredKeyTrusted"}'
             value: 1
           - labels: '{alertname="ComityReferenceFault"}'
             value: 1

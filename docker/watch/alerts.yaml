@@ -396,9 +396,19 @@ groups:
           summary: >-
             The key history at {{ $labels.instance }} lacks a change of validators or keys
           description: >-
-            Trust files cannot be updated until a validator of each authority signs it. Check that both sides are
-            reachable, run this release, and have the right time.
-          runbook: docs/proofs.md#the-trust-file
+            Trust files cannot be updated until a validator of each authority signs it. Run comity status: it says
+            what is missing.
+          runbook: docs/repair.md#when-the-key-history-is-not-signed
+      - alert: ComityRetiredKeyTrusted
+        expr: comity_retired_signers > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: >-
+            A key that the ledger has retired is still trusted for membership changes
+          description: >-
+            Both registrars must sign the change that comity membership propose --retire-keys writes.
+          runbook: docs/governance.md#retire-the-old-key
       - alert: ComityReferenceFault
         expr: comity_gateway_reference_fault == 1
         for: 5m

@@ -152,10 +152,18 @@ def _checked_trust(root: Path, trust: TrustFile, size: int, root_at: Callable[[i
     for pin in trust.history.pins:
         if pin.size <= size and root_at(pin.size) != pin.root:
             raise Untrue("trust_fork", f"the log does not contain the checkpoint at which {pin.subject} ended")
-    with suppress(Malformed, Untrue):  # a missing or damaged one is replaced
+    try:
         present = parse_trust_file(_read_tile_file(root / TRUST))
-        if present.network == trust.network and present.history.version > trust.history.version:
+    except (Malformed, Untrue):
+        return trust.encode()  # a missing or damaged one is replaced
+    try:
+        replace(present, majority=False, further=False).updated(trust)
+    except Untrue as error:
+        if error.code == "trust_rollback":
             return b""
+        if error.code != "other_network":
+            advice = "move this file away only if your authority confirms the new one"
+            raise Untrue(error.code, f"{root / TRUST}: {error.args[0]}; {advice}") from error
     return trust.encode()
 
 

@@ -12,13 +12,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from comity.ledger.archive.export import CHECKPOINT, TRUST, TileSource
+from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, TRUST, TileSource
 from comity.ledger.archive.files import read_file
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, inclusion_proof, leaf_hash, root_from_tiles
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
 from comity.ledger.tlog.policy import Policy, verify_checkpoint
 from comity.ledger.tlog.proof import Proof, verify_proof
+from comity.ledger.tlog.signed_changes import MAX_CHAIN_BYTES, split_chain
 from comity.ledger.tlog.tiles import (
     ENTRIES,
     MAX_ENTRY_BYTES,
@@ -52,6 +53,12 @@ class ArchiveFolder:
         if not Path(self._directory, TRUST).exists():
             raise NoTrustFile
         return self._read(TRUST, MAX_TRUST_BYTES)
+
+    def claimed_changes(self) -> tuple[int, bool]:
+        """See `TrustSource`."""
+        if not Path(self._directory, MEMBERSHIP).exists():
+            return 0, False
+        return len(split_chain(self._read(MEMBERSHIP, MAX_CHAIN_BYTES))), False
 
     def tile(self, path: str) -> bytes:
         return self._read(path, tile_file_limit(path))

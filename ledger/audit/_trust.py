@@ -16,7 +16,8 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import MAX_POLICY_BYTES, Policy, parse_policy
-from comity.ledger.tlog.trust import MAX_TRUST_BYTES, parse_trust_file
+from comity.ledger.tlog.trust import MAX_TRUST_BYTES, TrustPolicy, parse_trust_file
+from comity.ledger.tlog.trust._file import contradictions
 
 
 def policy_of_period(policy: Policy, directory: str, note: bytes | str, faults: FaultList) -> Policy:
@@ -60,6 +61,9 @@ def check_trust_files(
             handed_out = parse_trust_file(data)
             if genesis is not None and handed_out.genesis != genesis:
                 raise Untrue("other_network", "has another genesis record than the archive")
+            if isinstance(policy, TrustPolicy) and policy.trust.network == handed_out.network:
+                for found in contradictions(policy.trust, handed_out):
+                    faults.add(AuditCheck.ARCHIVE_POLICY, f"contradicts the auditor's trust file: {found}", file=TRUST)
             pins = dict.fromkeys(handed_out.history.pins, TRUST) | pins
         except (Malformed, Untrue) as error:
             faults.add(AuditCheck.ARCHIVE_POLICY, str(error), file=TRUST)

@@ -262,11 +262,6 @@ class MembershipRegister:
         self._check_sequence(change)
         members, retired = dict(self.members), dict(self.retired)
         signers = {name: list(keys) for name, keys in self.signers.items()}
-        if all(step.signer is not None for step in change.steps):
-            raise Untrue(
-                "no_member_step",
-                "expected at least one step about a member, besides trust and distrust: add an observer",
-            )
         if change.recovery:
             self._check_recovery(change)
         for step in change.steps:

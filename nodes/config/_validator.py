@@ -8,6 +8,7 @@ from pathlib import Path
 
 from comity.api.runtime.tracing import TracingTarget
 from comity.ledger.keys.loader import KeyLocation
+from comity.ledger.tlog.membership import MAX_NUMBER
 from comity.nodes.config._observability import read_log_level, read_tracing
 from comity.nodes.config._table import Address, ConfigError, ConfigTable, read_config
 
@@ -126,6 +127,8 @@ class ValidatorConfig:
     sm2_key: Path | None = None
     gost_key: Path | None = None
     line: LinkSettings = LinkSettings()
+    # The last membership change whose end this validator may estimate, or take from the other authority.
+    estimate_ends_up_to: int = 0
 
     def authority_of(self, validator: str) -> AuthorityEntry:
         """Return the authority of a validator, which may be this node itself."""
@@ -227,6 +230,7 @@ def load_validator_config(path: str | Path) -> ValidatorConfig:
         gost_key=keys.file("gost") if "gost" in keys else None,
         further=_further(table.subtable("further")) if "further" in table else None,
         membership=table.file("membership") if "membership" in table else None,
+        estimate_ends_up_to=table.number("estimate_ends_up_to", 0, MAX_NUMBER, 0),
         log_level=read_log_level(table),
         tuning=_tuning(table.subtable("tuning")) if "tuning" in table else Tuning(),
         line=_line(table.subtable("line"), tuple(each.name for each in authorities))

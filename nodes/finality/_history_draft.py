@@ -1,13 +1,12 @@
-"""Derives the expected key history from this validator's own ledger and Raft log.
+"""Derives the expected key history from this validator's own ledger and Raft log, and from the ends that it knows.
 
-Key decisions and the retirement of log keys follow from the ledger, so all validators agree on them exactly. A set of
-voters ends at the ledger's size at the Raft entry that completed the change. A validator that no longer has that entry,
-or never had it, knows only an upper bound.
+Key decisions and the retirement of log keys follow from the ledger, and the end of a set of voters from the Raft log
+(`_history_ends`). An end that was signed before stays as it is. A validator that has neither seen an end nor learnt it
+from its own authority does not guess: it drafts and signs nothing, unless its operator allows an estimate.
 """
 
 from __future__ import annotations
 
-from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
@@ -17,78 +16,109 @@ from comity.contracts.governance.record import last_change_key
 from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.key_periods import KeyPeriod, KeyPeriods
 from comity.ledger.tlog.policy import Pin
-from comity.ledger.tlog.trust.history import Decision, KeyHistory, log_key_subject, voter_changes, voters_subject
+from comity.ledger.tlog.trust.history import Decision, KeyHistory, log_key_subject, voters_subject
+from comity.nodes.finality._history_ends import PeriodEnds, size_before
+from comity.nodes.membership._retired_signers import RetiredSigners
 from comity.nodes.membership.roster import Roster
 
-# How far the retirement time in a proposed history may be from the signer's clock.
+# How far an end that is dated by a clock may be from the signer's clock.
 MAX_APART_S = 30
+
+
+class HistoryBlocked(Exception):
+    """This validator cannot draft the key history. The message tells the operator why, and what to do."""
 
 
 class HistoryDrafter:
     """Drafts a key history and checks the drafts of others. Raises LedgerError, UnreadableRecord on a bad read."""
 
-    def __init__(self, chain: Chain, roster: Roster, applied: Callable[[], int]) -> None:
-        """Create the drafter. `applied` returns the last Raft index that was executed."""
+    def __init__(
+        self,
+        chain: Chain,
+        roster: Roster,
+        applied: Callable[[], int],
+        ends: PeriodEnds,
+        *,
+        dates_by_clock: Callable[[], bool],
+        estimate_up_to: int = 0,
+    ) -> None:
+        """Create the drafter. `applied` returns the last Raft index that was executed.
+
+        `dates_by_clock` returns whether a voter runs a release that signs a new end only if it is dated now.
+        `estimate_up_to` is the last change whose end the operator allows us to take from the other authority.
+        """
         self._chain = chain
         self._roster = roster
         self._applied = applied
+        self._ends = ends
+        self._signers = RetiredSigners(chain, roster)
+        self._dates_by_clock = dates_by_clock
+        self._estimate_up_to = estimate_up_to
         self._authorities = [authority.name for authority in chain.genesis.authorities]
         self._decided_by: list[bytes | None] | None = None
         self._decisions: tuple[Decision, ...] = ()
         self._log_keys: KeyPeriods = {}
         self._log_key_pins: dict[str, Pin] = {}
 
+    def ended_periods(self) -> list[str]:
+        """Return the subjects of the retired sets of voters."""
+        return [voters_subject(number) for number in self._ends.numbers()]
+
     def draft(self, known: KeyHistory, now_s: int) -> KeyHistory | None:
-        """Return the history as of now, with the pins of `known`; None while a membership change is under way."""
+        """Return the history as of now, with the ends of `known`; None while a membership change is under way.
+
+        Raises HistoryBlocked.
+        """
         register = self._roster.committed
         if not self._roster.is_settled(self._applied()) or not self._read_decisions():
             return None
-        pins = list(self._ended_log_keys())
-        for number in self._voter_changes():
-            pin = known.pin(voters_subject(number))
-            if pin is None:
-                size = self._bounds(number)[1]
-                pin = Pin(voters_subject(number), size, self._chain.root_at(size), now_s)
-            pins.append(pin)
-        return KeyHistory(register.number, register.digest, self._decisions, tuple(pins))
+        self._check_signers(known.number)
+        pins = (*self._ended_log_keys(), *(self._end(number, known, now_s) for number in self._ends.numbers()))
+        return KeyHistory(register.number, register.digest, self._decisions, pins)
 
     def accepts(self, proposed: KeyHistory, known: KeyHistory, now_s: int) -> bool:
-        """Return whether a history is our own draft, apart from the choices that a new pin leaves open."""
+        """Return whether a history is our own draft, apart from the ends that may differ. Raises HistoryBlocked."""
         own = self.draft(known, now_s)
         if own is None:
             return False
         pins = {each.subject: each for each in own.pins}
-        for number in self._voter_changes():
+        for number in self._ends.numbers():
             subject = voters_subject(number)
-            ours, theirs = pins[subject], proposed.pin(subject)
-            if known.pin(subject) is not None:
-                continue  # it must stay exactly as it is, or a partner could move it a little with every request
-            lowest, highest = self._bounds(number)
-            if theirs is None or not lowest <= theirs.size <= highest or abs(theirs.time_s - ours.time_s) > MAX_APART_S:
-                return False
-            pins[subject] = Pin(subject, theirs.size, self._chain.root_at(theirs.size), theirs.time_s)
+            theirs = proposed.pin(subject)
+            if theirs and known.pin(subject) is None and self._may_differ(number, pins[subject], theirs, now_s):
+                pins[subject] = replace(theirs, root=self._chain.root_at(theirs.size))
         return replace(own, pins=tuple(pins.values())).text() == proposed.text()
 
-    def _voter_changes(self) -> list[int]:
-        return voter_changes(self._roster.registers()[: self._roster.committed.number + 1])
+    def _may_differ(self, number: int, ours: Pin, theirs: Pin, now_s: int) -> bool:
+        if self._ends.size(number) is None:
+            return 1 <= theirs.size <= ours.size and theirs.time_s <= now_s + MAX_APART_S
+        is_now = self._dates_by_clock() and abs(theirs.time_s - now_s) <= MAX_APART_S
+        return theirs == self._ends.end(number) or (is_now and theirs.size == ours.size)
 
-    def _bounds(self, number: int) -> tuple[int, int]:
-        """Return the smallest and the largest size at which the voters before a change may have ended."""
-        index, exact = self._roster.completed_at(number)
-        chain = self._chain
-        # Blocks from a snapshot have no Raft index. They count as earlier, which can only raise the bound.
-        size = self._size_before(
-            lambda height: index is not None and (chain.raft_index_of_block(height) or 0) > index, chain.height
-        )
-        return (size if exact else 1), size
+    def _end(self, number: int, known: KeyHistory, now_s: int) -> Pin:
+        subject = voters_subject(number)
+        if (pin := known.pin(subject)) is not None:
+            return pin
+        pin, size = self._ends.end(number), self._ends.size(number)
+        if size is None:
+            if number > self._estimate_up_to:
+                raise HistoryBlocked(
+                    f"this validator did not see the end of {subject}, and no validator of its authority has passed it "
+                    "on: set `policy` to your authority's updated trust file, and restart"
+                )
+            size = self._ends.size_at(self._roster.completed_at(number)[0])
+        elif not self._dates_by_clock():
+            if pin is None:
+                raise HistoryBlocked(f"the leader has proposed no block since membership change {number}")
+            return pin
+        return Pin(subject, size, self._chain.root_at(size), now_s)
 
-    def _size_before(self, is_after: Callable[[int], bool], height: int) -> int:
-        """Return the ledger's size before the first of `height` blocks for which `is_after` is true."""
-        before = bisect_left(range(1, height + 1), True, key=is_after)
-        if not before:
-            return 1
-        block = self._chain.block(before)
-        return block.first + block.count + 1
+    def _check_signers(self, after: int) -> None:
+        """Raise HistoryBlocked if a change that no signed history has yet rests on a retired key."""
+        numbers = range(after + 1, self._roster.committed.number + 1)
+        times_ms = [self._ends.time_ms_at(self._ends.size_at(self._roster._index_of(number))) for number in numbers]
+        if (found := self._signers.unconfirmed(after, times_ms)) is not None:
+            raise HistoryBlocked(f"{found}. Check the members, then sign any further change with a valid key")
 
     def _read_decisions(self) -> bool:
         """Read the decisions again if the state has new ones. Return False if a block was written meanwhile."""
@@ -121,7 +151,7 @@ class HistoryDrafter:
 
     def _log_key_pin(self, subject: str, tenure: KeyPeriod, height: int) -> Pin:
         chain = self._chain
-        size = self._size_before(
-            lambda at: at >= tenure.from_height and not tenure.counts(at, chain.block(at).time_ms), height
+        size = size_before(
+            chain, lambda at: at >= tenure.from_height and not tenure.counts(at, chain.block(at).time_ms), height
         )
         return Pin(subject, size, chain.root_at(size), (tenure.until_ms or 0) // 1000)

@@ -4,8 +4,9 @@ After a change, a validator first requests the voters' histories and adopts the 
 earlier periods outlive the validators that made them. If the history is still out of date, a voter drafts a new one and
 collects signatures. Later it adds those of voters that were offline, for verifiers that require a majority.
 
-A validator signs only what its own ledger confirms, and stores only what both authorities signed. The history is on
-disk before it is served. The ledger never waits for it.
+A validator signs only what its own ledger confirms, and stores only what both authorities signed. It adopts a history
+only from its own authority, or with the signature of a present member of it: retired keys can sign any history of their
+period. The history is on disk, beside the Raft log, before it is served. The ledger never waits for it.
 """
 
 from __future__ import annotations
@@ -22,22 +23,30 @@ from comity.api.runtime._backoff import Backoff
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.store.interface import Store
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.note import Note, NoteSignature, format_note, parse_note
+from comity.ledger.tlog.policy import Pin
 from comity.ledger.tlog.trust import TrustFile
 from comity.ledger.tlog.trust.history import KeyHistory, parse_history, signature_line, verify_history
 from comity.nodes.clock import Clock
 from comity.nodes.data_files import DataFiles
-from comity.nodes.finality._history_draft import HistoryDrafter
+from comity.nodes.finality._history_draft import MAX_APART_S, HistoryBlocked, HistoryDrafter
 from comity.nodes.finality.attestations import AttestationRefused
 from comity.nodes.membership.roster import Roster
 
+# A second copy, which is the only one that release 0.3.0 reads and writes.
 FILE_NAME = "key-history"
+_RECORD = b"h/note"
 MAX_RETRY_S = 30.0
 _RETRY_OFFSET_S = 0.5  # taken off each delay, so that the first retry is immediate
+# A history that has been out of date for this long is reported, and no longer delays a promotion.
+STALLED_AFTER_S = 30.0
+_PROMOTION_POLL_S = 0.25
+_PROMOTION_POLLS = 12
 _PEER_POLL_S = 0.02
 _PEER_POLLS = 100
-_FAILURES = (LedgerError, UnreadableRecord, AttestationRefused, KeyUnavailable, OSError)
+_FAILURES = (LedgerError, UnreadableRecord, AttestationRefused, HistoryBlocked, KeyUnavailable, OSError)
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +73,12 @@ class HistoryKeeper:
         clock: Clock,
         files: DataFiles,
         data: Path,
+        store: Store,
+        configured: KeyHistory | None = None,
     ) -> None:
+        """`store` is that of the Raft log. `configured` is from the operator's trust file; its ends prevail."""
+        self._store = store
+        self._configured = configured
         self._genesis = genesis
         self._roster = roster
         self._drafter = drafter
@@ -74,24 +88,68 @@ class HistoryKeeper:
         self._path = data / FILE_NAME
         self._log = structlog.get_logger().bind(part="key_history")
         self.history = KeyHistory(0, roster.registers()[0].digest)
-        # Whether the ledger has a change that the signed history lacks, so that trust files cannot be updated.
-        self.is_stale = False
+        self._stale_since_s: float | None = None
+        # Why we cannot draft the history, and why a peer last refused to sign it.
+        self._blocked = self._refusal = ""
         self._note = b""
         self._lines: tuple[NoteSignature, ...] = ()
         self._trust_file: tuple[tuple[str, bool, bytes], bytes] | None = None
         # The membership at which the peers were last asked for their histories.
         self._fetched_at = -1
-        # Histories of a membership that we have not reached yet, by sender. The sender may be gone once we have.
-        self._early_notes: dict[str, bytes] = {}
+        # Histories of a membership that we have not reached yet, by sender, and whether it was of our authority. The
+        # sender may be gone once we have.
+        self._early_notes: dict[str, tuple[bytes, bool]] = {}
         self._round: asyncio.Task[None] | None = None
         self._goal: object = None
         self._not_before_s = 0.0
         self._backoff = Backoff(_RETRY_OFFSET_S, MAX_RETRY_S + _RETRY_OFFSET_S, factor=1.5)
-        try:
-            if files.exists(self._path):
-                self._adopt(files.read(self._path), store=False)
-        except _FAILURES as error:
-            self._log.warning("key_history_unreadable", reason=str(error), remedy="none: it is fetched from the peers")
+        self._load()
+
+    def _load(self) -> None:
+        """Adopt the better of the two stored copies. The file is the newer one after a return to an earlier release."""
+        notes = [self._store.get(_RECORD)]
+        with suppress(OSError):
+            notes.append(self._files.read(self._path))
+        for note in filter(None, notes):
+            try:
+                self._adopt(note, self._peers.name, is_ours=True)
+            except _FAILURES as error:
+                self._log.warning("key_history_unreadable", reason=str(error), remedy="none: there are other copies")
+
+    @property
+    def is_stale(self) -> bool:
+        """Whether the ledger has a change that the signed history lacks, so that trust files cannot be updated."""
+        return self._stale_since_s is not None
+
+    @property
+    def _is_stalled(self) -> bool:
+        return self._stale_since_s is not None and self._clock.monotonic_s() - self._stale_since_s >= STALLED_AFTER_S
+
+    def to_do(self) -> list[str]:
+        """Return why the history has been out of date for some time, if it has."""
+        reason = self._blocked or self._refusal or "a validator of each authority must sign it"
+        return [f"trust files lack a change of validators or keys: {reason}"] if self._is_stalled else []
+
+    async def is_lacking_at(self, name: str) -> bool:
+        """Return whether a member still lacks the end of a period. Waits briefly for it to fetch them."""
+        needed = set(self._drafter.ended_periods())
+        if self._is_stalled:  # the promotion may be what repairs it
+            needed &= {pin.subject for pin in self.history.pins}
+        member = self._roster.members().get(name)
+        if not needed or member is None or not member.cosigner_key:
+            return False
+        for _ in range(_PROMOTION_POLLS):
+            try:
+                note = await (self.answer(b"") if name == self._peers.name else self._peers.ask(name, b""))
+                if note and needed <= {pin.subject for pin in parse_history(parse_note(note).text).pins}:
+                    return False
+            except AttestationRefused as error:
+                if error.code == "unknown":
+                    return False  # its release has no key history
+            except (LedgerError, TimeoutError):
+                break
+            await asyncio.sleep(_PROMOTION_POLL_S)
+        return True
 
     def trust_file(self, authority: str, majority: bool) -> bytes:
         """Return the trust file with the stored history. It asks for a majority only if the history has one."""
@@ -108,24 +166,27 @@ class HistoryKeeper:
         """Start a round in the background if the history is out of date, or lacks a signature that can be had."""
         if self._round is not None and not self._round.done():
             return
+        now_s, draft = self._clock.monotonic_s(), None
         try:
-            draft = self._draft()
+            draft, self._blocked = self._draft(), ""
+        except HistoryBlocked as error:
+            self._blocked = str(error)
         except _FAILURES:
             return  # a block was being written; the next tick reads again
-        if draft is not None:
-            self.is_stale = draft.version > self.history.version
+        if self._blocked or (draft is not None and self._is_newer(draft)):
+            self._stale_since_s = now_s if self._stale_since_s is None else self._stale_since_s
+        elif draft is not None:
+            self._stale_since_s, self._refusal = None, ""
         if 0 < self._roster.committed.number != self._fetched_at:
             # Also during a change: it may remove the last validators that have the earlier pins.
             self._round = asyncio.create_task(self._renew_once_connected(), name="key history")
             return
-        if draft is None:
-            return
-        unsigned = self._unsigned(draft)
+        unsigned = [] if draft is None else self._unsigned(draft)
         if not self.is_stale and not unsigned:
             return
-        now_s = self._clock.monotonic_s()
-        if self._goal != (draft.version, unsigned):
-            self._goal, self._not_before_s = (draft.version, unsigned), now_s
+        goal = (self._blocked, self._other_voters()) if draft is None else (draft.version, unsigned)
+        if self._goal != goal:
+            self._goal, self._not_before_s = goal, now_s
             self._backoff.reset()
         if now_s >= self._not_before_s:
             self._not_before_s = now_s + (self._backoff.next_s() - _RETRY_OFFSET_S)
@@ -139,13 +200,14 @@ class HistoryKeeper:
         """Adopt the best history of the voters; then, as a voter, collect the signatures that are still needed."""
         number = self._roster.committed.number
         notes = await self._answers(self._other_voters(), b"")
-        offered, self._early_notes = self._early_notes | notes, {}
-        for name, note in offered.items():
+        offered = self._early_notes | {name: (note, name in self._colleagues()) for name, note in notes.items()}
+        self._early_notes = {}
+        for name, (note, is_ours) in offered.items():
             try:
-                self._adopt(note)
+                self._adopt(note, name, is_ours=is_ours)
             except _FAILURES as error:
                 if isinstance(error, Untrue) and error.code == "steps_withheld":
-                    self._early_notes[name] = note
+                    self._early_notes[name] = note, is_ours
         if notes:
             self._fetched_at = number
         try:
@@ -161,14 +223,16 @@ class HistoryKeeper:
         if not text:
             return self._note
         proposed = parse_history(text.decode(errors="replace"))
-        if not self._note or proposed.text() != self.history.text():
+        if not self._note or proposed.text() != self.history.text() or not self._is_as_configured(proposed):
             # Until we have asked the peers, a pin that looks new to us may be an old one with another end.
             if self._fetched_at != self._roster.committed.number:
                 raise AttestationRefused(
                     "not_ready", "this validator has not compared key histories with its peers yet"
                 )
             try:
-                accepted = self._drafter.accepts(proposed, self.history, self._clock.now_ms() // 1000)
+                accepted = self._drafter.accepts(proposed, self._known(), self._clock.now_ms() // 1000)
+            except HistoryBlocked as error:
+                raise AttestationRefused("other_history", str(error)) from error
             except (LedgerError, UnreadableRecord):
                 accepted = False
             if not accepted:
@@ -186,13 +250,26 @@ class HistoryKeeper:
         return [name for name in self._roster.voters() if name != self._peers.name and self._peers.reachable(name)]
 
     def _draft(self) -> KeyHistory | None:
-        return self._drafter.draft(self.history, self._clock.now_ms() // 1000)
+        return self._drafter.draft(self._known(), self._clock.now_ms() // 1000)
+
+    def _known(self) -> KeyHistory:
+        """Return the stored history with the ends, and the confirmed changes, of the operator's trust file."""
+        if self._configured is None:
+            return self.history
+        pins = {pin.subject: pin for pin in (*self.history.pins, *self._configured.pins)}
+        return replace(self.history, number=max(self.history.number, self._configured.number), pins=(*pins.values(),))
+
+    def _is_as_configured(self, history: KeyHistory) -> bool:
+        return self._configured is None or all(history.pin(pin.subject) in (None, pin) for pin in self._configured.pins)
+
+    def _is_newer(self, draft: KeyHistory) -> bool:
+        return draft.version >= self.history.version and draft.text() != self.history.text()
 
     def _unsigned(self, draft: KeyHistory) -> list[str]:
         """Return the voters that can be asked and have not signed; nobody if there is nothing to sign."""
         if draft.version == (0, 0):
             return []
-        signed = {line.name for line in self._lines} if draft.version == self.history.version else set()
+        signed = {line.name for line in self._lines} if not self._is_newer(draft) else set()
         voters = (name for name in self._roster.voters() if name not in signed)
         return [name for name in voters if name == self._peers.name or self._peers.reachable(name)]
 
@@ -206,30 +283,63 @@ class HistoryKeeper:
             with suppress(LedgerError):
                 lines[name] = signature_line(voters[name], text, signature)
         if lines:
-            self._adopt(format_note(Note(text, tuple(lines[name] for name in sorted(lines)))))
+            note = format_note(Note(text, tuple(lines[name] for name in sorted(lines))))
+            self._adopt(note, self._peers.name, is_ours=True)
 
     async def _answers(self, names: Iterable[str], text: bytes) -> dict[str, bytes]:
         """Ask these validators in parallel, and return the answers of those that gave one."""
         found: dict[str, bytes] = {}
 
         async def ask(name: str) -> None:
-            with suppress(AttestationRefused, KeyUnavailable, TimeoutError):
+            try:
                 found[name] = await (self.answer(text) if name == self._peers.name else self._peers.ask(name, text))
+            except (AttestationRefused, KeyUnavailable) as error:
+                self._refusal = str(error)
+            except TimeoutError:
+                pass
 
         await asyncio.gather(*map(ask, names))
         return found
 
-    def _adopt(self, note: bytes, *, store: bool = True) -> None:
-        """Keep a signed history if it is better than ours. Raises Malformed, Untrue, OSError."""
+    def _adopt(self, note: bytes, sender: str, *, is_ours: bool) -> None:
+        """Keep a signed history that is better than ours, if our authority has sent (`is_ours`) or signed it.
+
+        Raises LedgerError, OSError.
+        """
         if not note or note == self._note:
             return
         registers = self._roster.registers()[: self._roster.committed.number + 1]
         history = verify_history(note, self._genesis, registers, majority=False)
         lines = parse_note(note).signatures
-        # A total order, so that validators which signed different drafts at the same moment settle on one.
-        if (history.version, len(lines), note) <= (self.history.version, len(self._lines), self._note):
+        if not is_ours and self._colleagues().isdisjoint(line.name for line in lines):
             return
-        if store:
-            self._files.keep(self._path, note)
+        # A total order, so that validators which signed different drafts at the same moment settle on one.
+        ours = self._is_as_configured(self.history), self.history.version, len(self._lines), self._note
+        if self._note and (self._is_as_configured(history), history.version, len(lines), note) <= ours:
+            return
+        known = self._known()
+        moved = [pin.subject for pin in history.pins if not _is_same_end(known.pin(pin.subject) or pin, pin)]
+        if moved and (self._note or sender != self._peers.name):
+            self._refusal = f"{sender} has a key history with another end of {moved[0]}"
+            return
+        if note != self._store.get(_RECORD):
+            self._store.write({_RECORD: note}, sync=True)
             self._log.info("key_history", membership=history.number, lines=history.version[1], signatures=len(lines))
         self.history, self._note, self._lines = history, note, lines
+        if not self._files.exists(self._path) or self._files.read(self._path) != note:
+            self._files.keep(self._path, note)
+
+    def _colleagues(self) -> set[str]:
+        """Return the members of our authority whose keys are not retired, as far as we have heard."""
+        members = self._roster.newest.members
+        own = members.get(self._peers.name)
+        if own is None:
+            return set()
+        # A neutral party has no authority of its own, and signs no history.
+        is_neutral = own.party not in self._roster.committed.authorities
+        return {name for name, member in members.items() if is_neutral or member.party == own.party}
+
+
+def _is_same_end(ours: Pin, theirs: Pin) -> bool:
+    """Two drafts that were dated by clocks at the same moment name the same end, at slightly different times."""
+    return (ours.size, ours.root) == (theirs.size, theirs.root) and abs(ours.time_s - theirs.time_s) <= 2 * MAX_APART_S

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from enum import Enum
 from hashlib import sha256
@@ -28,9 +28,10 @@ from comity import consensus
 from comity.api.proto import validator_pb2
 from comity.consensus import ChangeRefused, ProposalDropped
 from comity.ledger.errors import LedgerError, Malformed, Untrue
-from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, MembershipChange, Role, StepAction
+from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, MembershipChange, MembershipRegister, Role, StepAction
 from comity.ledger.tlog.signed_changes import split_change, verify_change
 from comity.nodes.config import PeerEntry
+from comity.nodes.membership._retired_signers import RetiredSigners
 from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.membership.roster import Roster, change_of
 from comity.nodes.proto import peer_pb2
@@ -110,7 +111,14 @@ class MembershipCoordinator:
         participation: MembershipView,
         *,
         on_removed: Callable[[str], None],
+        signers: RetiredSigners | None = None,
+        lacks_history: Callable[[str], Awaitable[bool]] | None = None,
+        is_history_stale: Callable[[], bool] = bool,
     ) -> None:
+        """`lacks_history` returns whether a member has yet to fetch the ends of earlier periods."""
+        self._signers = signers
+        self._is_history_stale = is_history_stale
+        self._lacks_history = lacks_history
         self._node = dependencies
         self._roster = roster
         self._participation = participation
@@ -197,7 +205,7 @@ class MembershipCoordinator:
             if applies_to is not None:
                 verify_change(applies_to, note)
                 if self._roster.register.number < number:
-                    applies_to.after_new(change, self._participation.of_authorities())
+                    self._check_new(applies_to, change, note)
         except (Malformed, Untrue) as error:
             return _refused(number, error.code, str(error.args[0]))
         if self._waiting >= MAX_WAITING:
@@ -208,12 +216,25 @@ class MembershipCoordinator:
                 if change.recovery:
                     refused = self._recover(change, note)
                 else:
-                    refused = await self._send_to_leader(change, note)
+                    refused = await self._check_promotions(change) or await self._send_to_leader(change, note)
                 if refused is not None:
                     return refused
             return await self._await_commit(change, note)
         finally:
             self._waiting -= 1
+
+    def _check_new(self, before: MembershipRegister, change: MembershipChange, note: bytes) -> None:
+        """Raise Untrue unless a verified change may be made now."""
+        before.after_new(change, self._participation.of_authorities())
+        if self._signers is not None:
+            self._signers.verify(before, note)
+
+    async def _check_promotions(self, change: MembershipChange) -> ChangeResult | None:
+        """Refuse to promote a validator that lacks the key history: those who could pass it on may be leaving."""
+        for step in change.steps:
+            if step.verb is StepAction.PROMOTE and self._lacks_history and await self._lacks_history(step.name):
+                return _refused(change.number, "not_caught_up", f"{step.name} has not fetched the key history yet")
+        return None
 
     def _recover(self, change: MembershipChange, note: bytes) -> ChangeResult | None:
         """Store a recovery and take part in it. Return a refusal, or None on success."""
@@ -311,7 +332,7 @@ class MembershipCoordinator:
             if register.number >= change.number:
                 return answer  # the sender checks whether that number went to its change
             verify_change(register, note)
-            register.after_new(change, self._participation.of_authorities())
+            self._check_new(register, change, note)
             proposal = change_of(register, change, note)
             # Ignore the versions of members that are leaving, and of those that have never announced one.
             leaving = [step.name for step in change.steps if step.verb is StepAction.REMOVE]
@@ -319,6 +340,8 @@ class MembershipCoordinator:
             self._node.versions.require(ProtocolFeature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
             if any(step.signer is not None for step in change.steps):
                 self._node.versions.require(ProtocolFeature.REGISTRAR_KEYS, leaving=[*leaving, *silent])
+            if all(step.signer is not None for step in change.steps):
+                self._node.versions.require(ProtocolFeature.SIGNER_CHANGES, leaving=silent)
             self._node.ordering.propose_change(proposal)
         except (Malformed, Untrue) as error:
             answer.refused, answer.detail = error.code, str(error.args[0])
@@ -407,5 +430,7 @@ class MembershipCoordinator:
             joint=roster.joint,
             members=members,
             changes=roster.notes(0),
+            key_history_stale=self._is_history_stale(),
+            pending_steps=[step.line().strip() for step in self._signers.pending] if self._signers else (),
             own=self._participation.in_words(),
         )

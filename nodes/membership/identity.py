@@ -29,7 +29,8 @@ from comity.ledger.tlog.membership import Member, MembershipRegister, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
-from comity.ledger.tlog.trust import TrustPolicy
+from comity.ledger.tlog.trust import TrustFile, TrustPolicy
+from comity.ledger.tlog.trust.history import KeyHistory
 from comity.nodes.config import ConfigError, ValidatorConfig
 from comity.nodes.membership.member_policy import extra_cosigners
 from comity.nodes.membership.roster import Roster, configuration_of
@@ -59,6 +60,8 @@ class ValidatorIdentity:
     # The policy for extra cosignatures, if a file gives one, and our own keys for them.
     further_policy: Policy | None = None
     further_keys: tuple[SubtreeCosigner, ...] = ()
+    # The key history of the policy file, if that is a trust file.
+    key_history: KeyHistory | None = None
 
     @property
     def log_keys(self) -> tuple[NoteSigner, ...]:
@@ -95,7 +98,8 @@ def load_identity(config: ValidatorConfig) -> ValidatorIdentity:
         raise ConfigError(f"{config.genesis}: is not a genesis record: {error}") from error
     if genesis.origin != config.origin:
         raise ConfigError(f"{config.path}: origin: the genesis record says {genesis.origin!r}, got {config.origin!r}")
-    policy, trusted_notes = _policy(config, genesis)
+    policy, trust = _policy(config, genesis)
+    trusted_notes = () if trust is None else trust.changes
     notes, registers = _known_changes(config, genesis)
     members = {name: member for register in registers for name, member in register.members.items()}
     _check_members(config, genesis, members)
@@ -131,6 +135,7 @@ def load_identity(config: ValidatorConfig) -> ValidatorIdentity:
         notes=notes,
         further_policy=further_policy,
         further_keys=further_keys,
+        key_history=None if trust is None else trust.history,
     )
 
 
@@ -152,17 +157,17 @@ def _known_changes(config: ValidatorConfig, genesis: Genesis) -> tuple[tuple[byt
         raise ConfigError(f"{config.membership}: the membership changes are invalid: {error}") from error
 
 
-def _policy(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy, tuple[bytes, ...]]:
-    """Return the plain policy of the file and, if it is a trust file, its membership changes."""
+def _policy(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy, TrustFile | None]:
+    """Return the plain policy of the file and, if it is a trust file, that file."""
     try:
         policy = parse_policy(_read(config.policy))
     except LedgerError as error:
         raise ConfigError(f"{config.policy}: is not a policy: {error}") from error
     if not isinstance(policy, TrustPolicy):
-        return policy, ()
+        return policy, None
     if policy.genesis != genesis:
         raise ConfigError(f"{config.policy}: is the trust file of another network than {config.genesis}")
-    return TrustPolicy(replace(policy.trust, further=False)).periods()[0], policy.trust.changes
+    return TrustPolicy(replace(policy.trust, further=False)).periods()[0], policy.trust
 
 
 def _check_policy(config: ValidatorConfig, genesis: Genesis, policy: Policy, members: Mapping[str, Member]) -> None:

@@ -101,7 +101,7 @@ def steps_of(register: MembershipRegister, change: MembershipChange) -> tuple[co
         }
         neutral = member.party not in register.authorities
         steps.append(consensus.ChangeStep(action[member.role], member.name, None if neutral else member.party))
-    return tuple(steps)
+    return tuple(steps) or (consensus.ChangeStep(ChangeAction.KEEP, "members"),)
 
 
 def change_of(register: MembershipRegister, change: MembershipChange, note: bytes) -> ConfigurationChange:
@@ -299,12 +299,22 @@ class Roster:
     def completed_at(self, number: int) -> tuple[int | None, bool]:
         """Return the Raft index at which a committed change was complete, and True.
 
-        If its entries are no longer in the log, return an upper bound (None: there is none) and False.
+        If it is still joint, or its entries are no longer in the log, return an upper bound (None: there is none) and
+        False.
         """
         following = self._placed[number + 1].index if number + 1 < len(self._placed) else None
-        if self._placed[number].index not in self._configuration_indexes:
+        placed = self._placed[number]
+        if placed.index not in self._configuration_indexes:
             return following, False
-        return max(index for index in self._configuration_indexes if following is None or index < following), True
+        last = max(index for index in self._configuration_indexes if following is None or index < following)
+        if last > placed.index or sum(step.signer is None for step in split_change(placed.note)[0].steps) < 2:
+            return last, True
+        # A joint change is complete when it is left, or when the recovery that interrupted it is.
+        return (None, False) if following is None else self.completed_at(number + 1)
+
+    def _index_of(self, number: int) -> int:
+        """Return the Raft index of a change, or that of the snapshot which brought it."""
+        return self._placed[number].index
 
     # --- following the Raft log ---------------------------------------------------------------------------------------
 

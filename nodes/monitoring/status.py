@@ -74,6 +74,7 @@ GAUGES = {
     "evidence_bundles": "Bundles of evidence that this validator has made: comity evidence list shows them",
     "key_unavailable": "1 while a hardware key of this validator is unavailable, so that it cannot cosign",
     "key_history_stale": "1 while the signed key history lacks a change of validators or keys",
+    "retired_signers": "Keys that the ledger has retired, and that the membership still trusts to sign changes",
     "disk_trouble": "1 while the disk cannot be written or has no room for a snapshot, or no file descriptor is left",
     "disk_slow": "1 while the disk is too slow for a leader",
     "disk_free_bytes": "Free space on the ledger's disk that is available to users other than root",
@@ -149,6 +150,9 @@ class StatusSources:
     is_key_history_stale: Callable[[], bool]
     reachable: Callable[[], set[str]]
     missing_authorities: Callable[[], tuple[str, ...]]
+    retired_signers: Callable[[], int] = int
+    # Returns what the registrars or the operator must do about retired keys and the key history.
+    keys_to_do: Callable[[], list[str]] = list
 
 
 class StatusReport:
@@ -186,7 +190,7 @@ class StatusReport:
         ready, _, state = self._readiness()
         near = self._sources.expiry.nearing()
         ahead = [str(each) for each in self._sources.expiry.releases_needed()]
-        ahead += self._sources.keys_in_force.to_do()
+        ahead += self._sources.keys_in_force.to_do() + self._sources.keys_to_do()
         if near:
             ahead.append(warning(near, self._sources.clock.now_ms()))
         return ready, "; ".join([state, *ahead])
@@ -459,6 +463,7 @@ class StatusReport:
             "protocol_unknown_messages": sum(sources.versions.unknown.values()),
             "key_unavailable": sources.execution.key_trouble is not None,
             "key_history_stale": sources.is_key_history_stale(),
+            "retired_signers": sources.retired_signers(),
             "disk_trouble": self._disk_trouble() is not None,
             "disk_slow": sources.ordering.disk_health.slow,
             "disk_free_bytes": free_bytes,

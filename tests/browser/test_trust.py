@@ -11,10 +11,11 @@ from pathlib import Path
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.cosignature import MlDsaCosigner
 from comity.ledger.tlog.membership import Step, StepAction, add_step, appoint_step, ca_credential
-from comity.ledger.tlog.note import format_vkey
+from comity.ledger.tlog.note import COSIGNATURE_V1, format_vkey
 from comity.ledger.tlog.signed_changes import signer_key
 from tests.browser.cases import Case, flipped, under_trust
 from tests.ledger.periods import CN, DAY_MS, KZ, Periods, invented, invented_pass, three_periods
+from tests.ledger.trust_updates import updates
 
 HERE = Path(__file__).parent
 
@@ -98,3 +99,23 @@ def test_a_certificate_of_a_rehearsal_with_the_same_origin_and_keys_is_refused(n
     live = replace(rehearsal.first_day, genesis=replace(rehearsal.book.genesis, time_ms=1))
     (report,) = compared(node, tmp_path, under_trust(rehearsal.documents()[-1:], live))
     assert [name for name, verdict, _ in report["checks"] if verdict == "fails"] == ["genesis"]
+
+
+def test_the_page_takes_exactly_the_updates_that_the_command_takes(node, tmp_path):
+    pairs = {
+        name: [held.encode().decode(), offered.encode().decode()] for name, (held, offered, _) in updates().items()
+    }
+    (tmp_path / "pairs.json").write_text(json.dumps(pairs))
+    command = [node, "--no-warnings", str(HERE / "updates.mjs"), str(tmp_path / "pairs.json")]
+    taken = json.loads(subprocess.run(command, capture_output=True, text=True, timeout=120, check=True).stdout)
+    assert taken == {name: code is None for name, (_, _, code) in updates().items()}
+
+
+def test_a_validators_cosignature_is_no_further_one(node, tmp_path):
+    ledger = Periods()
+    own = format_vkey(ledger.cosigners["kz-kgd-2"].verifier("kz-kgd-2", COSIGNATURE_V1))
+    other = format_vkey(MlDsaCosigner.generate().verifier("pq"))
+    lines = f"witness w {own} https://w.example\nwitness pq {other}\ngroup g any w pq\nquorum g\n"
+    ledger.decide("further_cosigners", lines.encode())
+    (report,) = compared(node, tmp_path, under_trust(ledger.documents()[:1], replace(ledger.trust(), further=True)))
+    assert not report["holds"]

@@ -46,6 +46,8 @@ def changed(halves: Halves, change: ConfigurationChange) -> Halves | None:
         return (now, None) if before is not None else None
     if before is not None and (not change.recovery or isinstance(before, Unanimous)):
         return None
+    if ChangeAction.KEEP in {step.action for step in change.steps}:
+        return (now, None) if len(change.steps) == 1 and not change.recovery else None
     after = dict(now)
     for step in change.steps:
         old = after.pop(step.member, None)

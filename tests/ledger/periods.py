@@ -9,6 +9,7 @@ from pathlib import Path
 from comity.contracts.proofs.certificate import make_certificate
 from comity.contracts.proofs.crossing_pass import CrossingPass, parse_pass, sign_pass
 from comity.contracts.proofs.pass_facts import pass_facts
+from comity.ledger.algorithms import PrivateKey
 from comity.ledger.archive.export import export_archive
 from comity.ledger.state.status_proof import parse_status_proof
 from comity.ledger.statement import Statement
@@ -20,7 +21,7 @@ from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, format_not
 from comity.ledger.tlog.policy import Pin
 from comity.ledger.tlog.proof import Proof, format_proof
 from comity.ledger.tlog.receipt import Receipt, format_transparent, sign_receipt
-from comity.ledger.tlog.signed_changes import sign_change
+from comity.ledger.tlog.signed_changes import sign_change, signer_key
 from comity.ledger.tlog.trust import TrustFile
 from comity.ledger.tlog.trust.history import Decision, KeyHistory, log_key_subject, signature_line, voters_subject
 from tests.contracts import corridor as c
@@ -45,6 +46,10 @@ class Document:
     file: bytes
     statement: bytes | None
     at_s: int
+
+
+def signer_step(verb: StepAction, side: str, key: PrivateKey, name: str = "registrar") -> Step:
+    return Step(verb, side, signer=signer_key(f"{side}/{name}", key.public.cose_key))
 
 
 class Periods:

@@ -221,6 +221,10 @@ class MembershipDocument(Model):
     joint: bool = Field(description="A change is in progress, and the old members must still agree.")
     members: list[MemberDocument]
     changes: list[str]
+    pending_steps: list[str] = Field(
+        [], description="A `distrust` step for each signing key that the ledger has retired."
+    )
+    key_history_stale: bool = Field(False, description="The trust file lacks a change of validators or keys.")
 
 
 class SinceDocument(Model):

@@ -2,7 +2,7 @@
 
 Promises: a `TrustFile` exists only if every step verifies by the step before it, from the genesis record on. `updated`
 returns a new value, so a failed update changes nothing. It takes only signed steps from the other file, never the
-genesis record or the verifier's own terms.
+genesis record or the verifier's own terms. It never alters what the file knows: a change, a decision or an end.
 """
 
 from __future__ import annotations
@@ -12,11 +12,14 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 
 from comity.ledger.errors import Malformed, Untrue
-from comity.ledger.tlog._policy import TRUST_MAGIC
+from comity.ledger.time_format import time_text
+from comity.ledger.tlog._policy import TRUST_MAGIC, Pin
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import MembershipRegister
-from comity.ledger.tlog.note import check_unaltered, decode_base64, encode_base64
+from comity.ledger.tlog.note import check_unaltered, decode_base64, encode_base64, parse_note
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
+from comity.ledger.tlog.trust._further import verify_further_kept
+from comity.ledger.tlog.trust._signers import registrar_keys, verify_confirmed
 from comity.ledger.tlog.trust.history import HEADER as HISTORY_HEADER
 from comity.ledger.tlog.trust.history import LOG_KEY, KeyHistory, verify_history
 
@@ -86,50 +89,66 @@ class TrustFile:
         )
         return HEADER + head.encode() + b"".join(steps)
 
-    def updated(self, offered: TrustFile) -> TrustFile:
-        """Return this file with the steps of another. Raises Untrue unless they continue the steps of this one."""
+    def updated(self, offered: TrustFile, *, accept_further: str = "") -> TrustFile:
+        """Return this file with the steps of another. Raises Untrue unless they continue the steps of this one.
+
+        `accept_further` is the fingerprint of other further cosigners, if the verifier has confirmed them.
+        """
         if offered.network != self.network:
             raise Untrue(
                 "other_network",
                 f"expected the network {self.network.hex()} of {self.genesis.origin}, "
                 f"got {offered.network.hex()} of {offered.genesis.origin}",
             )
-        for ours, theirs in zip(self.registers, offered.registers, strict=False):
-            if ours.digest != theirs.digest:
-                raise _fork(f"membership change {ours.number}")
+        if found := contradictions(self, offered):
+            raise Untrue("trust_fork", f"the source contradicts the trust file, with valid signatures: {found[0]}")
         if offered.history.version < self.history.version:
             raise Untrue(
                 "trust_rollback",
                 f"the source is older than the trust file: expected at least {_counted(self.history)}, "
                 f"got {_counted(offered.history)}",
             )
-        _check_continues(self.history, offered.history)
         if offered.history.version == self.history.version:
             return self
+        known, signers = len(self.changes), history_signers(offered)
+        for authority in self.registers[0].authorities:
+            keys = registrar_keys(self.genesis, self.history.decisions, authority)
+            registers, notes = offered.registers[known:], offered.changes[known:]
+            verify_confirmed(authority, keys, registers, notes, signers, majority=self.majority)
+        if self.further:
+            verify_further_kept(self, offered, accept_further)
         return replace(self, changes=offered.changes, history_note=offered.history_note)
 
 
-def _check_continues(old: KeyHistory, new: KeyHistory) -> None:
-    for decision in old.decisions:
-        known = old.about(decision.topic)
-        if new.about(decision.topic)[: len(known)] != known:
-            raise _fork(f"the decisions about {decision.topic}")
+def history_signers(trust: TrustFile) -> list[str]:
+    """Return the validators that signed a file's key history."""
+    return [line.name for line in parse_note(trust.history_note).signatures] if trust.history_note else []
+
+
+def contradictions(first: TrustFile, second: TrustFile) -> list[str]:
+    """Describe what two files of one network cannot both be right about. The later one must keep all of the earlier."""
+    for ours, theirs in zip(first.registers, second.registers, strict=False):
+        if ours.digest != theirs.digest:
+            return [f"they differ in membership change {ours.number}"]
+    old, new = sorted((first.history, second.history), key=lambda history: history.version)
+    found = []
+    for topic in dict.fromkeys(decision.topic for decision in old.decisions):
+        known = old.about(topic)
+        if new.about(topic)[: len(known)] != known:
+            found.append(f"they differ in the decisions about {topic}")
     for pin in old.pins:
-        # Validators that pin one period at the same moment may choose slightly different ends; neither is a fork.
-        other = new.pin(pin.subject)
-        if other is None or (other.size == pin.size and other.root != pin.root):
-            raise _fork(f"the end of {pin.subject}")
+        if new.pin(pin.subject) != pin:
+            ends = (_end_text(each.history.pin(pin.subject)) for each in (first, second))
+            found.append(f"{pin.subject} ends {', but then '.join(ends)}")
+    return found
+
+
+def _end_text(pin: Pin | None) -> str:
+    return "never" if pin is None else f"at {pin.size} entries (root {pin.root.hex()[:16]}, {time_text(pin.time_s)})"
 
 
 def _counted(history: KeyHistory) -> str:
     return f"{history.version[0]} membership changes and {history.version[1]} lines of key history"
-
-
-def _fork(what: str) -> Untrue:
-    return Untrue(
-        "trust_fork",
-        f"the source contradicts the trust file on {what}, with valid signatures: keep both, and tell the authorities",
-    )
 
 
 def parse_trust_file(data: bytes) -> TrustFile:

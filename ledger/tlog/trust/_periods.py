@@ -132,7 +132,8 @@ class TrustPolicy(Policy):
             if end is not None and not self._covers(end, checkpoint):
                 raise _retired(end, checkpoint)
         logs = _unique(log for log, _ in valid) or self.logs
-        return self._policy(period, logs, checkpoint.size), period.end or log_end
+        # Replaced further cosigners count for earlier checkpoints, but not for an answer about the present.
+        return self._policy(period, logs, None if self._present_only else checkpoint.size), period.end or log_end
 
     def _period(self, has_signed: Callable[[Witness], bool], covers: Callable[[Pin | None], bool]) -> _Period:
         """Return the newest period whose quorum has signed, if possible one that covers the checkpoint.

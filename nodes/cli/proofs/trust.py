@@ -1,4 +1,4 @@
-"""The commands `comity trust`: create, update and show a trust file. The light install is enough."""
+"""The commands `comity trust`: create, update, show and compare trust files. The light install is enough."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from hashlib import sha256
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -85,44 +86,170 @@ def create(genesis_path: Path, authority: str, majority: bool, further: bool, ou
     type=click.IntRange(0, 3600),
     help="Seconds to wait for a gateway whose validators have not signed the latest change yet.",
 )
+@click.option(
+    "--max-age",
+    "max_age_s",
+    type=click.IntRange(1),
+    metavar="SECONDS",
+    help="Refuse a source whose newest checkpoint was cosigned longer ago. Only new entries make a new checkpoint.",
+)
+@click.option(
+    "--accept-further",
+    default="",
+    metavar="FINGERPRINT",
+    help="Accept a change of the extra cosigners that FILE requires. Get the fingerprint from your authority.",
+)
 @_JSON
-def update(file: Path, location: str, out: Path | None, wait_s: int, as_json: bool) -> None:
+def update(
+    file: Path,
+    location: str,
+    out: Path | None,
+    wait_s: int,
+    as_json: bool,
+    max_age_s: int | None = None,
+    accept_further: str = "",
+) -> None:
     """Add the changes of validators and keys that FILE lacks. You need no key, and need not trust the source.
 
     Each step is verified by the step before it. The source's newest checkpoint must be valid under the result. If
-    anything fails, FILE stays as it is. Exit status: 0 up to date; 1 the source is older than FILE, is of another
-    network, or shows a forged, forked or incomplete history; 2 usage error; 3 the source is not available.
+    anything fails, FILE stays as it is; if the source contradicts it, both are saved beside it as evidence. Exit
+    status: 0 up to date; 1 the source is older than FILE or --max-age, is of another network, or shows a forged, forked
+    or incomplete history; 2 usage error; 3 the source is not available.
     """
     before = read_trust_file(file)
     with reading(location):
-        done = update_with_retries(before, open_source(location), wait_s if _is_url(location) else 0)
-    target, changed = out or file, done.trust != before
-    if changed or out is not None:
+        source = _RecordedSource(open_source(location))
         try:
-            # Another update may have finished meanwhile; writing an older result would roll it back.
-            if out is None and file.read_bytes() != before.encode():
-                stop(f"{file}: was changed during the update: run the command again", EXIT_UNAVAILABLE)
-            write_new_file(out, done.trust.encode()) if out is not None else replace_file(file, done.trust.encode())
-        except FileExistsError:
-            stop(f"{target}: exists already; nothing is overwritten", EXIT_USAGE)
-        except OSError as error:
-            stop(f"{target}: {error.strerror or error}", EXIT_UNAVAILABLE)
+            done = update_with_retries(
+                before,
+                source,
+                wait_s if _is_url(location) else 0,
+                accept_further="".join(accept_further.lower().split()),
+            )
+        except Untrue as error:
+            if error.code not in ("trust_fork", "signer_replaced"):
+                raise
+            stop(f"{location}: {error}\n{_save_evidence(out or file, before, source)}", EXIT_FAILED)
+    age_s = max(0, int(time.time()) - done.cosigned_at_s)
+    cosigned = f"cosigned {time_text(done.cosigned_at_s)}, {_age_text(age_s)} ago"
+    if max_age_s is not None and age_s > max_age_s:
+        expected = f"expected at most {max_age_s} seconds: use another source"
+        stop(f"{location}: source_too_old: its newest checkpoint was {cosigned}; {expected}", EXIT_FAILED)
+    _write_update(file, out, before, done.trust)
+    target, changed = out or file, done.trust != before
     not_checked = [f"the end of {pin.subject}: it is beyond the source's checkpoint" for pin in done.unchecked_pins]
-    moved_ends = _moved_ends(before, done.trust)
-    for line in moved_ends:
-        click.echo(f"warning: {line}; ask your authority why", err=True)
     if as_json:
-        result = {"file": str(target), "changed": changed, "tree_size": done.checkpoint.size, "moved_ends": moved_ends}
+        # `moved_ends` is always empty, since such an update is refused. Programs may still read it.
+        result = {"file": str(target), "changed": changed, "tree_size": done.checkpoint.size, "moved_ends": []}
+        result |= {"cosigned_at_s": done.cosigned_at_s, "age_s": age_s, "complete": not done.is_incomplete}
         click.echo(json.dumps({**result, **_summary(done.trust), "not_checked": not_checked}, indent=2))
-        return
-    known = set(_events(before))
-    for line in _events(done.trust):
-        if line not in known:
-            click.echo(f"  {line}")
-    state = "updated" if changed else "up to date"
-    click.echo(f"{target}: {state}; it verifies the source's checkpoint of {done.checkpoint.size} entries")
-    for line in not_checked:
-        click.echo(f"not checked: {line}")
+    else:
+        known = set(_events(before))
+        for line in _events(done.trust):
+            if line not in known:
+                click.echo(f"  {line}")
+        state = "updated" if changed else "unchanged" if done.is_incomplete else "up to date"
+        click.echo(
+            f"{target}: {state}; it verifies the source's checkpoint of {done.checkpoint.size} entries, {cosigned}"
+        )
+        for line in not_checked:
+            click.echo(f"not checked: {line}")
+    if done.is_incomplete:
+        stop(
+            f"{location}: steps_withheld: it knows of a change of validators or keys that is not in the signed key "
+            f"history, so {target} may still trust a retired key. Try again; if this lasts, tell your authority",
+            EXIT_FAILED,
+        )
+
+
+def _write_update(file: Path, out: Path | None, before: TrustFile, after: TrustFile) -> None:
+    try:
+        if out is not None:
+            write_new_file(out, after.encode())
+        elif after != before:
+            # Another update may have finished meanwhile; writing an older result would roll it back.
+            if file.read_bytes() != before.encode():
+                stop(f"{file}: was changed during the update: run the command again", EXIT_UNAVAILABLE)
+            replace_file(file, after.encode())
+    except FileExistsError:
+        stop(f"{out}: exists already; nothing is overwritten", EXIT_USAGE)
+    except OSError as error:
+        stop(f"{out or file}: {error.strerror or error}", EXIT_UNAVAILABLE)
+
+
+def _age_text(age_s: int) -> str:
+    for unit, length_s in (("days", 86_400), ("hours", 3600), ("minutes", 60)):
+        if age_s >= 2 * length_s:
+            return f"{age_s // length_s} {unit}"
+    return f"{age_s} s"
+
+
+class _RecordedSource:
+    """A source that keeps what it last showed: asked again, a dishonest one could show something else."""
+
+    def __init__(self, source: TrustSource) -> None:
+        self._source = source
+        self.shown: dict[str, bytes] = {}
+
+    def checkpoint(self) -> bytes:
+        self.shown["checkpoint"] = self._source.checkpoint()
+        return self.shown["checkpoint"]
+
+    def trust_file(self) -> bytes:
+        self.shown["offered.trust"] = self._source.trust_file()
+        return self.shown["offered.trust"]
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._source, name)
+
+
+def _save_evidence(beside: Path, held: TrustFile, source: _RecordedSource) -> str:
+    """Save both trust files and the source's checkpoint, and return what to do with them."""
+    files = {"held.trust": held.encode(), **source.shown}
+    # Named by the two files, so that a daily job does not save the same evidence again.
+    name = sha256(files["held.trust"] + files["offered.trust"]).hexdigest()[:12]
+    folder = beside.with_name(f"{beside.name}.evidence-{name}")
+    try:
+        folder.mkdir(exist_ok=True)
+        for name, data in files.items():
+            replace_file(folder / name, data)
+    except OSError as error:
+        return f"the evidence could not be saved in {folder}: {error.strerror or error}. Use --out in another folder"
+    check = command("trust", "compare", folder / "held.trust", folder / "offered.trust")
+    return f"send the evidence in {folder} to your authority; anybody can check it with: {check}"
+
+
+@trust.command("compare")
+@click.argument("held", type=_FILE)
+@click.argument("offered", type=_FILE)
+@_JSON
+def compare(held: Path, offered: Path, as_json: bool) -> None:
+    """Verify two trust files, and show where OFFERED contradicts HELD and who signed each.
+
+    Use it on the evidence of a refused update. Exit status: 0 one file continues the other; 1 they contradict each
+    other, or OFFERED rests on a key that HELD lists as replaced; 2 usage error.
+    """
+    from comity.ledger.tlog.trust._file import contradictions, history_signers
+
+    first, second = read_trust_file(held), read_trust_file(offered)
+    if first.network != second.network:
+        stop(f"{held} and {offered} are of different networks", EXIT_USAGE)
+    found = contradictions(first, second)
+    try:
+        first.updated(second)
+    except LedgerError as error:
+        if isinstance(error, Untrue) and error.code == "signer_replaced":
+            found.append(error.args[0])
+    signers = history_signers(first), history_signers(second)
+    if as_json:
+        report = {"contradictions": found, "held_signed_by": signers[0], "offered_signed_by": signers[1]}
+        click.echo(json.dumps(report, indent=2))
+    else:
+        for path, names in zip((held, offered), signers, strict=True):
+            click.echo(f"{path}: key history signed by {', '.join(names) or 'nobody'}")
+        for line in found or ["the files do not contradict each other"]:
+            click.echo(line)
+    raise SystemExit(EXIT_FAILED if found else 0)
 
 
 @trust.command("show")
@@ -147,6 +274,15 @@ def show(file: Path, plain: bool, as_json: bool) -> None:
         click.echo(f"requires the log key of {found.authority}, {quorum} of each authority{further}")
         for line in _events(found) or ["no changes since the genesis record"]:
             click.echo(f"  {line}")
+        if (fingerprint := _further_fingerprint(found)) is not None:
+            click.echo(f"fingerprint of the extra cosigners: {fingerprint}")
+
+
+def _further_fingerprint(found: TrustFile) -> str | None:
+    from comity.ledger.tlog.trust._further import further_fingerprint
+    from comity.ledger.tlog.trust.history import FURTHER_COSIGNERS
+
+    return further_fingerprint(found) if found.history.about(FURTHER_COSIGNERS) else None
 
 
 def read_trust_file(path: Path) -> TrustFile:
@@ -194,28 +330,22 @@ def reading(location: str) -> Iterator[None]:
         stop(f"{location}: {error}", EXIT_FAILED)
 
 
-def update_with_retries(before: TrustFile, source: TrustSource, wait_s: float) -> TrustUpdate:
-    """Update from a source, and wait for one whose checkpoint is ahead of its key history."""
+def update_with_retries(
+    before: TrustFile, source: TrustSource, wait_s: float, *, accept_further: str = ""
+) -> TrustUpdate:
+    """Update from a source, and wait for one whose checkpoint or membership is ahead of its key history."""
     from comity.ledger.archive.trust import update_trust
 
     until_s = time.monotonic() + wait_s
     while True:
         try:
-            return update_trust(before, source)
+            done = update_trust(before, source, accept_further=accept_further)
+            if not done.is_incomplete or time.monotonic() >= until_s:
+                return done
         except Untrue as error:
             if error.code != "steps_withheld" or time.monotonic() >= until_s:
                 raise
         time.sleep(RETRY_PAUSE_S)
-
-
-def _moved_ends(before: TrustFile, after: TrustFile) -> list[str]:
-    """Describe the periods that now end later, so that their retired keys are valid for more of the log."""
-    pairs = ((old, after.history.pin(old.subject)) for old in before.history.pins)
-    return [
-        f"the end of {old.subject} has moved from {old.size} to {new.size} entries"
-        for old, new in pairs
-        if new is not None and new.size > old.size
-    ]
 
 
 def _events(found: TrustFile) -> list[str]:
@@ -239,6 +369,7 @@ def _summary(found: TrustFile) -> dict[str, Any]:
         "authority": found.authority,
         "majority": found.majority,
         "further": found.further,
+        "further_fingerprint": _further_fingerprint(found),
         "membership": found.history.number,
         "decisions": [
             {"topic": each.topic, "tree_size": each.size, "proposal": each.proposal, "value": each.value.hex()}

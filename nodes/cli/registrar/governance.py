@@ -23,6 +23,7 @@ from comity.nodes.cli.connection import gateway_option, open_client, show_receip
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.registrar._document_proposals import define_document, require_documents
+from comity.nodes.cli.registrar._handover import announce_handover
 from comity.nodes.cli.registrar._require_binding import require_binding
 from comity.nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
@@ -164,6 +165,8 @@ def propose(
         )
     elif not as_json:
         click.echo(f"the other side reads it with: comity governance show {proposal_id}")
+    if not as_json:
+        announce_handover(changes, gateway)
 
 
 @governance.command("approve")
@@ -209,6 +212,7 @@ def approve(
         record = client.proposal(proposal_id)["record"]
     if not as_json:
         click.echo(_summary_line(record))
+        announce_handover(record["changes"], gateway)
 
 
 def _proposal_reference(record: dict[str, Any], statement: str | None) -> dict[str | int, Any]:
@@ -280,6 +284,7 @@ def approve_ahead(proposed: Path, key_path: KeyLocation, registrar: str, signed_
     click.echo(f"{statement.sub}, proposed by {statement.iss}, statement {statement.id.hex()}")
     _echo_changes(changes)
     click.echo(f"written to {out}; submit both together: {command('submit', proposed, out)}")
+    announce_handover(changes, "URL")
 
 
 @governance.command("reject")

@@ -7,6 +7,7 @@ verified with the old policy file. A newer decision that the gateway hides canno
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from comity.contracts.governance.changes import Fields, change_of, fields_of, topic_of
@@ -18,10 +19,10 @@ from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import Role
-from comity.ledger.tlog.policy import format_policy, parse_policy
+from comity.ledger.tlog.policy import format_policy, is_trust_file, parse_policy
 from comity.ledger.tlog.proof_check import Verdict, check_proof
 from comity.ledger.tlog.signed_changes import verify_chain
-from comity.ledger.tlog.trust import TrustFile, TrustPolicy
+from comity.ledger.tlog.trust import TrustFile, TrustPolicy, trust_policy
 from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.config import ConfigError
 from comity.nodes.membership.member_policy import extra_cosigners, policy_of_members, requires_several_cosigners
@@ -79,7 +80,12 @@ def _policy_of_history(client: Any, genesis: Genesis, known: bytes, authority: s
     """Return the policy by the gateway's key history; None if it has none. Raises PolicyRefused, LedgerError."""
     if all(each.name != authority for each in genesis.authorities):
         raise UnprovenPolicy(f"{authority} is not an authority in the genesis record")
-    found = present_trust(client, TrustFile(genesis, authority))
+    held = TrustFile(genesis, authority)
+    if is_trust_file(known) and trust_policy(known).genesis == genesis:
+        held = replace(trust_policy(known).trust, authority=authority, further=further)
+    found = present_trust(client, held)
+    if found is None and held.history_note:
+        raise UnprovenPolicy("the gateway's key history lacks a change: try again, or use another gateway")
     if found is None:
         return None
     if authority_of(found, known) is None:

@@ -44,6 +44,7 @@ from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
+from comity.nodes.cli.registrar._handover import handover_steps, pending_lines
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
@@ -65,11 +66,19 @@ def _stop(message: str, status: int) -> NoReturn:
 
 
 def _genesis(path: Path) -> Genesis:
+    return _held(path).genesis
+
+
+def _held(path: Path) -> TrustFile:
+    """Return what a trust file or a genesis record knows, without a verifier's own terms."""
     from comity.ledger.tlog.entry import Genesis
 
     try:
         data = read_small_file(path)
-        return trust_policy(data).genesis if is_trust_file(data) else Genesis.decode(data)
+        if is_trust_file(data):
+            return replace(trust_policy(data).trust, majority=False, further=False)
+        genesis = Genesis.decode(data)
+        return TrustFile(genesis, genesis.authorities[0].name)
     except LedgerError as error:
         _stop(f"{path}: is not a genesis record: {error}", EXIT_USAGE)
 
@@ -157,8 +166,7 @@ def membership() -> None:
     type=_SIGNER,
     multiple=True,
     metavar="AUTHORITY ID FILE",
-    help="Also allow this registrar's key (.pub file) to sign changes for AUTHORITY. Only together with a change "
-    "of a member.",
+    help="Also allow this registrar's key (.pub file) to sign changes for AUTHORITY.",
 )
 @click.option(
     "--distrust",
@@ -166,6 +174,12 @@ def membership() -> None:
     multiple=True,
     metavar="AUTHORITY ID FILE",
     help="Revoke this key's right to sign changes for AUTHORITY.",
+)
+@click.option(
+    "--retire-keys",
+    is_flag=True,
+    help="Distrust the keys that the ledger has replaced or revoked, and trust the registrars' new ones. Needs "
+    "--gateway.",
 )
 @click.option("--out", required=True, type=_FILE, help="File to write the change to.")
 def propose(
@@ -180,6 +194,7 @@ def propose(
     trust: tuple[tuple[str, str, Path], ...],
     distrust: tuple[tuple[str, str, Path], ...],
     out: Path,
+    retire_keys: bool = False,
 ) -> None:
     """Write a change to the current membership, for both registrars to sign."""
     genesis = _genesis(genesis_path)
@@ -192,8 +207,11 @@ def propose(
             steps += [Step(verb, name) for name in names]
         for verb, signers in ((StepAction.TRUST, trust), (StepAction.DISTRUST, distrust)):
             steps += [Step(verb, name, signer=signer_key(who, read_small_file(path))) for name, who, path in signers]
+        if retire_keys:
+            steps = _with_handover(steps, register, _held(genesis_path), gateway)
         if not steps:
-            _stop("nothing to change: expected --add, --promote, --demote or --remove", EXIT_USAGE)
+            expected = "--add, --promote, --demote, --remove, --trust, --distrust or --retire-keys"
+            _stop(f"nothing to change: expected {expected}", EXIT_USAGE)
         change = register.change(steps)
     except Malformed as error:
         _stop(str(error), EXIT_USAGE)
@@ -202,7 +220,26 @@ def propose(
     _write(out, change.text().encode())
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
+    if all(step.signer is not None for step in change.steps):
+        click.echo(
+            "note: release 0.3.0 cannot read a change without a step about a member. Unless all validators and "
+            "verifiers are upgraded, also --add an observer",
+            err=True,
+        )
+    if retire_keys:
+        click.echo("note: sign with a key that was trusted before this change; a retired one may sign it", err=True)
     click.echo(f"written to {out}; each registrar now signs it: {command('membership', 'sign', out)}", err=True)
+
+
+def _with_handover(steps: list[Step], register: MembershipRegister, held: TrustFile, gateway: str | None) -> list[Step]:
+    """Add the steps that bring the membership's signing keys into line with the ledger."""
+    if gateway is None:
+        _stop("--retire-keys needs --gateway", EXIT_USAGE)
+    with open_client(gateway) as client:
+        found = handover_steps(client, held, register, steps)
+    if found == steps:
+        _stop("nothing to retire: the membership trusts no key that the ledger has retired so far", EXIT_FAILED)
+    return found
 
 
 def _recovery(register: MembershipRegister, authority: str, added: list[Step]) -> list[Step]:
@@ -388,6 +425,8 @@ def status(gateway: str, as_json: bool) -> None:
             f"  {member['name']:<20} {member['party']:<16} {member['role']:<9} {reach}, "
             f"{member['behind']} entries behind{lead}"
         )
+    for line in pending_lines(found):
+        click.echo(line)
 
 
 _POLICY_COMMAND = "comity governance policy --policy OLD_POLICY"
@@ -410,9 +449,8 @@ def _refuse_replaced_key(genesis: Genesis, gateway: str, authority: str) -> None
             )
 
 
-def _key_history(genesis: Genesis, gateway: str | None, changes: Path | None) -> TrustFile | None:
+def _key_history(first: TrustFile, gateway: str | None, changes: Path | None) -> TrustFile | None:
     """Return the verified trust file of a gateway, or the one given as --changes; None if there is none."""
-    first = TrustFile(genesis, genesis.authorities[0].name)
     try:
         if gateway is not None:
             with open_client(gateway) as client:
@@ -482,9 +520,15 @@ def policy(
     genesis = _genesis(genesis_path)
     register, notes = _register(genesis, gateway, changes)
     before = None if known is None else read_policy(known)
-    if before is not None and is_trust_file(before):
-        before = trust_policy(before).plain()
-    history = _key_history(genesis, gateway, changes)
+    held = _held(genesis_path)
+    if known is not None and before is not None and is_trust_file(before):
+        before, held = trust_policy(before).plain(), _held(known)
+    history = _key_history(held, gateway, changes)
+    if held.history_note and notes != list(held.changes):
+        # Signatures of the registrars alone would get round the keys that the trust file lists as replaced.
+        if history is None:
+            _stop(f"{gateway or changes}: has no key history with these changes: use a trust file", EXIT_FAILED)
+        register, notes = history.registers[-1], list(history.changes)
     if before is not None:
         authority = _authority_of(genesis, before) if history is None else authority_of(history, before)
     if history is None and gateway is None:

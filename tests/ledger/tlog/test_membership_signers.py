@@ -99,7 +99,6 @@ def test_invalid_key_changes_are_refused(two: Two) -> None:
     member = two.add("kz-kgd-3")
     own, other = two.registrars["kz-kgd"], two.registrars["cn-gacc"]
     for steps, code in (
-        ([trust()], "no_member_step"),
         ([member, trust("ru-fts")], "unknown_authority"),
         ([member, trust(key=own)], "key_used"),
         ([member, trust(key=other)], "key_used"),

@@ -24,6 +24,7 @@ from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file
 from comity.nodes.membership.member_policy import policy_of_members
 from tests.ledger import corridor
 from tests.ledger.periods import CN, DAY_MS, KZ, Document, Keys, Periods, invented, invented_pass, three_periods
+from tests.ledger.trust_updates import updates
 
 
 def verified(document: Document, trust: TrustFile, **more) -> Verification:
@@ -291,6 +292,45 @@ def test_a_history_that_leaves_retired_validators_without_an_end_is_refused():
     ledger.pins.clear()
     with pytest.raises(Malformed, match="voters/2"):
         ledger.trust()
+
+
+def test_an_update_alters_no_end_rests_on_no_replaced_key_and_keeps_required_cosigners():
+    def outcome(held, offered):
+        try:
+            assert held.updated(offered).history == offered.history
+        except Untrue as error:
+            return error.code
+        return None
+
+    expected = {name: code for name, (_, _, code) in updates().items()}
+    assert {name: outcome(held, offered) for name, (held, offered, _) in updates().items()} == expected
+
+
+def test_neither_one_authority_nor_retired_keys_make_a_checkpoint_look_fresh():
+    ledger = Periods()
+    true_s, old, note = ledger.now_s, ledger.keys(), parse_note(ledger.note())
+    ledger.book.time_ms += 400 * DAY_MS
+    later = [line for line in parse_note(ledger.note()).signatures if line.name.startswith(KZ)]
+    lines = (*(line for line in note.signatures if not line.name.startswith(KZ)), *later)
+    source = Showing(ledger, ledger.trust_file())
+    source.checkpoint = lambda: format_note(replace(note, signatures=lines))
+    assert update_trust(ledger.first_day, source).cosigned_at_s == true_s
+    ledger.replace_validators()
+    ledger.book.time_ms += 400 * DAY_MS
+    source = Showing(ledger, ledger.trust_file())
+    source.checkpoint = lambda: ledger.note(old)
+    assert update_trust(ledger.first_day, source).cosigned_at_s == ledger.pins[0].time_s
+
+
+def test_replaced_further_cosigners_do_not_vouch_for_the_present():
+    ledger, keys = Periods(), [MlDsaCosigner.generate() for _ in range(2)]
+    for key in keys:
+        head, note = ledger.head, parse_note(ledger.note())
+        ledger.decide("further_cosigners", f"witness pq {format_vkey(key.verifier('pq'))}\nquorum pq\n".encode())
+        ledger.grow()
+    note = replace(note, signatures=(*note.signatures, keys[0].cosign("pq", head, ledger.now_s)))
+    policy = TrustPolicy(replace(ledger.trust(), further=True))
+    assert (policy.check(note).satisfied, policy.present().check(note).satisfied) == (True, False)
 
 
 def test_a_rollback_is_refused():

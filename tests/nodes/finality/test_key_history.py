@@ -8,97 +8,19 @@ from pathlib import Path
 
 import pytest
 
-from comity.consensus import ConfigurationChange, Entry, EntryType, encode_change
+from comity.consensus import EntryType, encode_change
 from comity.contracts.governance.extra_cosigners import fingerprint
-from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.cosignature import MlDsaCosigner
-from comity.ledger.tlog.membership import Step, StepAction
+from comity.ledger.tlog.membership import Step, StepAction, appoint_step
 from comity.ledger.tlog.note import NoteSigner, format_vkey
 from comity.ledger.tlog.signed_changes import split_change
-from comity.ledger.tlog.trust import TrustFile, parse_trust_file
+from comity.ledger.tlog.trust import parse_trust_file
 from comity.ledger.tlog.trust.history import Decision
-from comity.nodes.data_files import DataFiles
-from comity.nodes.finality._history_draft import HistoryDrafter
-from comity.nodes.finality._history_keeper import FILE_NAME, HistoryKeeper, HistoryPeers
+from comity.nodes.finality._history_keeper import FILE_NAME
 from comity.nodes.finality.attestations import AttestationRefused
-from comity.nodes.membership.roster import Roster, change_of
-from tests.contracts.crossings import RealLedger
-from tests.ledger.periods import CN, KZ, Periods
-from tests.nodes.world import HandClock
-
-
-class Validators:
-    """Keepers that share one ledger, each with its own roster and folder."""
-
-    def __init__(self, folder: Path) -> None:
-        self.ledger = Periods()
-        self.ledger.book = RealLedger(contracts={"registry": 3, "governance": 3})
-        self.ledger.chain = self.chain = self.ledger.book.chain
-        self.genesis = self.ledger.book.genesis
-        self.ledger.first_day = TrustFile(self.genesis, KZ)
-        self.ledger.register = self.ledger.first_day.registers[0]
-        self.folder, self.clock = folder, HandClock(self.ledger.book.time_ms)
-        self.rosters: dict[str, Roster] = {}
-        self.keepers: dict[str, HistoryKeeper] = {}
-        self.away: set[str] = set()
-        for name in self.ledger.register.members:
-            self.start(name)
-
-    def start(self, name: str) -> HistoryKeeper:
-        """Start a validator again, or a new one from a snapshot: it knows the changes, but not their Raft entries."""
-        if name not in self.rosters:
-            self.rosters[name] = roster = Roster(self.genesis, MemoryStore())
-            roster.learn(self.ledger.changes)
-            roster.anchor(self.chain.applied, len(self.ledger.changes))
-
-        async def sign(text: bytes) -> bytes:
-            return self.ledger.cosigners[name].sign(text)
-
-        roster = self.rosters[name]
-        peers = HistoryPeers(name, sign, lambda peer, text: self.keepers[peer].answer(text), self.reachable)
-        drafter = HistoryDrafter(self.chain, roster, lambda: self.chain.applied)
-        self.keepers[name] = HistoryKeeper(
-            self.genesis, roster, drafter, peers, self.clock, DataFiles(), self.folder / name
-        )
-        return self.keepers[name]
-
-    def reachable(self, name: str) -> bool:
-        return name in self.keepers and name not in self.away
-
-    def change(self, *steps: Step) -> int:
-        """Order a joint change with a block in the middle, and one after it. Return the size at which it completed."""
-        before = self.ledger.register
-        self.ledger.change(*steps)
-        note = self.ledger.changes[-1]
-        for change in (change_of(before, split_change(note)[0], note), ConfigurationChange(())):
-            index = self.chain.applied + 1
-            for roster in self.rosters.values():
-                roster.appended([Entry(1, index, EntryType.CONFIGURATION, encode_change(change))])
-                roster.record(index)
-            self.chain.advance(index)
-            size = self.chain.size
-            self.ledger.grow()
-        return size
-
-    def decide(self, change: dict) -> None:
-        book, proposal = self.ledger.book, f"{KZ}/{self.chain.size}"
-        proposed = book.sign("governance.propose", f"{KZ}/registrar", proposal, {"title": "keys", "changes": [change]})
-        book.block([proposed, book.sign("governance.approve", f"{CN}/registrar", proposal, {"proposal": proposed.id})])
-        for _ in range(10):
-            self.ledger.grow()
-
-    def settle(self) -> TrustFile:
-        """Let every validator tick until all have the same history, and return the trust file that they hand out."""
-
-        async def run() -> None:
-            for _ in range(6):
-                for name in filter(self.reachable, self.keepers):
-                    self.keepers[name].tick()
-                await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
-
-        asyncio.run(run())
-        (data,) = {self.keepers[name].trust_file(KZ, False) for name in filter(self.reachable, self.keepers)}
-        return parse_trust_file(data)
+from comity.nodes.membership.roster import change_of
+from tests.ledger.periods import CN, DAY_MS, KZ
+from tests.nodes.finality.history_support import Validators
 
 
 @pytest.fixture
@@ -113,7 +35,6 @@ def test_without_a_change_nothing_is_signed_or_stored(validators, tmp_path):
 
 def test_voters_end_at_the_raft_entry_that_completed_the_change(validators):
     size = validators.change(Step(StepAction.REMOVE, "kz-kgd-2"))
-    del validators.keepers["kz-kgd-2"]
     (pin,) = validators.settle().history.pins
     assert (pin.subject, pin.size, pin.root) == ("voters/1", size, validators.chain.root_at(size))
     assert size < validators.chain.size
@@ -140,7 +61,7 @@ def test_newcomers_from_snapshots_keep_the_pins_of_their_predecessors(validators
     (first,) = validators.settle().history.pins
     added = [validators.ledger.newcomer(side) for side in (KZ, CN)]
     validators.change(*added)
-    validators.clock.time_ms += 365 * 86_400_000
+    validators.ledger.grow(365 * DAY_MS)
     for step in added:
         validators.start(step.name)
     validators.settle()
@@ -152,12 +73,130 @@ def test_newcomers_from_snapshots_keep_the_pins_of_their_predecessors(validators
     assert validators.settle().history.pins[0] == first
 
 
-def test_changes_of_an_earlier_release_get_an_upper_bound(validators):
+def test_an_end_that_nobody_saw_is_estimated_only_if_both_operators_allow_it(validators):
     size = validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
     validators.rosters.clear()
+    validators.stores.clear()
     for name in list(validators.keepers):
-        validators.start(name)
+        validators.start(name, estimate_up_to=name.startswith(KZ))
+    assert validators.settle() == validators.ledger.first_day
+    assert "did not see the end of voters/1" in validators.keepers["cn-gacc-1"].to_do()[0]
+    validators.start("cn-gacc-1", estimate_up_to=1)
     assert validators.settle().history.pins[0].size == validators.chain.size > size
+    assert validators.keepers["cn-gacc-2"].to_do() == []
+
+
+def test_an_end_is_dated_by_the_next_block_whatever_the_clocks_say(validators):
+    validators.ledger.book.time_ms += DAY_MS
+    size = validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"), idle=True)
+    assert validators.settle() == validators.ledger.first_day
+    assert validators.ends["kz-kgd-1"].awaits_block()
+    validators.empty_block()
+    assert not validators.ends["kz-kgd-1"].awaits_block()
+    dated_s, validators.skew_ms = validators.ledger.now_s, 400 * DAY_MS
+    validators.ledger.grow(DAY_MS)
+    validators.restart()
+    (pin,) = validators.settle().history.pins
+    assert (pin.size, pin.time_s) == (size, dated_s)
+
+
+def test_beside_an_earlier_release_an_end_is_dated_now_and_then_kept(validators):
+    validators.has_old_voter = True
+    size = validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"), idle=True)
+    validators.skew_ms = DAY_MS
+    (pin,) = validators.settle().history.pins
+    assert (pin.size, pin.time_s) == (size, validators.now_ms() // 1000)
+    validators.has_old_voter = False
+    validators.change(Step(StepAction.DEMOTE, "cn-gacc-2"))
+    assert validators.settle().history.pin("voters/1") == pin
+
+
+def test_no_end_moves_if_every_validator_loses_its_file(validators):
+    validators.has_old_voter = True  # so that the end cannot be derived again
+    validators.change(Step(StepAction.REMOVE, "cn-gacc-2"), idle=True)
+    known = validators.settle()
+    validators.has_old_voter = False
+    validators.ledger.grow(DAY_MS)
+    validators.restart(without_file=True)
+    validators.change(Step(StepAction.REMOVE, "kz-kgd-2"))
+    assert len(known.updated(validators.settle()).history.pins) == 2
+
+
+def test_a_change_that_a_recovery_interrupts_ends_with_the_recovery(validators):
+    ledger, before = validators.ledger, validators.ledger.register
+    ledger.change(Step(StepAction.DEMOTE, "kz-kgd-2"), Step(StepAction.DEMOTE, "cn-gacc-2"))
+    joint = change_of(before, split_change(ledger.changes[0])[0], ledger.changes[0])
+    validators.append(EntryType.CONFIGURATION, encode_change(joint))
+    ledger.grow()
+    assert validators.ends["kz-kgd-1"].end(1) is None
+    size = validators.change(Step(StepAction.LOST, "cn-gacc-1"), appoint_step(ledger.newcomer(CN)))
+    assert [validators.ends["kz-kgd-1"].end(number).size for number in (1, 2)] == [size, size]
+
+
+def test_a_ledger_that_was_copied_past_a_change_gives_no_end(validators, monkeypatch):
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"), idle=True)
+    validators.empty_block()
+    validators.ledger.grow()
+    monkeypatch.setattr(type(validators.chain), "raft_index_of_block", lambda *_: None)
+    assert validators.ends["kz-kgd-1"].size(1) is None
+
+
+def replaced_at_once(validators):
+    """CN's only validator is new, and did not fetch the history. Return it, and the file of an earlier verifier."""
+    validators.change(Step(StepAction.REMOVE, "cn-gacc-2"))
+    known, added = validators.settle(), validators.ledger.newcomer(CN)
+    validators.change(added)
+    validators.start(added.name)
+    validators.change(Step(StepAction.PROMOTE, added.name), Step(StepAction.REMOVE, "cn-gacc-1"))
+    return added.name, known
+
+
+@pytest.mark.parametrize("shown", ["nothing", "forged"])
+def test_a_newcomer_takes_no_end_from_the_other_authority_alone(validators, shown):
+    name, known = replaced_at_once(validators)
+    ledger, keeper = validators.ledger, validators.keepers[name]
+    early = replace(known.history.pins[0], size=1, root=validators.chain.root_at(1))
+    register, ledger.register = ledger.register, known.registers[-1]
+    forged = ledger.signed(replace(known.history, pins=(early,))) if shown == "forged" else b""
+    ledger.register = register
+    validators.liars = dict.fromkeys(
+        ("kz-kgd-1", "kz-kgd-2"), lambda liar, text: ledger.cosigners[liar].sign(text) if text else forged
+    )
+    validators.tick()
+    assert (keeper.history.pins, keeper.is_stale) == ((), True)
+    lie = replace(ledger.history(), pins=(early, validators.ends[name].end(3)))
+    with pytest.raises(AttestationRefused, match="your authority's updated trust file"):
+        asyncio.run(keeper.answer(lie.text().encode()))
+    validators.start(name, trust=known)
+    validators.tick()
+    assert known.updated(validators.served(name)).history.number == 3
+
+
+def test_the_operators_trust_file_puts_back_an_end_that_an_earlier_release_moved(validators, tmp_path):
+    validators.change(Step(StepAction.REMOVE, "cn-gacc-2"))
+    known = validators.settle()
+    moved = replace(known.history, pins=(replace(known.history.pins[0], time_s=validators.ledger.now_s + 3600),))
+    for name in validators.keepers:
+        (tmp_path / name / FILE_NAME).write_bytes(validators.ledger.signed(moved))
+    validators.restart()
+    assert validators.settle() == known
+    for name in list(validators.keepers):
+        (tmp_path / name / FILE_NAME).write_bytes(validators.ledger.signed(moved))
+        validators.stores[name].write({b"h/note": None}, sync=True)
+        assert validators.start(name, trust=known).history == moved
+    assert validators.settle() == known
+
+
+def test_a_promotion_waits_until_the_newcomer_has_the_history(validators, monkeypatch):
+    monkeypatch.setattr("comity.nodes.finality._history_keeper._PROMOTION_POLL_S", 0)
+    validators.change(Step(StepAction.REMOVE, "cn-gacc-2"))
+    added = validators.ledger.newcomer(CN)
+    validators.change(added)
+    validators.settle()
+    validators.start(added.name)
+    assert asyncio.run(validators.keepers["kz-kgd-1"].is_lacking_at(added.name))
+    validators.settle()
+    assert not asyncio.run(validators.keepers["kz-kgd-1"].is_lacking_at(added.name))
 
 
 def test_one_authority_alone_signs_nothing_and_absent_voters_sign_later(validators):
@@ -176,7 +215,7 @@ def test_a_validator_refuses_to_sign_what_its_own_data_does_not_confirm(validato
     size = validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
     honest, chain = validators.keepers["cn-gacc-1"], validators.chain
     true = validators.ledger.history()
-    pin = replace(true.pins[0], size=size, root=chain.root_at(size), time_s=validators.clock.now_ms() // 1000)
+    pin = replace(true.pins[0], size=size, root=chain.root_at(size), time_s=validators.ledger.now_s)
     true = replace(true, pins=(pin,))
     with pytest.raises(AttestationRefused, match="has not compared"):
         asyncio.run(honest.answer(true.text().encode()))
@@ -203,6 +242,9 @@ def test_the_history_survives_a_restart_and_a_damaged_one_is_fetched_again(valid
     assert validators.start("kz-kgd-1").history == trust.history
     stored = tmp_path / "kz-kgd-1" / FILE_NAME
     stored.write_bytes(stored.read_bytes()[:-40])
+    assert validators.start("kz-kgd-1").history == trust.history
+    stored.write_bytes(stored.read_bytes()[:-40])
+    validators.stores["kz-kgd-1"].write({b"h/note": None}, sync=True)
     assert validators.start("kz-kgd-1").history.version == (0, 0)
     assert validators.settle() == trust
 
@@ -250,11 +292,11 @@ def test_a_history_fetched_too_early_is_adopted_after_its_senders_have_left(vali
     roster = validators.rosters.pop(added.name)
     validators.away.add(added.name)
     validators.change(added)
+    roster.learn(validators.ledger.changes[-1:])
     known = validators.settle().history
     asyncio.run(newcomer.renew())
     assert newcomer.history.pins == ()
     validators.away.update(old)
-    roster.learn(validators.ledger.changes)
     roster.anchor(validators.chain.applied, len(validators.ledger.changes))
     asyncio.run(newcomer.renew())
     assert newcomer.history == known

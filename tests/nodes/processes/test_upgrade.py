@@ -7,15 +7,12 @@ the new release has to read real old data.
 from __future__ import annotations
 
 import asyncio
-import io
 import re
 import subprocess
 import sys
-import tarfile
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from functools import partial
-from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -41,9 +38,8 @@ from tests.nodes.network import (
     until,
     wait_ready,
 )
-from tests.nodes.releases_support import install_old_names, network_made_by
+from tests.nodes.releases_support import install_old_names, network_made_by, sources
 from tests.nodes.slow_link_support import SlowLink
-from tests.unpacking import take_out
 
 ROOT = Path(__file__).resolve().parents[3]
 # So many statements a device sends in one go.
@@ -57,24 +53,6 @@ class Release(NamedTuple):
     highest: int
     announces: bool
     checksums: bool
-
-
-def sources(commit: str, directory: Path, *more: str) -> Path:
-    """What an earlier release ran, from the history of this checkout."""
-    if find_spec("plyvel") is None:
-        pytest.skip("earlier releases need plyvel, which has no wheel for this Python")
-    archive = subprocess.run(
-        ["git", "archive", commit, "ledger", "consensus", "contracts", "api", "nodes", *more],
-        cwd=ROOT,
-        capture_output=True,
-        check=False,
-    )
-    if archive.returncode:
-        reason = archive.stderr.decode(errors="replace").strip()
-        pytest.skip(f"the history of this checkout does not reach commit {commit}: {reason}")
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
-        take_out(tar, directory)
-    return directory
 
 
 @pytest.fixture

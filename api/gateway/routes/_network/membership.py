@@ -58,6 +58,8 @@ async def get_membership(gateway: GatewayDep) -> Response:
             for member in reply.members
         ],
         "changes": [change.decode() for change in reply.changes],
+        "pending_steps": list(reply.pending_steps),
+        "key_history_stale": reply.key_history_stale,
     }
     return json_response(document, 200, NO_STORE)
 

@@ -20,11 +20,13 @@ from comity.ledger.errors import Untrue
 from comity.ledger.evidence.builder import conflicting_heads
 from comity.ledger.evidence.bundle import SignedHead
 from comity.ledger.evidence.check import check_evidence
+from comity.ledger.tlog.membership import Step, StepAction
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli import comity
 from comity.nodes.cli._following import followed
 from tests.contracts import corridor as c
-from tests.ledger.periods import KZ, Periods, invented, three_periods
+from tests.ledger.periods import DAY_MS, KZ, Periods, invented, three_periods
+from tests.ledger.trust_updates import updates
 
 
 def run(*arguments, status: int = 0) -> str:
@@ -78,20 +80,77 @@ def test_an_update_over_http(trust, archive, tmp_path, folder):
     assert trust.read_bytes() == three_periods()[0].trust_file()
 
 
-def test_an_update_warns_if_a_period_now_ends_later(trust, tmp_path):
+@pytest.mark.parametrize(
+    ("case", "says"),
+    [
+        ("an end is a second later", "voters/2 ends at"),
+        ("an end is smaller", "but then at 1 entries"),
+        ("a replaced key brings in validators", "has been replaced"),
+    ],
+)
+def test_a_contradiction_is_refused_and_leaves_evidence_that_anybody_can_check(trust, archive, tmp_path, case, says):
+    held, offered, _ = updates()[case]
+    trust.write_bytes(held.encode())
+    (archive / "trust").write_bytes(offered.encode())
+    for _ in range(2):
+        assert says in run("trust", "update", trust, "--from", archive, status=1)
+    assert trust.read_bytes() == held.encode()
+    (evidence,) = tmp_path.glob("kz.trust.evidence-*")
+    shown = run("trust", "compare", evidence / "held.trust", evidence / "offered.trust", status=1)
+    assert (says in shown, "signed by cn-gacc-" in shown) == (True, True)
+    assert json.loads(run("trust", "compare", trust, evidence / "held.trust", "--json"))["contradictions"] == []
+
+
+def test_neither_an_export_nor_an_audit_takes_a_moved_end(trust, tmp_path):
     ledger = Periods()
     ledger.replace_validators()
-    earlier = ledger.trust_file()
-    ledger.grow()
-    ledger.replace_validators()
-    ledger.grow()
-    trust.write_bytes(earlier)
-    assert "has moved" not in run("trust", "update", trust, "--from", ledger.export(tmp_path / "kept"))
-    first, second = ledger.pins
-    ledger.pins[0] = replace(second, subject=first.subject)
-    trust.write_bytes(earlier)
-    said = run("trust", "update", trust, "--from", ledger.export(tmp_path / "moved"))
-    assert f"warning: the end of voters/2 has moved from {first.size} to {second.size} entries" in said
+    trust.write_bytes(ledger.trust_file())
+    archive = ledger.export(tmp_path / "archive")
+    ledger.pins[0] = replace(ledger.pins[0], time_s=ledger.now_s + 1)
+    with pytest.raises(Untrue, match="voters/2 ends at"):
+        ledger.export(archive)
+    assert "contradicts the auditor's" in run(
+        "audit", ledger.export(tmp_path / "moved"), "--policy", trust, "--jobs", 1, status=1
+    )
+
+
+def test_an_update_reports_the_age_of_its_source_and_takes_a_maximum(trust, archive, monkeypatch):
+    ledger, _ = three_periods()
+    monkeypatch.setattr("time.time", lambda: ledger.now_s + 400 * DAY_MS // 1000)
+    update, before = ("trust", "update", trust, "--from", archive), trust.read_bytes()
+    assert "source_too_old" in run(*update, "--max-age", 400 * 86_400 - 1, status=1)
+    assert trust.read_bytes() == before
+    assert "400 days ago" in run(*update, "--max-age", 400 * 86_400)
+    assert json.loads(run(*update, "--json"))["cosigned_at_s"] == ledger.now_s
+
+
+def test_a_change_that_the_key_history_lacks_is_not_reported_as_up_to_date(trust, tmp_path):
+    ledger = Periods()
+    ledger.change(ledger.newcomer(KZ))
+    signed, archive = ledger.trust_file(), ledger.export(tmp_path / "archive")
+    ledger.change(Step(StepAction.REMOVE, "cn-gacc-1"))
+    (archive / "membership").write_bytes(b"".join(ledger.changes))
+    for _ in range(2):
+        said = run("trust", "update", trust, "--from", archive, status=1)
+        assert ("may still trust a retired key" in said, "up to date" in said) == (True, False)
+    assert trust.read_bytes() == signed
+
+
+def test_other_further_cosigners_need_the_fingerprint_from_the_verifiers_authority(trust, tmp_path):
+    held, offered, _ = updates()["further cosigners are lifted"]
+    archive = Periods().export(tmp_path / "archive")
+    trust.write_bytes(held.encode())
+    (archive / "trust").write_bytes(offered.encode())
+    old, new = (
+        json.loads(run("trust", "show", each, "--json"))["further_fingerprint"] for each in (trust, archive / "trust")
+    )
+    assert new in run("trust", "show", archive / "trust")
+    update = ("trust", "update", trust, "--from", archive)
+    for options in ((), ("--accept-further", old)):
+        said = run(*update, *options, status=1)
+        assert ("further_changed" in said, new in said) == (True, False)
+    run(*update, "--accept-further", new.upper())
+    assert trust.read_bytes() == offered.encode()
 
 
 def test_a_failed_update_leaves_the_file_as_it_was(trust, archive):

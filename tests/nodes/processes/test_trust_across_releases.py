@@ -1,0 +1,173 @@
+"""Members and keys change while a network is upgraded from 0.3.0, and verifiers of both releases follow."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import subprocess
+import sys
+from collections.abc import AsyncIterator
+from pathlib import Path
+
+import httpx
+import pytest
+from click.testing import CliRunner
+
+from comity.contracts.kernel.parameters import PARAMETERS
+from comity.ledger.algorithms import PrivateKey
+from comity.nodes.cli import comity
+from tests.nodes.membership.operators import Operators, demote, promote
+from tests.nodes.network import Processes, gateway_of, sources_in, until, wait_ready
+from tests.nodes.releases_support import network_made_by, sources
+
+pytestmark = pytest.mark.processes
+
+KZ, CN = "kz-kgd", "cn-gacc"
+
+
+class Border:
+    """The operators, the registrars and a verifier, with KZ's gateway of this release."""
+
+    def __init__(self, operators: Operators, url: str, old: Path, folder: Path) -> None:
+        self.operators, self.processes, self.url, self.old, self.folder = (
+            operators,
+            operators.processes,
+            url,
+            old,
+            folder,
+        )
+        network = self.processes.network
+        self.keys = {each.name: each.key("registrar") for each in network.authorities}
+        self.genesis = ("--genesis", network.genesis, "--gateway", url)
+        self.trust = network.authorities[0].policy.with_suffix(".trust")
+        self.count = 0
+
+    async def new(self, *arguments: object, status: int = 0) -> str:
+        result = await asyncio.to_thread(CliRunner().invoke, comity, list(map(str, arguments)))
+        assert result.exit_code == status, (arguments, result.output, result.exception)
+        return result.output
+
+    async def released(self, *arguments: object) -> str:
+        command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments)]
+        done = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, **sources_in(self.old))
+        assert done.returncode == 0, (arguments, done.stdout, done.stderr)
+        return done.stdout
+
+    def signer(self, side: str) -> tuple[object, ...]:
+        return "--gateway", self.url, "--as", f"{side}/registrar", "--key", self.keys[side]
+
+    async def enrol(self) -> str:
+        self.count += 1
+        key = self.folder / f"{self.count}.key"
+        await self.new("keys", "new", key)
+        truck = ("--participant", f"kz/truck/{self.count}", "--public-key", f"{key}.pub", "--role", "truck")
+        return json.loads(await self.new("enrol", *self.signer(KZ), *truck, "--json"))["id"]
+
+    async def upgrade(self, *names: str) -> None:
+        """Restart validators on this release. Their key history files are lost."""
+        for name in names:
+            await asyncio.to_thread(self.processes.stop, name)
+            (self.processes.validator(name).config.parent / "data" / "key-history").unlink(missing_ok=True)
+            self.processes.start(name)
+            await wait_ready(self.processes.network, self.processes.running)
+
+    async def update(self) -> list[dict]:
+        """Update a copy of the verifier's file with this release, then the file itself with 0.3.0. Return its ends."""
+        self.count += 1
+        copy, source = self.folder / f"{self.count}.trust", ("--from", self.url, "--wait", 60, "--json")
+        ours = json.loads(await self.new("trust", "update", self.trust, *source, "--out", copy, "--max-age", 3600))
+        theirs = json.loads(await self.released("trust", "update", self.trust, *source))
+        assert (ours["membership"], ours["pins"]) == (self.operators.register.number, theirs["pins"])
+        return ours["pins"]
+
+    async def signed(self, name: str, *steps: object) -> Path:
+        change = self.folder / name
+        await self.new("membership", "propose", *self.genesis, *steps, "--out", change)
+        for key in self.keys.values():
+            await self.new("membership", "sign", change, *self.genesis, "--key", key)
+        return change
+
+    async def is_pending(self) -> bool:
+        return "pending: distrust kz-kgd kz-kgd/registrar" in await self.new(
+            "membership", "status", "--gateway", self.url
+        )
+
+
+async def retire_a_registrar_key(border: Border) -> None:
+    new, stolen = border.folder / "registrar-2.key", border.keys[KZ]
+    for key in (new, border.folder / "cn.key"):
+        await border.new("keys", "new", key)
+    replaces = (
+        "--registrar-key",
+        f"{KZ}={new}.pub",
+        "--replaces",
+        PrivateKey.from_pem(stolen.read_bytes()).public.kid.hex(),
+    )
+    said = await border.new("governance", "propose", f"{KZ}/1", *border.signer(KZ), "--title", "stolen", *replaces)
+    said += await border.new("governance", "approve", f"{KZ}/1", *border.signer(CN))
+    assert said.count("--retire-keys") == 2
+    for _ in range(PARAMETERS["effect_lead_blocks"].default - 1):
+        await border.enrol()
+    await border.new(
+        "enrol",
+        *border.signer(CN),
+        "--participant",
+        "cn/truck/1",
+        "--public-key",
+        f"{border.folder}/cn.key.pub",
+        "--role",
+        "truck",
+    )
+    await until(border.is_pending, what="the second step shown as pending")
+    async with httpx.AsyncClient() as http:
+        validator = f"http://{border.processes.validator('kz-kgd-1').http_address}"
+        assert "the membership still trusts it" in (await http.get(f"{validator}/readyz")).text
+        metrics = (await http.get(f"{validator}/metrics")).text.splitlines()
+        assert [line.split()[-1] for line in metrics if line.startswith("comity_retired_signers")] == ["1.0"]
+    submit = ("--gateway", border.url, "--wait", 60)
+    theft = await border.signed("theft.change", "--demote", "kz-kgd-1")
+    assert "signer_retired" in await border.new("membership", "submit", theft, *submit, status=1)
+    await border.new("membership", "submit", await border.signed("retire.change", "--retire-keys"), *submit)
+    border.keys[KZ] = new
+    await border.new("membership", "submit", await border.signed("next.change", "--promote", "cn-gacc-2"), *submit)
+    assert not await border.is_pending()
+
+
+@pytest.fixture
+async def border(tmp_path: Path) -> AsyncIterator[Border]:
+    """A network that release 0.3.0 has made and runs."""
+    old = sources("215a4bf7", tmp_path / "program", "comity")
+    (old / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
+    processes = Processes(await asyncio.to_thread(network_made_by, old, tmp_path / "net"))
+    processes.start(program=old)
+    try:
+        await wait_ready(processes.network, processes.running)
+        async with gateway_of(processes, KZ) as url:
+            yield Border(Operators(processes), url, old, tmp_path)
+    finally:
+        processes.kill(*processes.running)
+
+
+async def test_ends_stay_and_keys_retire_during_an_upgrade(border: Border) -> None:
+    assert "--max-age" not in await border.released("trust", "update", "--help")
+    proof = border.folder / "first.tlog-proof"
+    await border.released("proof", await border.enrol(), *border.signer(KZ), "--out", proof)
+    await border.operators.change("kz-kgd-1", demote("kz-kgd-2"))
+    first = await border.update()
+
+    # One authority on each release, and no traffic.
+    await border.upgrade("kz-kgd-1", "kz-kgd-2")
+    await border.operators.change("kz-kgd-1", demote("cn-gacc-2"))
+    second = await border.update()
+
+    await border.upgrade("cn-gacc-1", "cn-gacc-2", "kz-kgd-1")
+    await border.operators.change("kz-kgd-1", promote("kz-kgd-2"))
+    third = await border.update()
+    assert (third[:1], third[:2], len(third)) == (first, second, 3)
+    await border.released("verify", proof, "--policy", border.trust)
+
+    await retire_a_registrar_key(border)
+    await border.upgrade("cn-gacc-1")
+    last = json.loads(await border.new("trust", "update", border.trust, "--from", border.url, "--wait", 60, "--json"))
+    assert (last["membership"], last["pins"][:3], len(last["pins"])) == (5, third, 4)
+    await border.new("verify", proof, "--policy", border.trust, "--against", border.url)
