@@ -73,7 +73,7 @@ SUBJECTS: dict[str, str] = {
     "national XML": "api.formats.xml",
     "Chinese declaration and receipt": "api.formats.decmessage.*",
     "EAEU declaration": "api.formats.r055.*",
-    "spreadsheet or CSV invoice": "api.formats.tabular._[cghnvw]*",
+    "spreadsheet or CSV invoice": "api.formats.tabular._[cghnsvw]*",
     "WCO XML": "api.formats.wco.xml_reader api.formats.wco.units api.formats.wco.schemas",
     "reference table (CSV)": "api.gateway.reference_tables",
     "MQTT message": "api.bridge.report",

@@ -90,6 +90,8 @@ class Input:
     carrier: str = ""
     amends: bool = False
     openings: Path | None = None
+    mappings: Path | None = None  # a folder of saved answers about spreadsheets
+    sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`
 
 
 @dataclass(frozen=True, slots=True)

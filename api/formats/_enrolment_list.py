@@ -20,9 +20,9 @@ from comity.api._messages import Message, message_of
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile
 from comity.api.formats.report import Report
-from comity.api.formats.tabular._grid import Cell, Sheet
+from comity.api.formats.tabular._grid import Cell, Kind, Sheet
 from comity.api.formats.tabular._mapping import ColumnMapping
-from comity.api.formats.tabular._reader import _sheets
+from comity.api.formats.tabular._reader import read_sheets
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload, validate_subject
 from comity.ledger.algorithms import EDDSA, ES256, PublicKey
@@ -49,7 +49,20 @@ _HEADINGS = {
     "key": ("key", "publickey", "ключ", "открытыйключ", "кілт", "ашықкілт", "公钥", "密钥"),
     "roles": ("role", "roles", "роль", "роли", "рөл", "角色"),
     "description": ("description", "name", "описание", "наименование", "сипаттама", "描述", "名称"),
-    "valid_until": ("validuntil", "expires", "expiry", "действуетдо", "срокдействия", "мерзімі", "有效期至"),
+    "valid_until": (
+        *(
+            "validuntil",
+            "validto",
+            "expires",
+            "expiry",
+            "expirydate",
+            "expirationdate",
+            "мерзімі",
+            "有效期至",
+            "有效期",
+        ),
+        *("действуетдо", "действителендо", "срокдействия", "срокдействиядо"),
+    ),
     "post": ("post", "пост", "бекет", "口岸"),
 }
 _COLUMN_OF = {heading: column for column, headings in _HEADINGS.items() for heading in headings}
@@ -58,6 +71,11 @@ _MAPPING = ColumnMapping(columns={heading: heading for heading in _COLUMN_OF})
 _COLUMN_OF_FIELD = {"sub": "id", "valid_until_ms": "valid_until"}
 _YEAR_FIRST = re.compile(r"(\d{4})[-/.年](\d{1,2})[-/.月](\d{1,2})日?([T ]00:00(:00)?)?")
 _DAY_FIRST = re.compile(r"(\d{1,2})\.(\d{1,2})\.(\d{4})( 0?0:00(:00)?)?")
+# In a column that is not read: what could be an expiry, by its cells or by its heading.
+_ANY_DATE = re.compile(
+    r"\d{1,4}[-/.年]\d{1,2}[-/.月]\d{1,4}日?([T ].*)?|20\d{6}|(\d\d? \w+\.?|\w+\.? \d\d?),? 20\d\d.*"
+)
+_ABOUT_EXPIRY = re.compile(r"valid|expir|until|действ|срок|истека|мерзім|дейін|有效|到期|截止", re.IGNORECASE)
 _PEM_LINES = re.compile(r"-----(BEGIN|END) PUBLIC KEY-----|\s")
 
 
@@ -76,7 +94,7 @@ def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",)) -> list[
     """Read every row. `roles` applies to rows that name none. Raises FormatError if the file has no such table."""
     if len(data) > MAX_LIST_BYTES:
         raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_LIST_BYTES, got=len(data)))
-    sheets = _sheets(InputFile(data), _MAPPING, Report())
+    sheets = read_sheets(InputFile(data), _MAPPING, Report())
     rows = [row for sheet in sheets if not sheet.hidden for row in _rows(sheet)]
     if not rows:
         raise FormatError("malformed", Message("enrol_list.no_heading"))
@@ -99,11 +117,23 @@ def _columns(cells: Mapping[int, Cell]) -> dict[str, int]:
 
 def _rows(sheet: Sheet) -> Iterator[tuple[int, dict[str, Cell]]]:
     columns: dict[str, int] = {}
+    headings: Mapping[int, Cell] = {}
     for number, cells in sorted(sheet.rows.items()):
         if heading := _columns(cells):
-            columns = heading
+            columns, headings = heading, cells
         elif named := {name: cells[position] for name, position in columns.items() if position in cells}:
+            if "valid_until" not in columns:
+                _refuse_unread_expiry(headings, [cell for at, cell in cells.items() if at not in columns.values()])
             yield number, named
+
+
+def _refuse_unread_expiry(headings: Mapping[int, Cell], unread: list[Cell]) -> None:
+    """A key without an expiry is valid for ever, so a column that may hold one is never passed over."""
+    for cell in unread:
+        heading = headings[cell.column].text if cell.column in headings else ""
+        if cell.kind is Kind.DATE or _ANY_DATE.fullmatch(cell.text[:40]) or _ABOUT_EXPIRY.search(heading):
+            message = Message("enrol_list.unread_date", heading=f"{heading!r:.60}")
+            raise FormatError("malformed", message, where=cell.value.path)
 
 
 def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -> ListedParticipant:

@@ -82,6 +82,7 @@ class ContentBuilder:
         gross_g = self._grams(declaration.gross_mass_kg, "gross_mass_kg")
         if gross_g is None and goods and all("gross_mass_g" in item for item in goods):
             gross_g = sum(item["gross_mass_g"] for item in goods)
+        _undo_rounding_up(goods, declaration, gross_g)
         content = filled(
             consignor=declaration.consignor.name,
             consignee=declaration.consignee.name,
@@ -351,6 +352,17 @@ class ContentBuilder:
         if whole != exact:
             self._rounded[why].add(field)
         return int(whole)
+
+
+def _undo_rounding_up(goods: list[Payload], declaration: Declaration, gross_g: int | None) -> None:
+    """Round the items' net masses down, if only rounding them up has made them exceed the gross mass."""
+    if gross_g is None or sum(item.get("mass_g", 0) for item in goods) <= gross_g:
+        return
+    exact = [(item.net_mass_kg or Decimal(0)).scaleb(GRAM_DIGITS, _EXACT) for item in declaration.items[:MAX_ITEMS]]
+    if sum(exact) < gross_g + 1:
+        for item, grams in zip(goods, exact, strict=True):
+            if grams >= 1:
+                item["mass_g"] = int(grams)
 
 
 def _document(document: Document, country: str, table: CodeTable | None) -> Payload:

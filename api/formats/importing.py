@@ -7,18 +7,21 @@ Nothing here signs, sends or keeps anything.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Protocol
 
 from comity.api._messages import Message, message_json, message_of
 from comity.api.formats import registry
 from comity.api.formats._combining import combine
+from comity.api.formats._control_totals import ControlTotal, control_totals, stated_totals
 from comity.api.formats._overrides import apply_overrides
+from comity.api.formats._questions import Question
 from comity.api.formats._to_content import ContentBuilder, filled
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
+from comity.api.formats.tabular._saved import answers_of, layout_id
 from comity.api.formats.ucr import derived_ucrs
 from comity.api.formats.wco import importer as wco
 from comity.api.formats.wco.xml_reader import XmlRefused
@@ -66,6 +69,7 @@ class ImportOptions:
     # Of the network, if it is known: each authority's country, and the version of `declaration` in force.
     authorities: Mapping[str, str] = field(default_factory=dict)
     contract_version: int | None = None
+    goods_sheet: str = ""  # the sheet to read from `goods`, in place of `read.sheet`
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +89,11 @@ class ImportResult:
     used_documents: frozenset[str] = frozenset()
     escort: Mapping[str, Any] = field(default_factory=dict)
     fits: bool = True  # false if the only problem is its size, which sealing may solve
+    totals: tuple[ControlTotal, ...] = ()
+    # Of spreadsheets: the doubts, the tables as they were read, and for each file the answers that are worth saving.
+    questions: tuple[Question, ...] = ()
+    sheets: tuple[Mapping[str, Any], ...] = ()
+    mappings_to_save: tuple[Mapping[str, Any], ...] = ()
 
     @property
     def ready(self) -> bool:
@@ -112,6 +121,10 @@ class ImportResult:
             "escort": dict(self.escort),
             "problems": [problem.as_dict() for problem in self.problems[:limit]],
             "notes": list(self.notes[:limit]),
+            "questions": [question.as_dict() for question in self.questions[:limit]],
+            "totals": [asdict(total) for total in self.totals],
+            "sheets": list(self.sheets),
+            "layouts": [{"id": layout_id(each), "answers": answers_of(each)} for each in self.mappings_to_save],
             "fates": dict(self.counts),
             "elements": [value.as_dict() for value in values],
             "omitted": omitted,
@@ -136,8 +149,10 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         return _import_wco(file, options)
     report = Report()
     found, declaration = registry.read(file, options.read, report, options.format)
+    if not found.goods_only:
+        report.stated_totals = stated_totals(declaration)
     for goods in options.goods:
-        _add_goods(declaration, report, goods, options.read)
+        _add_goods(declaration, report, goods, replace(options.read, sheet=options.goods_sheet or options.read.sheet))
     apply_overrides(declaration, options.overrides, report)
     used = _add_document_hashes(declaration, options, report)
     subject, *earlier = _subjects(declaration, options, report)
@@ -168,6 +183,10 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         number=declaration.number,
         earlier_subjects=tuple(earlier),
         used_documents=used,
+        totals=control_totals(payload["content"], report.stated_totals),
+        questions=tuple(report.questions),
+        sheets=tuple(report.sheets),
+        mappings_to_save=tuple(report.mappings_to_save),
     )
 
 
@@ -205,6 +224,8 @@ def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
         used_documents=imported.used_files,
         escort=imported.escort,
         fits=imported.fits,
+        # A WCO message's totals go into the payload as they are, unless the user has replaced them.
+        totals=control_totals(imported.payload.get("content"), {} if options.fields else None),
     )
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import datetime
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -40,6 +40,7 @@ class ReadOptions:
     tables: CodeTables = field(default_factory=CodeTables)
     columns: Mapping[str, Any] = field(default_factory=dict)  # a saved column mapping, for spreadsheets
     sheet: str = ""  # the sheet to read, if a workbook has several
+    saved: Sequence[Mapping[str, Any]] = ()  # mappings, of which the one that has the sheet's headings applies
 
 
 @dataclass(frozen=True, slots=True)

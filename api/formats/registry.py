@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import pkgutil
+import re
 from functools import cache
 from pathlib import Path
 
@@ -15,15 +16,22 @@ from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.wco.xml_reader import XmlRefused, read_document
 from comity.api.formats.xml import looks_like_xml
+from comity.ledger.parsing.text import detect_utf
 
 # Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
 _ATTACH = Message("import.attach")
+_SAVE_AS_XLSX = Message("import.save_as_xlsx")
+# Accounting programs export a web page, or one with its pictures, under the name `.xls`.
+_WEB_PAGE = re.compile(
+    r"\s*(MIME-Version:|(<[?!][^>]*>\s*)*<(!doctype html|html|table|meta|head|body)\b)", re.IGNORECASE
+)
 _UNSUPPORTED_XML: dict[str, tuple[str, Message]] = {
     "TransitDeclaration": (Message("import.transit_declaration"), Message("import.use_r055")),
     "ESADout_CU": (Message("import.russian_declaration"), Message("import.save_as_r055")),
     "ASYCUDA": (Message("import.asycuda_declaration"), Message("import.save_as_r055")),
     "Manifest": (Message("import.manifest"), Message("import.use_decmessage")),
     "SPSCertificate": (Message("import.sps_certificate"), _ATTACH),
+    "Workbook": (Message("import.excel_xml"), _SAVE_AS_XLSX),
     "DEC_RESULT": (Message("import.receipt"), Message("import.record_receipt")),
     "DecImportResponse": (Message("import.receipt"), Message("import.record_receipt")),
 }
@@ -61,6 +69,9 @@ def is_wco(file: InputFile) -> bool:
 def detect(file: InputFile) -> Format:
     """Return the format of a file, or raise a FormatError that says what the file is instead."""
     _check_size(file)
+    if _WEB_PAGE.match(file.data[:1024].decode(detect_utf(file.data), "replace").lstrip("\ufeff")):
+        message = Message("import.unsupported", advice=_SAVE_AS_XLSX)
+        raise FormatError("unknown_format", message, found=Message("import.web_page"))
     for each in formats().values():
         if each.detect(file):
             return each

@@ -13,18 +13,20 @@ import enum
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Collection
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import Any
 
 from comity.api._messages import Message, message_json
+from comity.api.formats._questions import Question
 from comity.api.formats.codes import CodeTable
 
 MAX_SHOWN_CHARS = 120
 NO_PLACE = "the shared declaration has no such field"
 # 18 + 10 digits fit the default precision of `decimal`, so no value is rounded.
 _DECIMAL = re.compile(r"\+?(\d{1,18}(\.\d{0,10})?|\.\d{1,10})", re.ASCII)
+_ITEM = re.compile(r"items\[(\d+)\]")
 _DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)(?:[T Z+-].*|\d{6})?", re.ASCII)
 
 
@@ -141,6 +143,14 @@ class Report:
 
     def __init__(self) -> None:
         self.values: list[Value] = []
+        self.questions: list[Question] = []
+        self.stated_totals: dict[str, str] = {}  # what the file itself gives for the whole, to show
+        # The rest is filled in for spreadsheets only.
+        self.is_goods_list = False
+        self.articles: list[str] = []  # of the items
+        self.sheets: list[dict[str, Any]] = []  # the tables as they were read
+        self.mapping: dict[str, Any] = {}  # that was applied
+        self.mappings_to_save: list[dict[str, Any]] = []  # one for each file
         # Dicts serve as ordered sets: the same finding is reported once.
         self._problems: dict[Problem, None] = {}
         self._warnings: dict[Message, None] = {}
@@ -168,6 +178,15 @@ class Report:
     def problem(self, message: Message, field: str = "", path: str = "", line: int = 0) -> None:
         """Record something that prevents lodging. Required fields that are missing are found later, for all formats."""
         self._problems[Problem(message, field, path, line)] = None
+
+    def ask(self, question: Question) -> None:
+        """Record a doubt, which prevents lodging until it is answered."""
+        self.problem(question.message, path=question.path)
+        self.offer(question)
+
+    def offer(self, question: Question) -> None:
+        """Record the answers to a problem that is recorded already."""
+        self.questions.append(question)
 
     def warn(self, message: Message) -> None:
         """Record something that the user must see first, although the declaration can be lodged."""
@@ -197,6 +216,17 @@ class Report:
             if value.fate is ValueDisposition.MAPPED and value.to in fields:
                 value.derive(value.to, why)
 
+    def renumber_items(self, positions: Mapping[int, int], path_prefix: str = "") -> None:
+        """Record that the items which were read from these paths have moved to other positions."""
+
+        def moved(field: str, path: str) -> str:
+            found = _ITEM.match(field) if path.startswith(path_prefix) else None
+            return f"items[{positions.get(int(found[1]), found[1])}]{field[found.end() :]}" if found else field
+
+        for value in self.values:
+            value.to = moved(value.to, value.path)
+        self._problems = {replace(each, field=moved(each.field, each.path)): None for each in self._problems}
+
     def absorb(self, other: Report, prefix: str) -> None:
         """Take over the report of a second file, whose paths get this prefix."""
         for value in other.values:
@@ -204,6 +234,10 @@ class Report:
         self.values += other.values
         for problem in other.problems:
             self.problem(problem.message, problem.field, prefix + problem.path, problem.line)
+        self.questions += [replace(each, path=prefix + each.path) for each in other.questions]
+        self.sheets += other.sheets
+        self.mappings_to_save += other.mappings_to_save
+        self.stated_totals = other.stated_totals | self.stated_totals
         self._warnings |= other._warnings
         self._notes |= other._notes
 

@@ -270,6 +270,8 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
         carrier=_participant(table, "carrier") if "carrier" in table else "",
         amends=table.flag("amend"),
         openings=table.file("openings") if "openings" in table else None,
+        mappings=table.file("mappings") if "mappings" in table else None,
+        sheet_fields=_optional_table(table, "sheet_fields", ConfigTable.text),
     )
     table.end()
     return source

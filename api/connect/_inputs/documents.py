@@ -18,6 +18,7 @@ from comity.api.formats.decmessage.receipts import is_receipt, message_reference
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity.api.formats.report import Report
+from comity.api.formats.tabular._saved import load_saved
 from comity.api.inbound.inputs import DeclarationFile, ReceiptFile, read_input
 from comity.ledger.parsing.json_text import MAX_JSON_VALUES, _value_count, parse_json_text
 from comity.ledger.parsing.text import UnparsableInput, decode_text
@@ -88,7 +89,7 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
         if source.paths and xml.looks_like_xml(data) and not _is_declaration(file):
             root = xml.parse(data, Report())
             return [_mapped_decision(source, {name: _xml_value(root, path) for name, path in source.paths.items()})]
-        if registry.read(file, ReadOptions(tables), Report())[1].direction == "import":
+        if registry.read(file, read_options(source, tables), Report())[1].direction == "import":
             (declared,) = read_input(file, ReadOptions(tables))
             return [replace(cast(DeclarationFile, declared), references=references_in(file))]
     except MissingExtraError:
@@ -96,6 +97,11 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
     except (FormatError, UnparsableInput, ValueError) as error:
         raise BadMessageError(str(error)) from error
     return [Export(file)]
+
+
+def read_options(source: Input, tables: CodeTables) -> ReadOptions:
+    """The saved answers are read for each message, so that a new answer applies without a restart."""
+    return ReadOptions(tables, saved=load_saved(source.mappings) if source.mappings else ())
 
 
 def _is_declaration(file: InputFile) -> bool:

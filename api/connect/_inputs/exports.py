@@ -12,12 +12,12 @@ from comity.api.connect._content import ContentOpener
 from comity.api.connect._dead_letters import plain_file_name
 from comity.api.connect._errors import BadMessageError
 from comity.api.connect._followers.records import Intent, Records
-from comity.api.connect._inputs.documents import references_in
+from comity.api.connect._inputs.documents import read_options, references_in
 from comity.api.connect._links import DeclarationLink, Links
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
-from comity.api.formats.interface import InputFile, ReadOptions
+from comity.api.formats.interface import InputFile
 from comity.api.formats.lodging import differences
 from comity.api.formats.wco.importer import AMEND, LODGE
 from comity.contracts.declaration.record import Declaration
@@ -72,12 +72,12 @@ class ExportPlanner:
             home=home,
             partner=others[0] if len(others) == 1 else "",
             carrier=source.carrier,
-            read=ReadOptions(self._tables),
+            overrides={} if file.xml_outline else source.sheet_fields,
             authorities=self._countries,
             contract_version=self._records.contract_version("declaration"),
         )
         try:
-            result = import_file(file, options)
+            result = import_file(file, replace(options, read=read_options(source, self._tables)))
         except FormatError as error:
             raise BadMessageError(str(error)) from error
         if not result.ready and result.fits:

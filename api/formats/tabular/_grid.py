@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from comity.api._messages import Message
 from comity.api.formats.errors import FormatError
@@ -54,6 +54,7 @@ class Sheet:
     hidden: bool = False
     rows: dict[int, dict[int, Cell]] = field(default_factory=dict)
     hidden_rows: set[int] = field(default_factory=set)
+    hidden_columns: set[int] = field(default_factory=set)
     widths: dict[int, int] = field(default_factory=dict)  # CSV only: how many fields each row has
     characters: int = 0  # in this sheet and the ones before it
 
@@ -71,6 +72,18 @@ class Sheet:
     def place(self, row: int, column: int) -> str:
         """Name a cell as a spreadsheet does: `Invoice!C7`."""
         return f"{self.name}{'!' if self.name else ''}{column_letters(column)}{row}"
+
+    def copy(self, report: Report) -> Sheet:
+        """Return the same cells under another report, to try a reading without leaving marks in this one."""
+        rows = {
+            row: {at: replace(cell, value=report.add(cell.value.path, row, cell.text)) for at, cell in cells.items()}
+            for row, cells in self.rows.items()
+        }
+        return replace(self, report=report, rows=rows)
+
+    def merge(self, top: int, left: int, bottom: int, right: int) -> None:
+        if first := self.rows.get(top, {}).get(left):
+            first.last_row, first.last_column = bottom, right
 
     def skip_row(self, row: int, why: str) -> None:
         for cell in self.rows[row].values():

@@ -1,21 +1,24 @@
-"""Finds the heading rows of a sheet, and which column holds what."""
+"""Finds the heading rows of a sheet, and holds what is decided about its table."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
+from decimal import Decimal
 
 from comity.api._messages import Message
-from comity.api.formats.errors import FormatError
+from comity.api.formats._questions import Question, Reading
 from comity.api.formats.tabular import _vocabulary as words
-from comity.api.formats.tabular._grid import Cell, Sheet, column_letters, column_number
-from comity.api.formats.tabular._mapping import ColumnMapping, lookup_key
+from comity.api.formats.tabular._grid import Cell, Sheet, column_letters
+from comity.api.formats.tabular._mapping import POSITION, ColumnMapping, lookup_key
+from comity.api.formats.tabular._numbers import read_signed
+from comity.ledger.parsing.text import UnparsableInput
 
 MAX_ROWS_TO_HEADING = 60
 MAX_COLUMNS = 256
 _NUMERIC = re.compile(r"[\d\s.,]*\d[\d\s.,]*")
-_LETTERS = re.compile(r"[A-Z]{1,2}")
 
 
 @dataclass(slots=True)
@@ -26,13 +29,54 @@ class Table:
     heading_rows: list[int]
     headings: dict[int, list[Cell]]  # by column, from the top
     columns: dict[str, list[int]] = field(default_factory=dict)
-    ambiguous: dict[str, list[int]] = field(default_factory=dict)  # columns that match equally well
+    undecided: dict[str, list[int]] = field(default_factory=dict)  # columns that match equally well
+    rates: dict[int, int] = field(default_factory=dict)  # for a column that is a product, the figure for one
+    mark: str = ""  # the decimal mark, if it is known
+    roles: dict[int, str] = field(default_factory=dict)  # by row
+    repeated_rows: list[int] = field(default_factory=list)  # items that have the name of the one above
+    questions: list[Question] = field(default_factory=list)
+    body: list[int] = field(init=False)  # the numbers of the rows below the headings that are not empty
+    cells: dict[int, dict[int, Cell]] = field(init=False)  # of the body, by column and row
+    _numbers: dict[int, dict[int, Decimal]] = field(default_factory=dict)
 
-    @property
-    def body(self) -> list[int]:
-        """The numbers of the rows below the headings that are not empty."""
+    def __post_init__(self) -> None:
         last = max(self.heading_rows, default=0)
-        return sorted(row for row in self.sheet.rows if row > last)
+        self.body = sorted(row for row in self.sheet.rows if row > last)
+        self.cells = {}
+        for row in self.body:
+            for column, cell in self.sheet.rows[row].items():
+                self.cells.setdefault(column, {})[row] = cell
+
+    def column(self, column: int) -> dict[int, Cell]:
+        return self.cells.get(column, {})
+
+    def numbers(self, column: int) -> dict[int, Decimal]:
+        """Return the readable numbers of a column by row, without their units."""
+        if column not in self._numbers:
+            numbers = self._numbers[column] = {}
+            for row, cell in self.column(column).items():
+                with suppress(UnparsableInput):
+                    numbers[row] = read_signed(cell, self.mark)[0]
+        return self._numbers[column]
+
+    def position(self, column: int) -> str:
+        return POSITION + self.sheet.place(0, column).removesuffix("0")
+
+    def row_position(self, row: int) -> str:
+        return POSITION + self.sheet.place(row, 0)
+
+    def answer_key(self, column: int) -> str:
+        """Name a column by its heading, which stays right when columns move, if it has one of its own."""
+        key = lookup_key(self.heading(column))
+        is_unique = key and sum(lookup_key(self.heading(other)) == key for other in self.headings) == 1
+        return f"headings.{self.heading(column) if is_unique else self.position(column)}"
+
+    def answer(self, column: int, meaning: str) -> dict[str, str]:
+        return {self.answer_key(column): meaning}
+
+    def ask(self, message: Message, column: int, readings: list[Reading]) -> None:
+        row = self.heading_rows[0] if self.heading_rows else self.body[0]
+        self.questions.append(Question(message, self.sheet.place(row, column), readings))
 
     def heading(self, column: int) -> str:
         return " ".join(cell.text for cell in self.headings.get(column, ()))
@@ -46,6 +90,7 @@ class Table:
 def heading_score(texts: Iterable[str], mapping: ColumnMapping) -> int:
     """Count the kinds of column that these texts name. Two are needed for a heading row."""
     stated = {lookup_key(heading): name for name, heading in mapping.columns.items() if heading}
+    stated |= mapping.headings
     found = set()
     for text in [text for text in texts if text and len(text) <= words.MAX_HEADING_CHARS][:MAX_COLUMNS]:
         if lookup_key(text) in stated:
@@ -60,9 +105,7 @@ def find_table(sheet: Sheet, mapping: ColumnMapping) -> Table | None:
     rows = _heading_rows(sheet, mapping)
     if rows is None:
         return None
-    table = Table(sheet, rows, _headings(sheet, rows))
-    _assign(table, mapping)
-    return table
+    return Table(sheet, rows, _headings(sheet, rows))
 
 
 def _score(sheet: Sheet, row: int, mapping: ColumnMapping) -> int:
@@ -117,50 +160,3 @@ def _headings(sheet: Sheet, rows: list[int]) -> dict[int, list[Cell]]:
                 if other in below and other not in cells:
                     headings.setdefault(other, []).append(cell)
     return headings
-
-
-def _assign(table: Table, mapping: ColumnMapping) -> None:
-    for name, stated in mapping.columns.items():
-        if stated and (column := _stated_column(table, name, stated)):
-            table.columns[name] = [column]
-    taken = {columns[0] for columns in table.columns.values()}
-    ranked: dict[str, dict[int, list[int]]] = {}
-    for column, cells in sorted(table.headings.items()):
-        known = words.column_of(tuple(cell.text for cell in cells))
-        if known and known[0] not in mapping.columns and column not in taken:
-            ranked.setdefault(known[0], {}).setdefault(known[1], []).append(column)
-    for name, ranks in ranked.items():
-        best = ranks[min(ranks)]
-        columns = _distinct(table, best) if len(best) > 1 else best
-        if len(columns) == 1 or name == "description":
-            table.columns[name] = columns
-        elif name in ("line_number", "article", "specification"):
-            table.columns[name] = columns[:1]  # nothing is computed from these
-        else:
-            table.ambiguous[name] = columns
-
-
-def _distinct(table: Table, columns: list[int]) -> list[int]:
-    """Leave out columns that are empty or repeat another, as the amounts with and without a tax of 0% do."""
-    rows = [table.sheet.rows[row] for row in table.body]
-    seen: dict[tuple[str, ...], int] = {}
-    for column in columns:
-        texts = tuple(row[column].text if column in row else "" for row in rows)
-        if any(texts):
-            seen.setdefault(texts, column)
-    return list(seen.values()) or columns[:1]
-
-
-def _stated_column(table: Table, name: str, stated: str) -> int:
-    """Find a column by its heading or its letter. Return 0 if this sheet has no such heading."""
-    key = lookup_key(stated)
-    found = [
-        column
-        for column, cells in sorted(table.headings.items())
-        if key == lookup_key(table.heading(column)) or any(key == lookup_key(cell.text) for cell in cells)
-    ]
-    if len(found) > 1:
-        letters = " or ".join(f'"{column_letters(column)}"' for column in found)
-        message = Message("sheet.same_heading", heading=f"{stated!r:.60}", letters=letters)
-        raise FormatError("bad_table", message, found="mapping", where=f"columns.{name}")
-    return found[0] if found else column_number(stated) if _LETTERS.fullmatch(stated) else 0

@@ -9,16 +9,18 @@ from decimal import Decimal
 from typing import Any
 
 from comity.api._messages import Message, located, message_of
-from comity.api.formats.codes import CodeTables
+from comity.api.formats._control_totals import figure_text
+from comity.api.formats._questions import Question, Reading
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import MAX_ITEMS, Money, Quantity
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell, Kind
 from comity.api.formats.tabular._headings import Table
-from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_key
-from comity.api.formats.tabular._numbers import decimal_mark, read_code, read_number, require_value
-from comity.api.formats.tabular._rows import Role, Row, sort_rows
+from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping
+from comity.api.formats.tabular._numbers import read_code, read_number, read_signed, require_value
+from comity.api.formats.tabular._rows import ROLE_NAMES, Role, Row, row_answer, signed_charge, sort_rows
 from comity.api.formats.tabular._totals import ColumnSum
+from comity.api.formats.tabular._units import Names
 from comity.ledger.parsing.text import UnparsableInput
 
 # The field of `model.Item` that each column goes into. `Declaration` has the same names for the sums.
@@ -33,13 +35,24 @@ FIELDS = {
     "packages": "packages",
     "value": "value",
 }
-_MASSES = ("net_mass", "gross_mass")
+# The answers that are offered for each setting. A mapping may give any other.
+_CHOICES = {
+    "mass_unit": ("kg", "t"),
+    "currency": ("USD", "CNY", "KZT", "EUR", "RUB"),
+    "unit": ("pcs", "kg", "t", "sets", "pairs", "m", "l"),
+    "decimal": (".", ","),
+}
+_REPEATED_NAME = Message("sheet.repeated_name")
 # Text in a number format: `0.00 "kg"`, `[$USD] 0.00`, `\$0.00`. `[$-409]` only names a locale.
 _FORMAT_LITERAL = re.compile(r'"([^"]*)"|\[\$([^\]-]*)[^\]]*\]|([$¥￥€₸₽])')
 
 
 class _MissingUnit(UnparsableInput):
     """A figure has no unit. This is reported once for its column."""
+
+    def __init__(self, what: Message, setting: str) -> None:
+        super().__init__(Message("sheet.no_unit", what=what, setting=f'{setting} = "{_CHOICES[setting][0]}"'))
+        self.setting = setting
 
 
 @dataclass(slots=True)
@@ -49,6 +62,7 @@ class Line:
     row: Row
     table: Table
     values: dict[str, Any] = field(default_factory=dict)
+    second_quantities: list[Quantity] = field(default_factory=list)
 
     def text(self, name: str) -> str:
         return "; ".join(dict.fromkeys(cell.text for cell in self.row.cells.get(name, ())))
@@ -65,21 +79,25 @@ class Listing:
 
     lines: list[Line]
     totals: dict[str, Any]
+    sums: dict[str, str]  # of the columns as far as they could be read, to show
+    stated: dict[str, str]  # what the total rows say, to show
 
 
-def read_listing(table: Table, mapping: ColumnMapping, tables: CodeTables) -> Listing:
-    return _TableReader(table, mapping, tables).read()
+def read_listing(table: Table, mapping: ColumnMapping, names: Names) -> Listing:
+    return _TableReader(table, mapping, names).read()
 
 
 class _TableReader:
-    def __init__(self, table: Table, mapping: ColumnMapping, tables: CodeTables) -> None:
+    def __init__(self, table: Table, mapping: ColumnMapping, names: Names) -> None:
         self._table = table
         self._mapping = mapping
-        self._tables = tables
+        self._names = names
         self._report = table.sheet.report
-        self._rows = list(sort_rows(table, mapping))
-        figures = (cell for row in self._rows for name in (*SUMMED, "unit_price") for cell in row.cells.get(name, ()))
-        self._mark = mapping.decimal or decimal_mark(figures)
+        self._rows = sort_rows(table, mapping)
+        self._mark = table.mark
+        self._has_doubts = any(row.role is Role.DOUBT for row in self._rows)
+        self._asked: set[str] = set()
+        self._quantity_units: set[str] = set()
         self._sums = {name: ColumnSum(FIELDS[name]) for name in SUMMED}
         self._currencies: set[str] = set()
         self._stated_units: dict[tuple[int, str, object], set[str]] = {}
@@ -96,11 +114,16 @@ class _TableReader:
         for row in self._rows:
             if row.role is Role.ITEM:
                 lines.append(self._item(row, f"items[{len(lines)}]"))
+            elif row.role is Role.DOUBT:
+                self._table.sheet.skip_row(row.number, "in a row that is in doubt")
             else:
-                self._total_or_charge(row)
+                self._total_or_extra(row)
         for column in self._sums.values():
-            column.check_total_above()
-        self._warn_of_unknown_total(lines)
+            column.finish()
+        for number in self._table.repeated_rows:
+            self._warn(self._table.sheet.place(number, self._table.columns["description"][0]), _REPEATED_NAME)
+        if tare := self._sums["gross_mass"].extras:
+            self._report.warn(Message("sheet.tare_included", mass=figure_text(tare, "kg")))
         totals = {name: total for name in SUMMED[1:] if (total := self._total(name, lines)) is not None}
         for message, places in self._findings.items():
             more = len(places) - 3
@@ -108,19 +131,20 @@ class _TableReader:
             self._report.warn(
                 located(Message("import.and_more", first=shown, count=more) if more > 0 else shown, message)
             )
-        return Listing(lines, totals)
+        sums = {name: self._shown(name, self._whole(name)) for name, each in self._sums.items() if each.count}
+        stated = {name: self._shown(name, each.stated) for name, each in self._sums.items() if each.stated is not None}
+        return Listing(lines, totals, {"items": str(len(lines))} | sums, stated)
+
+    def _whole(self, name: str) -> Decimal:
+        """Tare is part of the gross mass, but charges are not part of the value."""
+        return self._sums[name].sum + (self._sums[name].extras if name == "gross_mass" else 0)
+
+    def _shown(self, name: str, figure: Decimal) -> str:
+        units = {"value": self._currencies, "quantity": self._quantity_units, "packages": set()}.get(name, {"kg"})
+        return figure_text(figure, next(iter(units)) if len(units) == 1 and name not in self._without_unit else "")
 
     def _warn(self, place: str, message: Message) -> None:
         self._findings.setdefault(message, []).append(place)
-
-    def _warn_of_unknown_total(self, lines: list[Line]) -> None:
-        """A total row in another language looks like a last item whose figures are half of each sum."""
-        if len(lines) < 3 or "tariff_code" in lines[-1].row.cells:
-            return
-        figures = {name: getattr(each, "amount", each) for name, each in lines[-1].values.items() if name in SUMMED}
-        if figures and all(2 * figure == self._sums[name].sum for name, figure in figures.items()):
-            message = Message("sheet.item_like_total")
-            self._warn(lines[-1].place("description"), message)
 
     def _item(self, row: Row, item: str) -> Line:
         line = Line(row, self._table)
@@ -144,6 +168,12 @@ class _TableReader:
             else:
                 if value is not None:
                     line.values[name] = value
+        for second in row.second_quantities:
+            try:
+                line.second_quantities.append(Quantity(*self._number(second, "quantity", f"{item}.quantities")))
+                second.own["quantity"].value.take(f"{item}.quantities")
+            except UnparsableInput as error:
+                second.own["quantity"].value.fault(f"{item}.quantities", message_of(error.message))
         self._check_price(line, f"{item}.value")
         return line
 
@@ -155,8 +185,19 @@ class _TableReader:
             cell.value.fault("" if isinstance(error, _MissingUnit) else to, message_of(error.message))
         if isinstance(error, _MissingUnit):
             self._without_unit.add(name)
+            self._offer(error.setting, cell, message_of(error.message))
+            self._sums[name].add_item(self._table.numbers(cell.column).get(cell.row, Decimal(0)))
+        elif message_of(error.message).code == "sheet.ambiguous_number":
+            self._offer("decimal", cell, message_of(error.message))
         if name in self._sums:
             self._sums[name].is_readable = False
+
+    def _offer(self, setting: str, cell: Cell, problem: Message) -> None:
+        """Offer the usual answers to a problem that one setting of the mapping solves."""
+        if setting not in self._asked:
+            self._asked.add(setting)
+            readings = [Reading(Message("text.plain", text=each), {setting: each}) for each in _CHOICES[setting]]
+            self._report.offer(Question(problem, cell.value.path, readings))
 
     def _check_width(self, row: Row) -> None:
         """In CSV, a separator inside a value shifts every later value into the wrong column."""
@@ -185,12 +226,11 @@ class _TableReader:
 
     def _country(self, line: Line, name: str, to: str) -> str:
         text = self._text(line, name, to)
-        key = lookup_key(self._mapping.countries.get(lookup_key(text), text)).replace(".", "")
-        country = self._tables.get("sheet-countries").to_standard(key)
-        if not country and not re.fullmatch("[a-z]{2}", key):
+        country = self._names.country(text)
+        if not country:
             advice = Message("sheet.write_country_code")
             raise UnparsableInput(Message("sheet.country", got=f"{text!r:.40}", advice=advice))
-        return country or key.upper()
+        return country
 
     def _figure(self, line: Line, name: str, to: str) -> Any:
         """Read a quantity, mass, number of packages or value. One that several items share counts once, in the sum."""
@@ -198,9 +238,16 @@ class _TableReader:
         if cell.row != line.row.number:
             return None
         number, unit = self._number(line.row, name, to)
+        if (factor := self._mapping.multiply.get(name, NOT_READ)) != NOT_READ:
+            count = line.row.figures.get(factor)
+            if not count or count < 0:
+                raise UnparsableInput(Message("sheet.no_factor", name=words.MEANINGS[factor]))
+            number *= count
         self._sums[name].add_item(number)
         if name == "value":
             self._currencies.add(unit)
+        elif name == "quantity":
+            self._quantity_units.add(unit)
         if cell.last_row > cell.row and self._is_shared(cell):
             cell.value.derive(FIELDS[name], "shared by several items")
             where = Message("sheet.not_carried") if name == "quantity" else Message("sheet.total_only")
@@ -215,10 +262,12 @@ class _TableReader:
     def _number(self, row: Row, name: str, to: str) -> tuple[Decimal, str]:
         """Return a figure and its unit or currency. Masses are in kilograms."""
         cell = row.cells[name][0]
-        number, written = read_number(cell, self._mark)
-        if name in _MASSES:
+        number, written = (read_signed if row.role is Role.CHARGE else read_number)(cell, self._mark)
+        if name in MASSES:
+            if not written and (beside := row.cell(f"{name}_unit")):
+                written = beside.value.derive(to, "the unit of the mass")
             return number * words.KILOGRAMS[self._mass_unit(cell, written)], "kg"
-        if row.role is not Role.ITEM:
+        if row.role not in (Role.ITEM, Role.SECOND_QUANTITY):
             return number, ""
         if name == "value":
             return number, self._currency(row, cell, written, to)
@@ -233,14 +282,16 @@ class _TableReader:
         key = (cell.column, cell.number_format if cell.kind is Kind.NUMBER else "", find)
         if key not in self._stated_units:
             literals = " ".join("".join(found) for found in _FORMAT_LITERAL.findall(key[1]))
-            self._stated_units[key] = find(literals) | find(self._table.heading(cell.column))
+            own = find(literals) | find(self._table.heading(cell.column))
+            # A product has the unit of the figure for one package.
+            self._stated_units[key] = own or find(self._table.heading(self._table.rates.get(cell.column, 0)))
         return self._stated_units[key]
 
     def _mass_unit(self, cell: Cell, written: str) -> str:
         if written and not words.as_mass_unit(written):
             raise UnparsableInput(Message("sheet.mass", got=f"{cell.text!r:.40}"))
         units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
-        return _only(units, self._mapping.mass_unit, Message("sheet.mass_unit"), 'mass_unit = "kg"')
+        return _only(units, self._mapping.mass_unit, Message("sheet.mass_unit"), "mass_unit")
 
     def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
         if written and not words.as_currency(written):
@@ -254,7 +305,7 @@ class _TableReader:
             found.add(code)
         if not found and (price := row.cell("unit_price")):
             found = self._stated(price, words.currencies_in)
-        return _only(found or self._labelled_currency, self._mapping.currency, "currency", 'currency = "USD"')
+        return _only(found or self._labelled_currency, self._mapping.currency, words.MEANINGS["currency"], "currency")
 
     def _find_currency_label(self) -> set[str]:
         """Return the currencies named above the table, as `Currency: USD` in one cell or in two."""
@@ -275,21 +326,16 @@ class _TableReader:
     def _unit(self, row: Row, cell: Cell, written: str, to: str) -> str:
         own = row.cell("unit")
         texts = [text for text in (written, own.text if own else "") if text]
-        for text in texts:
-            if not self._unit_code(text):
-                advice = Message("sheet.add_unit")
-                raise UnparsableInput(Message("sheet.unknown_unit", got=f"{text!r:.40}", advice=advice))
+        units = {self._names.unit(text) or self._names.eaeu_unit(text): text for text in texts}
+        if "" in units:
+            advice = Message("sheet.add_unit")
+            raise UnparsableInput(Message("sheet.unknown_unit", got=f"{units['']!r:.40}", advice=advice))
         if own:
             own.value.take(to)
-        in_heading = re.findall(r"[^\W_]+", self._table.heading(cell.column))[1:]
-        units = {code for text in texts or in_heading if (code := self._unit_code(text))}
-        return _only(units, self._unit_code(self._mapping.unit), Message("sheet.quantity_unit"), 'unit = "pcs"')
-
-    def _unit_code(self, text: str) -> str:
-        table, key = self._tables.get("sheet-units"), lookup_key(text)
-        stated = self._mapping.units.get(key) or self._mapping.units.get(key.replace(".", ""), "")
-        code = table.to_standard(lookup_key(stated or text).replace(".", ""))
-        return code or stated.upper() or (text if table.to_national(text) else "")
+        if not units:
+            units = {self._names.unit(word): word for word in words.unit_words_in(self._table.heading(cell.column))}
+        default = self._names.unit(self._mapping.unit) if self._mapping.unit else ""
+        return _only(units.keys() - {""}, default, Message("sheet.quantity_unit"), "unit")
 
     def _check_price(self, line: Line, to: str) -> None:
         cell, quantity, value = line.row.cell("unit_price"), line.values.get("quantity"), line.values.get("value")
@@ -305,28 +351,53 @@ class _TableReader:
         if abs(price * quantity.amount - value.amount) > quantity.amount * Decimal("0.005") + 1:
             self._warn(line.place("value"), Message("sheet.value_differs"))
 
-    def _total_or_charge(self, row: Row) -> None:
-        self._table.sheet.skip_row(row.number, "in a total row" if row.role is Role.TOTAL else "a charge, not an item")
+    def _total_or_extra(self, row: Row) -> None:
+        is_total = row.role in (Role.TOTAL, Role.TOTAL_WITH_TARE)
+        self._table.sheet.skip_row(row.number, "in a total row" if is_total else f"{row.role}, not an item")
+        wrong = []
         for name in SUMMED:
-            cell = row.cell(name)
-            if cell is None or cell.row != row.number or not (cell.is_broken or re.search(r"\d", cell.text)):
+            cell, column = row.own.get(name), self._sums[name]
+            if cell is None or not (cell.is_broken or re.search(r"\d", cell.text)):
                 continue
             try:
                 number, _ = self._number(row, name, "")
             except UnparsableInput as error:
-                if self._sums[name].is_readable:
+                if row.role is Role.TARE and name == "gross_mass":
+                    self._fault(cell, name, FIELDS[name], error)
+                elif column.is_readable:
                     self._warn(cell.value.path, Message("sheet.total_unchecked", why=error.message))
                 continue
-            if row.role is Role.TOTAL:
-                self._sums[name].check_total(cell, number)
-            else:
-                self._sums[name].add_charge(number)
+            with_tare = row.role is Role.TOTAL_WITH_TARE
+            if is_total and self._has_doubts:
+                column.stated = number  # it can be checked once the items are known
+            elif is_total and not (with_tare and name == "packages"):  # which may count the pallets
+                if not column.check_total(cell, number, with_tare=with_tare and name == "gross_mass"):
+                    wrong.append(name)
+            elif row.role is Role.CHARGE and name == "value":
+                column.add_extra(signed_charge(row, number))
                 self._warn(cell.value.path, Message("sheet.amount_without_item"))
+            elif row.role is Role.TARE and name in ("gross_mass", "packages"):
+                column.add_extra(number)
+                cell.value.derive(FIELDS[name], "pallets, which belong to no item")
+        if wrong:
+            self._offer_readings_of_total(row, wrong)
+
+    def _offer_readings_of_total(self, row: Row, wrong: list[str]) -> None:
+        readings = []
+        if wrong == ["gross_mass"]:
+            role = Role.TOTAL_WITH_TARE
+            readings.append(Reading(ROLE_NAMES[role], row_answer(self._table, row, role)))
+        if set(wrong) <= set(MASSES) and "packages" in self._table.columns and not self._mapping.multiply:
+            readings.append(Reading(Message("sheet.per_package"), {f"multiply.{name}": "packages" for name in wrong}))
+        # By its position, so that the next file's total is checked again.
+        key = f"rows.{self._table.row_position(row.number)}"
+        readings += [Reading(ROLE_NAMES[role], {key: role.value}) for role in (Role.ITEM, Role.SKIP)]
+        self._report.offer(Question(Message("sheet.ask_total", row=row.number), row.own[wrong[0]].value.path, readings))
 
     def _total(self, name: str, lines: list[Line]) -> Any:
         """Return the sum of a column for the whole declaration, or None if it is not known."""
         column = self._sums[name]
-        if not column.is_readable or (name == "value" and len(self._currencies) != 1):
+        if not column.is_readable or self._has_doubts or (name == "value" and len(self._currencies) != 1):
             return None
         if not column.count:
             return None if column.stated is None else _converted(name, column.stated, "")
@@ -339,7 +410,7 @@ class _TableReader:
                 self._warn(line.place(name), Message("sheet.empty_cell"))
         if empty and not column.is_confirmed:
             return None
-        return _converted(name, column.sum, next(iter(self._currencies), ""))
+        return _converted(name, self._whole(name), next(iter(self._currencies), ""))
 
 
 def _converted(name: str, number: Decimal, unit: str) -> Any:
@@ -350,7 +421,7 @@ def _converted(name: str, number: Decimal, unit: str) -> Any:
     return int(number) if name == "packages" else number
 
 
-def _only(found: set[str], default: str, what: str, setting: str) -> str:
+def _only(found: set[str], default: str, what: Message, setting: str) -> str:
     """Return the one unit that the file names. The mapping's applies only where the file names none, or several."""
     if len(found) == 1:
         return next(iter(found))
@@ -358,4 +429,4 @@ def _only(found: set[str], default: str, what: str, setting: str) -> str:
         return default
     if found:
         raise UnparsableInput(Message("sheet.several_units", what=what, got=sorted(found)))
-    raise _MissingUnit(Message("sheet.no_unit", what=what, setting=setting))
+    raise _MissingUnit(what, setting)

@@ -17,8 +17,13 @@ from comity.ledger.parsing.text import CODE_PAGES
 SUMMED = ("quantity", "net_mass", "gross_mass", "packages", "value")
 COLUMNS = (
     *("line_number", "article", "description", "specification", "tariff_code", "origin"),
-    *("unit", "unit_price", "currency", *SUMMED),
+    *("unit", "unit_price", "currency", *SUMMED, "net_mass_unit", "gross_mass_unit"),
 )
+MASSES = ("net_mass", "gross_mass")
+NOT_READ = "none"
+# Begins a key that names a column or row by its place, as `#F` and `#Invoice!7` do.
+POSITION = "#"
+_ROLES = ("item", "total", "charge", "tare", "total_with_tare", "skip")
 MASS_UNITS = ("kg", "t", "g", "lb")
 _ENCODINGS = tuple(page.lower() for page in (*CODE_PAGES, "KZ1048"))
 _ROW = "a row number, or 0 for none"
@@ -41,6 +46,12 @@ class ColumnMapping:
     codes: Mapping[str, str] = field(default_factory=dict)
     units: Mapping[str, str] = field(default_factory=dict)
     countries: Mapping[str, str] = field(default_factory=dict)
+    headings: Mapping[str, str] = field(default_factory=dict)  # what the column with this heading holds
+    rows: Mapping[str, str] = field(default_factory=dict)  # what the row with this label is
+    multiply: Mapping[str, str] = field(default_factory=dict)  # figures that are given for one package or piece
+    same: Mapping[str, str] = field(default_factory=dict)  # names in a second list, and theirs in the first
+    order: str = ""  # `same`: items that cannot be matched are in the same order in both lists
+    match: tuple[str, ...] = ()  # of a saved mapping: the heading rows by which it is found
 
 
 def lookup_key(text: str) -> str:
@@ -61,6 +72,9 @@ def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
     table.expect(heading_row is None or heading_row >= 0, "heading_row", _ROW, heading_row)
     skip_rows = table.take_list("skip_rows", int, _ROWS) if "skip_rows" in table else []
     table.expect(all(row >= 0 for row in skip_rows), "skip_rows", _ROWS, skip_rows)
+    multiply = table.choices("multiply", ("packages", "quantity", NOT_READ))
+    for name in multiply:
+        table.expect(name in MASSES, f"multiply.{name}", " or ".join(MASSES), name)
     return ColumnMapping(
         sheet=table.text("sheet", ""),
         encoding=table.matching("encoding", "|".join(_ENCODINGS), " or ".join(_ENCODINGS)).lower(),
@@ -74,6 +88,12 @@ def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
         codes=table.lookup("codes"),
         units=table.lookup("units"),
         countries=table.lookup("countries"),
+        headings=table.choices("headings", (*COLUMNS, NOT_READ)),
+        rows=table.choices("rows", _ROLES),
+        multiply=multiply,
+        same=table.strings("same"),
+        order=table.matching("order", "same", '"same"').lower(),
+        match=tuple(table.take_list("match", str, "a list of heading rows") if "match" in table else ()),
     )
 
 
@@ -97,6 +117,12 @@ class _MappingTable(TomlTable):
             return {}
         table = self.subtable(key)
         return {name: table.text(name).strip() for name in table.left()}
+
+    def choices(self, key: str, allowed: tuple[str, ...]) -> dict[str, str]:
+        found = self.lookup(key)
+        for name, value in found.items():
+            self.expect(value in allowed, f"{key}.{name}", f"one of {', '.join(allowed)}", value)
+        return found
 
     def lookup(self, key: str) -> dict[str, str]:
         found: dict[str, str] = {}

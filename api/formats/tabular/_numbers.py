@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Iterable
+from dataclasses import replace
 from decimal import Decimal
 
 from comity.api._messages import Message
+from comity.api.formats.report import Value
 from comity.api.formats.tabular._grid import Cell, Kind
 from comity.ledger.parsing.codes import code_digits, normalise_code
 from comity.ledger.parsing.text import UnparsableInput
@@ -24,6 +26,7 @@ _SPELLINGS = {
     for mark, other in (".,", ",.")
 }
 _SCIENTIFIC = re.compile(r"\d(?:[.,]\d{1,14})?[Ee][+-]?\d\d?", re.ASCII)
+_NEGATIVE = re.compile(r"([^\d(−–-]{0,4})[−–-] ?(.+)|\((.+)\)")
 _PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无"))
 
 
@@ -102,6 +105,16 @@ def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
     if number.adjusted() >= MAX_WHOLE_DIGITS:
         raise UnparsableInput(Message("sheet.long_number", limit=MAX_WHOLE_DIGITS, got=f"{cell.text!r:.40}"))
     return number, parts[1]
+
+
+def read_signed(cell: Cell, mark: str) -> tuple[Decimal, str]:
+    """As `read_number`, but also read `-200` and `(200)`, as a discount is written."""
+    negative = _NEGATIVE.fullmatch(cell.text)
+    if negative is None:
+        return read_number(cell, mark)
+    digits = Value(cell.value.report, cell.value.path, cell.row, "".join(filter(None, negative.groups())))
+    number, unit = read_number(replace(cell, value=digits), mark)
+    return -number, unit
 
 
 def read_code(cell: Cell) -> tuple[str, bool]:

@@ -1,24 +1,29 @@
-"""Turns the goods tables of a file into a declaration, and drafts a mapping for it."""
+"""Turns the goods tables of a file into a declaration, and works out what each open reading would add up to."""
 
 from __future__ import annotations
 
-import json
-import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from typing import Any
 
-from comity.api._messages import Message, located, message_of
+from comity.api._messages import Message, message_of
+from comity.api.formats._matching import ListedItem, match_items, questions_about
+from comity.api.formats._questions import FIGURE_NAMES, overlaid, with_answers
+from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import Declaration, Item
 from comity.api.formats.report import Report
 from comity.api.formats.tabular import _csv
-from comity.api.formats.tabular._grid import Sheet, column_letters
+from comity.api.formats.tabular._columns import assign_columns
+from comity.api.formats.tabular._grid import Sheet
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table, find_table
 from comity.api.formats.tabular._listing import FIELDS, Line, Listing, read_listing
-from comity.api.formats.tabular._mapping import COLUMNS, SUMMED, ColumnMapping, lookup_key, parse_mapping
+from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_key, parse_mapping
 from comity.api.formats.tabular._numbers import CODE_LENGTHS
-from comity.api.formats.tabular._rows import Role, sort_rows
+from comity.api.formats.tabular._saved import answers_of, find_saved, to_save
+from comity.api.formats.tabular._units import Names
+from comity.api.formats.tabular._view import sheet_view
 from comity.api.formats.tabular._vocabulary import multiplier_in
 from comity.ledger.parsing.codes import code_digits
 from comity.ledger.parsing.text import UnparsableInput
@@ -27,61 +32,111 @@ _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"
 _WRITE_MAPPING = Message("sheet.write_mapping")
 _OUTSIDE = "outside the goods table"
-_DRAFT_START = """\
-# How to read this kind of spreadsheet. Edit it, then run: comity import FILE --mapping THIS_FILE
-# Remove the # of a line to use it. Units and currency apply only where the sheet names none."""
-_EXAMPLES = {
-    "currency": "USD",
-    "mass_unit": "kg",
-    "unit": "pcs",
-    "decimal": ",",
-    "encoding": "windows-1251",
-    "sheet": "Invoice",
-    "heading_row": 1,
-    "skip_rows": [],
-}
+_COMPOUND_FILE = b"\xd0\xcf\x11\xe0"
+# The names of the stream that has the sheets. Word files and encrypted `.xlsx` files are compound files too.
+_XLS_STREAMS = tuple(f"{name}\0".encode("utf-16-le") for name in ("Workbook", "Book"))
+# Trying a reading means reading the file again. Past this many cells in all, readings are offered without totals.
+_CELLS_TO_TRY = 120_000
 
 
 def detect(file: InputFile) -> bool:
     if file.data.startswith(_ZIP):
         return b"xl/work" in file.data or _OPEN_DOCUMENT in file.data[:100]
+    if file.data.startswith(_COMPOUND_FILE):
+        return any(name in file.data for name in _XLS_STREAMS)
     return _csv.looks_like_csv(file.data)
 
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
-    mapping = parse_mapping(options.columns)
-    sheets = _sheets(file, mapping, report)
+    sheets, values = open_sheets(file, options, report)
+    tables, whole = _read_tables(sheets, values, options.tables, report)
+    _try_readings(sheets, values, options.tables, report)
+    report.is_goods_list = True
+    report.stated_totals = whole.stated
+    report.articles = [line.text("article") for line in whole.lines]
+    report.sheets += map(sheet_view, tables)
+    report.mapping = values
+    report.mappings_to_save.append(to_save(values, tables))
+    totals = {FIELDS[name]: total for name, total in whole.totals.items()}
+    return Declaration(items=[_item(line) for line in whole.lines], **totals)
+
+
+def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[list[Sheet], dict[str, Any]]:
+    """Return the sheets of a file, and the values of its mapping: those given, over those saved for its headings."""
+    given = {**options.columns, **({"sheet": options.sheet} if options.sheet else {})}
+    try:
+        sheets = read_sheets(file, parse_mapping(given), report)
+        saved = find_saved(options.saved, sheets)
+    except FormatError as error:
+        saved = _saved_with_encoding(file, options) if error.code == "encoding" else {}
+        if not saved:
+            raise
+        sheets = read_sheets(file, parse_mapping(saved), report)
+    # Another supplier may use the same headings, so the answers that decide figures are always shown.
+    if answers := [f"{key} = {text}" for key, text in answers_of(saved).items() if not key.startswith("codes.")]:
+        report.warn(Message("sheet.saved_applied", answers=f"{'; '.join(answers):.600}"))
+    return sheets, overlaid(saved, given)
+
+
+def _saved_with_encoding(file: InputFile, options: ReadOptions) -> Mapping[str, Any]:
+    for saved in (each for each in options.saved if each.get("encoding")):
+        with suppress(FormatError):
+            if find_saved([saved], read_sheets(file, parse_mapping(saved), Report())):
+                return saved
+    return {}
+
+
+def read_sheets(file: InputFile, mapping: ColumnMapping, report: Report) -> list[Sheet]:
+    if not file.data.startswith((_ZIP, _COMPOUND_FILE)):
+        return [_csv.read_sheet(file.data, mapping, report)]
+    require("openpyxl")
+    from comity.api.formats.tabular import _ods, _workbook
+
+    if file.data.startswith(_ZIP):
+        return (_ods if _OPEN_DOCUMENT in file.data[:100] else _workbook).read_sheets(file.data, report)
+    require("xlrd")
+    from comity.api.formats.tabular import _xls
+
+    return _xls.read_sheets(file.data, report)
+
+
+def _read_tables(
+    sheets: list[Sheet], values: Mapping[str, Any], codes: CodeTables, report: Report
+) -> tuple[list[Table], Listing]:
+    mapping = parse_mapping(values)
     for value in report.values:
         value.skip(_OUTSIDE)
-    tables = _tables(_chosen(sheets, options.sheet or mapping.sheet), mapping)
+    tables = find_tables(sheets, mapping, codes)
     _check_columns(tables, sheets, mapping)
     for table in tables:
         _account_for_columns(table)
-    listings = [each for table in tables if (each := read_listing(table, mapping, options.tables)).lines]
-    if not listings:
+    listings = [each for table in tables if (each := read_listing(table, mapping, Names(mapping, codes))).lines]
+    for question in (question for table in tables for question in table.questions):
+        report.ask(question)
+    if not listings and not report.questions:
         raise FormatError("malformed", Message("sheet.no_items"), where=tables[0].sheet.name)
     for sheet in sheets:
         if sheet.rows and all(table.sheet is not sheet for table in tables):
             report.warn(Message("sheet.hidden_unread" if sheet.hidden else "sheet.unread", name=repr(sheet.name)))
-    whole = _combined(listings, report)
+    whole = _combined(listings, mapping, report) if listings else Listing([], {}, {}, {})
     _supply_codes(whole.lines, mapping, report)
-    totals = {FIELDS[name]: total for name, total in whole.totals.items()}
-    return Declaration(items=[_item(line.values) for line in whole.lines], **totals)
+    return tables, whole
 
 
-def _sheets(file: InputFile, mapping: ColumnMapping, report: Report) -> list[Sheet]:
-    if not file.data.startswith(_ZIP):
-        return [_csv.read_sheet(file.data, mapping, report)]
-    if _OPEN_DOCUMENT in file.data[:100]:
-        raise FormatError("unsupported_format", Message("sheet.save_as"), found=Message("sheet.ods"))
-    require("openpyxl")
-    from comity.api.formats.tabular._workbook import read_sheets
-
-    return read_sheets(file.data, report)
+def _try_readings(sheets: list[Sheet], values: Mapping[str, Any], codes: CodeTables, report: Report) -> None:
+    """Give each candidate reading the totals that the import would have with that answer."""
+    readings = [reading for question in report.questions for reading in question.readings]
+    for reading in readings[: _CELLS_TO_TRY // len(report.values)]:
+        trial = Report()
+        with suppress(FormatError):
+            copies = [sheet.copy(trial) for sheet in sheets]
+            sums = _read_tables(copies, with_answers(values, reading.answers), codes, trial)[1].sums
+            parts = (Message("sheet.figure", name=FIGURE_NAMES[name], figure=text) for name, text in sums.items())
+            reading.totals = Message("text.plain", text=tuple(parts))
 
 
 def _chosen(sheets: list[Sheet], name: str) -> list[Sheet]:
-    if not name or not sheets[0].name:
+    if not name or not sheets or not sheets[0].name:
         return [sheet for sheet in sheets if not sheet.hidden]
     named = [sheet for sheet in sheets if lookup_key(sheet.name) == lookup_key(name)]
     if not named:
@@ -93,8 +148,10 @@ def _names(sheets: Iterable[Sheet]) -> str:
     return ", ".join(repr(sheet.name) for sheet in sheets)
 
 
-def _tables(sheets: list[Sheet], mapping: ColumnMapping) -> list[Table]:
-    found = [table for sheet in sheets if (table := find_table(sheet, mapping))]
+def find_tables(sheets: list[Sheet], mapping: ColumnMapping, codes: CodeTables) -> list[Table]:
+    found = [table for sheet in _chosen(sheets, mapping.sheet) if (table := find_table(sheet, mapping))]
+    for table in found:
+        assign_columns(table, mapping, Names(mapping, codes))
     return [table for table in found if "description" in table.columns] or found[:1]
 
 
@@ -119,12 +176,6 @@ def _account_for_columns(table: Table) -> None:
     """Say which columns are read, and give each cell that is not read its reason."""
     sheet, report = table.sheet, table.sheet.report
     read_as = {column: name for name, columns in table.columns.items() for column in columns}
-    for name, columns in table.ambiguous.items():
-        message = Message(
-            "sheet.ambiguous_columns", columns=list(map(table.label, columns)), name=name.replace("_", " ")
-        )
-        advice = Message("sheet.choose_column", name=name, letter=column_letters(columns[0]))
-        raise FormatError("malformed", located(message, advice), where=sheet.place(table.heading_rows[0], columns[0]))
     for column in (table.columns[name][0] for name in SUMMED if name in table.columns):
         if word := multiplier_in(table.heading(column)):
             message = Message("sheet.scaled_figures", column=table.label(column), word=repr(word))
@@ -143,26 +194,43 @@ def _account_for_columns(table: Table) -> None:
         report.note(f"{where}columns not read: {', '.join(map(table.label, sorted(unread))):.1000}")
 
 
-def _combined(listings: list[Listing], report: Report) -> Listing:
-    """Combine sheets that list the same items in the same order, as an invoice and its packing list do."""
+def _combined(listings: list[Listing], mapping: ColumnMapping, report: Report) -> Listing:
+    """Combine sheets that list the same items, as an invoice and its packing list do."""
     first, *others = listings
     names = _names(each.lines[0].table.sheet for each in listings)
-    descriptions = {tuple(lookup_key(line.text("description")) for line in each.lines) for each in listings}
-    if len(descriptions) > 1:
-        raise FormatError("malformed", Message("sheet.different_sheets", names=names))
     for other in others:
-        report.note(f"the sheets {names} list the same items, and are combined")
-        for index, (line, same) in enumerate(zip(first.lines, other.lines, strict=True)):
-            for name, value in same.values.items():
-                if line.values.setdefault(name, value) != value and name not in ("description", "specification"):
-                    message = Message("sheet.sheets_differ", place=line.place(name))
-                    same.row.cells[name][0].value.fault(f"items[{index}].{FIELDS[name]}", message)
-                elif line.values[name] != value:
-                    same.row.cells[name][0].value.skip(f"the text of {line.place(name)} is used")
+        ours, theirs = (
+            [ListedItem(_item(line), line.text("article")) for line in each.lines] for each in (first, other)
+        )
+        if len(ours) != len(theirs):
+            if report.questions:
+                continue  # an answer may add the missing item
+            raise FormatError("malformed", Message("sheet.different_sheets", names=names))
+        report.note(f"the sheets {names} are combined")
+        pairs = match_items(ours, theirs, mapping.same, same_order=bool(mapping.order))
+        sheet = other.lines[0].table.sheet
+        report.renumber_items(pairs, f"{sheet.name}!")
+        for question in questions_about(ours, theirs, pairs, sheet.name):
+            report.ask(question)
+        for their, index in pairs.items():
+            _complete(first.lines[index], other.lines[their], index)
+        first.sums, first.stated = other.sums | first.sums, other.stated | first.stated
         for name, total in other.totals.items():
             if first.totals.setdefault(name, total) != total:
                 report.problem(Message("sheet.totals_differ", names=names), FIELDS[name])
     return first
+
+
+def _complete(line: Line, same: Line, index: int) -> None:
+    line.second_quantities = line.second_quantities or same.second_quantities
+    for name, value in same.values.items():
+        if line.values.setdefault(name, value) == value:
+            continue
+        if name in ("description", "specification"):
+            same.row.cells[name][0].value.skip(f"the text of {line.place(name)} is used")
+        else:
+            message = Message("sheet.sheets_differ", place=line.place(name))
+            same.row.cells[name][0].value.fault(f"items[{index}].{FIELDS[name]}", message)
 
 
 def _supply_codes(lines: list[Line], mapping: ColumnMapping, report: Report) -> None:
@@ -190,70 +258,11 @@ def _supply_codes(lines: list[Line], mapping: ColumnMapping, report: Report) -> 
             line.row.cells[key][0].value.derive(to, "selects the tariff code in the mapping")
 
 
-def _item(values: dict[str, Any]) -> Item:
+def _item(line: Line) -> Item:
+    values = line.values
     fields: dict[str, Any] = {FIELDS[name]: [value] if name == "quantity" else value for name, value in values.items()}
     item = Item(**fields)
+    item.quantities += line.second_quantities
     if len(item.hs) == max(CODE_LENGTHS):
         item.tariff_codes["CN"], item.tariff_extensions["CN"], item.hs = item.hs[:10], item.hs[10:], ""
     return item
-
-
-def draft_mapping(file: InputFile, options: ReadOptions) -> str:
-    """Return a mapping in TOML for the user to edit: the columns found, and a line for each missing tariff code."""
-    mapping = parse_mapping(options.columns)
-    sheets = _chosen(_sheets(file, mapping, Report()), options.sheet or mapping.sheet)
-    tables = _tables(sheets, mapping)
-    settings = {**options.columns, **({"sheet": options.sheet} if options.sheet else {})}
-    lines = [_DRAFT_START]
-    for key, example in _EXAMPLES.items():
-        lines.append(f"{key} = {_quoted(settings[key])}" if key in settings else f"# {key} = {_quoted(example)}")
-    lines += ["", "# Each column by its heading or its letter. An empty text means: do not read it.", "[columns]"]
-    for name in COLUMNS:
-        table = next((each for each in tables if name in each.columns), None)
-        # Several columns of descriptions, or of several sheets, are only combined while they are not named.
-        if name in mapping.columns:
-            lines.append(f"{name} = {_quoted(mapping.columns[name])}")
-        elif table is not None and len(tables) == 1 and len(table.columns[name]) == 1:
-            lines.append(f"{name} = {_quoted(_reference(table, table.columns[name][0]))}")
-        else:
-            choices = [each.label(at) for each in tables for at in (each.columns | each.ambiguous).get(name, ())]
-            lines.append(f'# {name} = ""' + (f"  # found: {_quoted(', '.join(choices))}" if choices else ""))
-    lines += ["", "# Tariff codes for items that have none in the sheet, by article or by description.", "[codes]"]
-    lines += [f"{_quoted(key)} = {_quoted(code)}" for key, code in settings.get("codes", {}).items() if code.strip()]
-    if tables and "description" in tables[0].columns:
-        lines += _missing_codes(tables[0], mapping)
-    for name in ("units", "countries"):
-        if entries := [f"{_quoted(key)} = {_quoted(text)}" for key, text in settings.get(name, {}).items()]:
-            lines += ["", f"[{name}]", *entries]
-    return "\n".join(lines) + "\n"
-
-
-def _reference(table: Table, column: int) -> str:
-    """Prefer the heading, which stays right when columns move."""
-    for cell in table.headings.get(column, ()):
-        same = [
-            other
-            for cells in table.headings.values()
-            for other in cells
-            if lookup_key(other.text) == lookup_key(cell.text)
-        ]
-        if len(same) == 1:
-            return cell.text
-    return column_letters(column)
-
-
-def _missing_codes(table: Table, mapping: ColumnMapping) -> Iterator[str]:
-    seen = set(mapping.codes)
-    for row in sort_rows(table, mapping):
-        line = Line(row, table)
-        key = line.text("article") or line.text("description")
-        known = lookup_key(key) in seen or lookup_key(line.text("description")) in mapping.codes
-        if row.role is Role.ITEM and "tariff_code" not in row.cells and key and not known:
-            seen.add(lookup_key(key))
-            comment = f"  # {_quoted(line.text('description')[:60])}" if line.text("article") else ""
-            yield f'{_quoted(key)} = ""{comment}'
-
-
-def _quoted(value: object) -> str:
-    """Write a text, a number or a list in TOML. That is JSON, except that DEL must be escaped too."""
-    return re.sub("\x7f", r"\\u007f", json.dumps(value, ensure_ascii=False))

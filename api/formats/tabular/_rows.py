@@ -1,69 +1,153 @@
-"""Sorts the rows below the headings into items, totals, charges and text."""
+"""Decides what each row below the headings is: an item, a total, a charge, tare or text.
+
+A label only proposes. A row with figures is left out of the items if the user says so, if its label is unmistakable, or
+if it adds up the items above it. Totals are checked again when they are read. A row that fits two readings becomes a
+question, unless the table's last total decides between them.
+"""
 
 from __future__ import annotations
 
 import enum
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from decimal import Decimal
 
 from comity.api._messages import Message
+from comity.api.formats._questions import Question, Reading
 from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell
 from comity.api.formats.tabular._headings import Table, heading_score
-from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping
+from comity.api.formats.tabular._mapping import MASSES, POSITION, SUMMED, ColumnMapping, lookup_key
 from comity.api.formats.tabular._numbers import is_placeholder
+from comity.api.formats.tabular._totals import RunningSum
 
 _STARTS_AS_NUMBER = re.compile(r"\W*(?:[A-Za-z]{2,3}\W*)?\d")
 _ZERO = re.compile(r"0([.,]0+)?")
 _COLONS = (":", "：")
+_MARKS = ("line_number", "unit_price", "tariff_code", "origin")
+_NAMING = ("description", "article", "specification")
+# What a row without a name takes over from the item above it, once it is known to be an item.
+_REPEATED = (*_NAMING, "tariff_code", "origin", "unit", "currency")
 
 
-class Role(enum.Enum):
-    ITEM = enum.auto()
-    TOTAL = enum.auto()
-    CHARGE = enum.auto()  # a labelled amount below a total, such as freight or tax
+class Role(enum.StrEnum):
+    """The values are those of `[rows]` in a mapping, but for the last three."""
+
+    ITEM = "item"
+    TOTAL = "total"
+    CHARGE = "charge"  # an amount beside the goods, such as freight, tax or a discount
+    TARE = "tare"  # the mass of pallets, which belongs to the whole
+    TOTAL_WITH_TARE = "total_with_tare"
+    SKIP = "skip"
+    SECOND_QUANTITY = "second_quantity"  # of the item above, in another unit
+    TEXT = "text"
+    DOUBT = "doubt"
 
 
-@dataclass(frozen=True, slots=True)
+ROLE_NAMES = {
+    Role.ITEM: Message("sheet.row_item"),
+    Role.TOTAL: Message("sheet.row_total"),
+    Role.CHARGE: Message("sheet.row_charge"),
+    Role.TARE: Message("sheet.row_tare"),
+    Role.TOTAL_WITH_TARE: Message("sheet.row_total_with_tare"),
+    Role.SKIP: Message("sheet.is_not_read"),
+    Role.SECOND_QUANTITY: Message("sheet.row_second_quantity"),
+    Role.DOUBT: Message("sheet.row_doubt"),
+}
+
+
+@dataclass(slots=True)
 class Row:
-    """A row's cells by what they hold. A merged cell is in every row that it covers."""
+    """A row's cells by what they hold. A merged cell is in every row that it covers, but is `own` only in the first."""
 
     number: int
-    role: Role
     cells: dict[str, list[Cell]]
+    own: dict[str, Cell]
+    texts: list[str]
+    figures: dict[str, Decimal | None]  # by summed column; None if unreadable
+    marks: frozenset[str]  # what it has of that which items have and totals lack
+    role: Role = Role.TEXT
+    alternative: Role = Role.TOTAL  # what a doubtful row is, if it is no item
+    second_quantities: list[Row] = field(default_factory=list)
 
     def cell(self, name: str) -> Cell | None:
         return self.cells[name][0] if name in self.cells else None
 
+    @property
+    def name(self) -> str:
+        return self.cells["description"][0].text if "description" in self.cells else ""
 
-def sort_rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
-    """Yield the items, totals and charges. Record in the report why each other row is not read."""
+    @property
+    def label(self) -> str:
+        """The name, or else the first words in the row. Units and currencies say nothing about it."""
+        units = [cell.text for name, cell in self.own.items() if name.endswith(("unit", "currency"))]
+        worded = (text for text in self.texts if text not in units and not _STARTS_AS_NUMBER.match(text))
+        return self.name or next((text for text in worded if any(map(str.isalpha, text))), "")
+
+
+def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
+    """Return the rows that have a role. Record in the report why each other row is not read."""
+    rows = list(_rows(table, mapping))
+    decided = {row.number: role for row in rows if (role := _stated_role(table, row, mapping))}
+    stated = set(decided)
+    _Sorter(decided).sort(rows)
+    if confirmed := _confirmed_by_last_total(rows):
+        _Sorter(decided | confirmed).sort(rows)
+    _doubt_total_above(rows, stated)
+    kept: list[Row] = []
+    item: Row | None = None
+    for row in rows:
+        if row.role is Role.SKIP:
+            table.sheet.skip_row(row.number, "the mapping skips this row")
+        elif row.role is Role.TEXT:
+            _skip_text(table, row, follows_item=bool(kept) and kept[-1].role is Role.ITEM)
+        elif row.role is Role.SECOND_QUANTITY and item is not None:
+            item.second_quantities.append(row)
+        else:
+            if row.role is Role.ITEM:
+                if item and not row.label and (row.number in stated or row.figures == item.figures):
+                    _repeat_name(table, row, item)
+                item = row
+            kept.append(row)
+    table.roles = {row.number: row.role.value for row in rows}
+    table.questions += _questions(table, rows)
+    return kept
+
+
+def row_answer(table: Table, row: Row, role: Role) -> dict[str, str]:
+    """Name a row by its label, which stays right in the next file. One without a label has only its position."""
+    by_label = row.label and not row.label.startswith(POSITION)
+    return {f"rows.{row.label if by_label else table.row_position(row.number)}": role.value}
+
+
+def _stated_role(table: Table, row: Row, mapping: ColumnMapping) -> Role | None:
+    keys = (table.row_position(row.number), row.label if row.figures else "") if mapping.rows else ()
+    return next((Role(role) for key in keys if (role := mapping.rows.get(lookup_key(key)))), None)
+
+
+def _rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
     sheet = table.sheet
     headings = [{column: cell.text for column, cell in sheet.rows[row].items()} for row in table.heading_rows]
     merged: dict[int, Cell] = {}
-    previous: Row | None = None
     for number in table.body:
-        own = sheet.rows[number]
         cells = _cells(table, number, merged)
-        texts = {column: cell.text for column, cell in own.items()}
+        texts = {column: cell.text for column, cell in sheet.rows[number].items()}
         if number in mapping.skip_rows:
             sheet.skip_row(number, "the mapping skips this row")
         elif texts in headings or _numbers_the_columns(texts):
             sheet.skip_row(number, "heading")
         elif _starts_another_table(list(texts.values()), mapping):
-            message = Message("sheet.second_table")
-            raise FormatError("malformed", message, where=sheet.place(number, min(own)))
-        elif role := _role(number, cells, list(texts.values()), previous):
-            previous = Row(number, role, cells)
-            yield previous
+            raise FormatError("malformed", Message("sheet.second_table"), where=sheet.place(number, min(texts)))
         else:
-            sheet.skip_row(number, "text outside the goods items")
-            follows_item = previous is not None and previous.role is Role.ITEM
-            for cell in cells.get("description", ()) if follows_item else ():
-                if cell.row == number and not cell.text.endswith(_COLONS):
-                    sheet.report.warn(Message("sheet.no_figures", path=cell.value.path, text=f"{cell.text!r:.60}"))
+            own = {name: found[0] for name, found in cells.items() if found[0].row == number}
+            numeric = {name for name, cell in own.items() if cell.is_broken or _STARTS_AS_NUMBER.match(cell.text)}
+            figures = {name: table.numbers(own[name].column).get(number) for name in SUMMED if name in numeric}
+            marks = {name for name in numeric & {"line_number", "unit_price", "tariff_code"} if not own[name].is_broken}
+            marks |= own.keys() & {"origin"}
+            yield Row(number, cells, own, list(texts.values()), figures, frozenset(marks))
 
 
 def _cells(table: Table, number: int, merged: dict[int, Cell]) -> dict[str, list[Cell]]:
@@ -98,34 +182,221 @@ def _starts_another_table(texts: list[str], mapping: ColumnMapping) -> bool:
     return describes and heading_score(texts, mapping) >= 2
 
 
-def _role(number: int, cells: dict[str, list[Cell]], texts: list[str], previous: Row | None) -> Role | None:
-    own = {name: found[0] for name, found in cells.items() if found[0].row == number}
-    figures = {name for name, cell in own.items() if cell.is_broken or _STARTS_AS_NUMBER.match(cell.text)}
-    summed = figures.intersection(SUMMED)
-    if "tariff_code" in figures and not own["tariff_code"].is_broken:
-        return Role.ITEM
-    described = any(name in cells for name in ("description", "article", "specification"))
-    has_item_fields = figures & {"line_number", "unit_price"} or "origin" in own
-    labels = [own["description"].text] if "description" in own else texts  # not a supplier named `Total Oil`
-    may_be_total = previous is not None and not has_item_fields
-    if any(map(words.is_total_label, texts)) or (may_be_total and any(map(words.starts_with_total, labels))):
-        return Role.TOTAL if summed else None
-    if not has_item_fields and "description" in own and own["description"].text.endswith(_COLONS):
-        return Role.CHARGE if summed == {"value"} else None  # a label, such as `Gross weight:`
-    if not described:
-        if all(_ZERO.fullmatch(own[name].text) for name in summed):
-            return None  # an unused row of a template
-        labelled = any(any(map(str.isalpha, text)) and not _STARTS_AS_NUMBER.match(text) for text in texts)
-        if "unit_price" in figures and summed:
-            return Role.ITEM  # whose description is missing
-        if summed == {"value"} and labelled and "line_number" not in figures:
-            return Role.CHARGE
+class _Sorter:
+    """Gives each row its role, from the top, and keeps the sums that a total would have to equal."""
+
+    def __init__(self, decided: Mapping[int, Role]) -> None:
+        self._decided = decided
+        self._sums = {name: RunningSum() for name in SUMMED}
+        self._items: list[Row] = []
+        self._names: set[str] = set()
+        self._since_total = 0  # items
+        self._filled: Counter[str] = Counter()  # how many items have each figure and each mark
+        self._previous: Row | None = None
+
+    def sort(self, rows: list[Row]) -> None:
+        for row in rows:
+            row.role = self._decided.get(row.number) or self._role(row)
+            if row.role not in (Role.TEXT, Role.SKIP):
+                self._previous = row
+            if row.role is Role.ITEM:
+                self._items.append(row)
+                self._names.add(row.name)
+                self._since_total += 1
+                self._filled.update((*row.figures, *row.marks))
+            elif row.role is Role.TOTAL:
+                self._since_total = 0
+            for name, figure in row.figures.items():
+                if figure is not None:
+                    self._add(row, self._sums[name], figure)
+
+    def _add(self, row: Row, running: RunningSum, figure: Decimal) -> None:
+        if row.role is Role.ITEM:
+            running.add_item(figure)
+        elif row.role is Role.TOTAL:
+            running.add_total(figure)
+        elif row.role in (Role.CHARGE, Role.TARE) or (row.role is Role.DOUBT and row.alternative is not Role.TOTAL):
+            running.add_extra(signed_charge(row, figure))
+
+    def _role(self, row: Row) -> Role:
+        says_total = any(map(words.is_total_label, [row.name] if "tariff_code" in row.marks else row.texts))
+        if says_total or (self._previous and not row.marks and words.mentions_total(row.label)):
+            if not row.figures:
+                return Role.TEXT
+            if any(map(words.includes_tare, row.texts)):
+                return Role.TOTAL_WITH_TARE
+            # The word may also be part of a name, as in `Total station`.
+            is_sure = says_total or words.is_total_phrase(row.label) or self._items_added_up(row) > 1
+            return Role.TOTAL if is_sure or not row.name else _doubt(row, Role.TOTAL)
+        if "tariff_code" in row.marks:
+            is_subtotal = words.mentions_total(row.name) and self._items_added_up(row)
+            return _doubt(row, Role.TOTAL) if is_subtotal else Role.ITEM
+        if not row.figures:
+            return Role.ITEM if self._is_item_without_figures(row) else Role.TEXT
+        is_named = any(name in row.cells for name in _NAMING)
+        if not is_named and all(_ZERO.fullmatch(row.own[name].text) for name in row.figures):
+            return Role.TEXT  # an unused row of a template
+        if self._is_second_quantity(row):
+            return Role.SECOND_QUANTITY
+        if role := self._beside_the_goods(row):
+            return role
+        if "unit_price" in row.marks and not self._items_added_up(row) > 1:
+            return Role.ITEM
+        return self._named_role(row) if is_named else self._unnamed_role(row)
+
+    def _is_item_without_figures(self, row: Row) -> bool:
+        if not any(name in row.cells for name in _NAMING):
+            return False
+        if row.marks:
+            return True
+        # Text where figures belong. Directly below an item, it is a mistyped item rather than a signature line.
+        previous = self._previous
+        adjacent = previous is None or (previous.number == row.number - 1 and previous.role is Role.ITEM)
+        is_name = "description" in row.own and not row.name.endswith(_COLONS)
+        return adjacent and is_name and bool(row.own.keys() & {"tariff_code", *SUMMED})
+
+    def _is_second_quantity(self, row: Row) -> bool:
+        if self._previous is None or self._previous.role not in (Role.ITEM, Role.SECOND_QUANTITY) or not self._items:
+            return False
+        units = [each.text for each in (row.own.get("unit"), self._items[-1].cell("unit")) if each]
+        return row.own.keys() == {"quantity", "unit"} and len(set(map(lookup_key, units))) == 2
+
+    def _beside_the_goods(self, row: Row) -> Role | None:
+        """Recognise charges and tare: rows that lack the figures which goods have."""
+        label, figures = row.label, row.figures.keys()
+        if "value" in figures and not figures & {*MASSES, "packages"} and words.mentions_charge(label):
+            return Role.CHARGE if words.is_charge_label(label) else _doubt(row, Role.CHARGE)
+        if "gross_mass" in figures and not figures & {"net_mass", "value"} and words.is_tare_label(label):
+            is_sure = bool(self._filled["net_mass"] or self._filled["value"])  # otherwise pallets may be the goods
+            return Role.TARE if is_sure else _doubt(row, Role.TARE)
+        if len(figures) > 1 or not label or self._items_added_up(row):
+            return None
+        if label.endswith(_COLONS) and not row.marks:
+            return Role.CHARGE if "value" in figures else Role.TEXT  # such as `Gross weight:` below the table
+        lacks_others = any(self._filled[name] and name not in row.cells for name in SUMMED)
+        if "value" in figures and lacks_others and label not in self._names:
+            below_total = not self._since_total and not row.marks
+            return Role.CHARGE if below_total else _doubt(row, Role.CHARGE)
+        if "gross_mass" in figures and lacks_others and label not in self._names:
+            return _doubt(row, Role.TARE)
+        return None
+
+    def _named_role(self, row: Row) -> Role:
+        if row.name and row.name in self._names:
+            return Role.ITEM
+        added_up, is_plain = self._items_added_up(row), len(row.figures) == 1
+        stands_out = not row.marks and any(self._filled[mark] == len(self._items) for mark in _MARKS)
+        if added_up > 1 and stands_out and not is_plain and "tariff_code" not in row.cells:
+            return Role.TOTAL
+        if row.marks:
+            is_suspect = not is_plain and (added_up > 1 or (added_up and words.mentions_total(row.label)))
+            is_suspect = is_suspect or (added_up and self._filled["unit_price"] == len(self._items))
+            return _doubt(row, Role.TOTAL) if is_suspect else Role.ITEM
+        return _doubt(row, Role.TOTAL) if added_up or self._nearly_adds_up(row, stands_out) else Role.ITEM
+
+    def _unnamed_role(self, row: Row) -> Role:
+        added_up = self._items_added_up(row)
+        # One item's figures again are its subtotal, or a second pallet of the same goods.
+        if added_up == 1 or (not added_up and row.marks):
+            return _doubt(row, Role.TOTAL)
         return Role.TOTAL
-    after_total = previous is not None and previous.role is not Role.ITEM
-    if after_total and not has_item_fields and summed <= {"value"}:
-        return Role.CHARGE if summed else None
-    if summed or has_item_fields:
-        return Role.ITEM
-    # Text where figures belong. Directly below an item, it is a mistyped item rather than a signature line.
-    adjacent = previous is None or previous.number == number - 1
-    return Role.ITEM if adjacent and "description" in own and own.keys() & {"tariff_code", *SUMMED} else None
+
+    def _compared(self, row: Row) -> list[tuple[RunningSum, Decimal]]:
+        return [(self._sums[name], each) for name, each in row.figures.items() if each and self._sums[name].count]
+
+    def _items_added_up(self, row: Row) -> int:
+        """Return how many items this row adds up in every column, or 0 if it is no sum of the items above it."""
+        compared = self._compared(row)
+        if compared and all(running.is_grand_total(figure) for running, figure in compared):
+            return len(self._items)
+        if compared and all(running.is_subtotal(figure) for running, figure in compared):
+            return self._since_total
+        return 0
+
+    def _nearly_adds_up(self, row: Row, stands_out: bool) -> bool:
+        """Whether it may be a total that includes something else, such as freight or pallets, in some columns."""
+        compared = self._compared(row)
+        larger = [figure > running.sum for running, figure in compared if not running.is_grand_total(figure)]
+        equal = len(compared) - len(larger)
+        return all(larger) and equal >= max(len(larger), 1 if stands_out else 2)
+
+
+def _doubt(row: Row, alternative: Role) -> Role:
+    row.alternative = alternative
+    return Role.DOUBT
+
+
+def signed_charge(row: Row, figure: Decimal) -> Decimal:
+    """A discount is subtracted, whether or not it is written with a minus."""
+    return -abs(figure) if words.mentions_discount(row.label) else figure
+
+
+def _sums(rows: list[Row]) -> dict[str, RunningSum]:
+    sums = {name: RunningSum() for name in SUMMED}
+    for row in rows:
+        for name, figure in row.figures.items():
+            if figure is not None and row.role in (Role.CHARGE, Role.TARE):
+                sums[name].add_extra(signed_charge(row, figure))
+            elif figure is not None:
+                sums[name].add_item(figure)
+    return sums
+
+
+def _adds_up(total: Row, rows: list[Row]) -> bool:
+    sums = _sums(rows)
+    equal = [sums[name].is_grand_total(each) for name, each in total.figures.items() if each and sums[name].count]
+    return bool(equal) and all(equal)
+
+
+def _confirmed_by_last_total(rows: list[Row]) -> dict[int, Role]:
+    """Decide the rows that may be items or subtotals, if the last total is right under just one of the two readings."""
+    doubts = [row for row in rows if row.role is Role.DOUBT and row.alternative is Role.TOTAL]
+    total = next((row for row in reversed(rows) if row.role is Role.TOTAL), None)
+    if not doubts or total is None or total.number < doubts[-1].number:
+        return {}
+    certain = [row for row in rows if row.role in (Role.ITEM, Role.CHARGE, Role.TARE) and row.number < total.number]
+    if any(row.role is Role.ITEM and row.number > total.number for row in rows) or not total.label:
+        return {}
+    as_totals, as_items = _adds_up(total, certain), _adds_up(total, certain + doubts)
+    # A careless sum counts the subtotals too, so a row needs a name or a number of its own to be confirmed as an item.
+    if as_items and not as_totals and all(row.name or row.marks for row in doubts):
+        return {row.number: Role.ITEM for row in doubts}
+    return {row.number: Role.TOTAL for row in doubts} if as_totals and not as_items else {}
+
+
+def _doubt_total_above(rows: list[Row], stated: set[int]) -> None:
+    """Some lists begin with their total."""
+    items = [row for row in rows if row.role is Role.ITEM]
+    if len(items) < 3 or items[0].marks or items[0].number in stated:
+        return
+    if (len(items[0].figures) > 1 or words.mentions_total(items[0].label)) and _adds_up(items[0], items[1:]):
+        items[0].role = _doubt(items[0], Role.TOTAL)
+
+
+def _repeat_name(table: Table, row: Row, above: Row) -> None:
+    row.cells = {name: above.cells[name] for name in _REPEATED if name in above.cells} | row.cells
+    table.repeated_rows.append(row.number)
+
+
+def _skip_text(table: Table, row: Row, *, follows_item: bool) -> None:
+    table.sheet.skip_row(row.number, "text outside the goods items")
+    for cell in row.cells.get("description", ()) if follows_item else ():
+        if cell.row == row.number and not cell.text.endswith(_COLONS):
+            table.sheet.report.warn(Message("sheet.no_figures", path=cell.value.path, text=f"{cell.text!r:.60}"))
+
+
+def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
+    """Ask once about all the doubtful rows that have the same label."""
+    groups: dict[tuple[str, Role], list[Row]] = {}
+    for row in rows:
+        if row.role is Role.DOUBT:
+            groups.setdefault((row.label, row.alternative), []).append(row)
+    for (label, alternative), group in groups.items():
+        numbers = ", ".join(str(row.number) for row in group[:20]) + ("…" if len(group) > 20 else "")
+        shown = f"{numbers} ({label:.40})" if label else numbers
+        readings = [
+            Reading(ROLE_NAMES[role], {k: v for row in group for k, v in row_answer(table, row, role).items()})
+            for role in (Role.ITEM, alternative, Role.SKIP)
+        ]
+        place = table.sheet.place(group[0].number, min(table.sheet.rows[group[0].number]))
+        yield Question(Message("sheet.ask_row", rows=shown, other=ROLE_NAMES[alternative]), place, readings)

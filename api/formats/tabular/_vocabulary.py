@@ -1,4 +1,4 @@
-"""Recognises headings, units, currencies and total rows in English, Russian and Chinese.
+"""Proposes what headings and row labels mean, in English, Russian and Chinese. `_columns` and `_rows` decide.
 
 The word lists, here and in the folder `codes`, are model-written.
 """
@@ -11,7 +11,26 @@ from dataclasses import dataclass
 from decimal import Decimal
 from functools import lru_cache
 
+from comity.api._messages import Message
+from comity.api.formats._questions import FIGURE_NAMES
+
 MAX_HEADING_CHARS = 200
+# What a column can hold, as messages name it.
+MEANINGS = {
+    "line_number": Message("sheet.is_line_number"),
+    "article": Message("sheet.is_article"),
+    "description": Message("sheet.is_description"),
+    "specification": Message("sheet.is_specification"),
+    "tariff_code": Message("sheet.is_tariff_code"),
+    "origin": Message("sheet.is_origin"),
+    **{name: text for name, text in FIGURE_NAMES.items() if name != "items"},
+    "unit": Message("sheet.quantity_unit"),
+    "unit_price": Message("sheet.is_unit_price"),
+    "currency": Message("sheet.is_currency"),
+    "net_mass_unit": Message("sheet.is_net_mass_unit"),
+    "gross_mass_unit": Message("sheet.is_gross_mass_unit"),
+    "none": Message("sheet.is_not_read"),
+}
 KILOGRAMS = {
     "kg": Decimal(1),
     "t": Decimal(1000),
@@ -69,19 +88,26 @@ def _any_word(patterns: dict[str, str]) -> re.Pattern[str]:
 _MASS_UNIT, _CURRENCY = _any_word(_MASS_UNITS), _any_word(_CURRENCIES)
 _CONTAINERS = "bag|sack|pallet|package|мешок|кор|коробк[ау]|упак|паллет|袋|包|托"
 _MASS_WORDS, _CURRENCY_WORDS = "|".join(_MASS_UNITS.values()), "|".join(_CURRENCIES.values())
+_PIECES = r"pcs?|pieces?|sets?|pairs?|шт|штук\w*|个|只|套|双"
 _ABBREVIATIONS = (
+    (re.compile(r"\bt\.? ?(?=[ng] ?[./]? ?wt?\b)|\bttl\b\.?"), "total "),
+    (re.compile(r"\bn[./ ]+(?=weight)"), "net "),
+    (re.compile(r"\bg[./ ]+(?=weight)"), "gross "),
     (re.compile(r"\bn ?[./] ?wt?\b|\bnw\b|\bnett\b"), "net"),
     (re.compile(r"\bg ?[./] ?wt?\b|\bgw\b"), "gross"),
     (re.compile(r"\bq['’ ]?ty\b|\bqnty\b"), "quantity"),
     (re.compile(r"\bкол[- .]?во\b|\bк-во\b|\bкол\b"), "количество"),
     (re.compile(r"\bh\.? ?s\b"), "hs"),
+    (re.compile(r"\bamt\b"), "amount"),
+    (re.compile(rf"\b({_PIECES})\.? ?/ ?(?=({_CONTAINERS})\b)"), r"\1 per "),
+    (re.compile(rf"(quantity|количество|数量) ?/ ?(?=({_PIECES})\b)"), r"\1 "),
     (re.compile(r"/ ?(?=(ctn|carton|box|pcs?|piece|unit|шт|ед|место)\b|[箱件个]\b)"), " per "),
     # `USD/t` and `kg/bag` are rates. In `Weight/kg` and `kg/кг`, the slash only separates.
     (re.compile(rf"(?<![a-zа-я])({_CURRENCY_WORDS})\.? ?/ ?(?=({_MASS_WORDS}|{_CONTAINERS})\b)"), r"\1 per "),
     (re.compile(rf"(?<![a-zа-я])({_MASS_WORDS})\.? ?/ ?(?=({_CONTAINERS})\b)"), r"\1 per "),
 )
 _PHRASE = re.compile(r"[a-z][a-z0-9 ]*|[а-яәғқңөұүһі][а-яәғқңөұүһі0-9 ]*|[\u3400-\u9fff]+")
-_PER_UNIT = r"\b(per|each|unit|single|за|ед|единиц\w*|одно\w+|1)\b|单[件个位箱台重]|每|\bв (месте|коробке|упаковке)"
+_PER_UNIT = r"\b(per|each|unit|single|за|ед|единиц\w*|одно\w+|1)\b|单[件个位箱台重]|每|装箱[数量率]|\bв (месте|коробке|упаковке)"
 _TOTAL = r"\b(total|общ\w+|всего|итого)\b|总|合计"
 _PACKAGE = r"(packages?|pkgs?|cartons?|ctns?|cases|boxes|bags|places)"
 
@@ -141,9 +167,46 @@ _RULES = (
     ),
 )
 _TOTAL_LABEL = re.compile(
-    r"(grand |sub ?|page )?totals?\b|(общий |под|промежуточный )?итого?\b|(всего|sum|барлығы|жиыны)\b"
-    r"|[合总小共] ?计|总[金数]?[额量]"
+    r"(grand |sub ?|page )?totals?\b|(общий |под|промежуточный )?итого?\b|подытог\b"
+    r"|(всего|sum|барлығы|жиыны)\b|[合总小共] ?计|总[金数]?[额量]"
 )
+_TOTAL_WORD = re.compile(
+    r"\b((sub)?totals?|ttl|(под)?итого?|подытог|всего|сумма|общ\w+ (вес|масса|кол\w*|стоимость)|барлығы|жиыны|жалпы)\b"
+    r"|^sum\b|[合总小共] ?计|汇总|总[金数]?[额量数]"
+)
+# Words that accompany `total` in a label, and name no goods.
+_BESIDE_TOTAL = re.compile(
+    r"g|grand|sub|say|for|of|with|the|invoice|contract|container|page|no|amount|value|weight|quantity|net|gross|fob|cif"
+    r"|cfr|cpt|cip|dap|fca|exw|общ\w+|по|с|без|к|оплате|ндс|инвойсу|счету|контракту|количество|нетто|брутто|\d+|金额|重量"
+)
+_DISCOUNT = r"discount|rebate|deposit|prepayment|скидк\w+|предоплата|аванс|折扣|优惠|定金"
+_CHARGE = (
+    rf"{_DISCOUNT}|freight|shipping|delivery|insurance|vat|tax|handling|фрахт|доставка|перевозка|страхов\w+|ндс"
+    r"|транспортные расходы|[海陆空]?运费|保险?费|税[费额]"
+)
+_CHARGE_WORD = re.compile(rf"\b({_CHARGE})\b")
+_CHARGE_LABEL = re.compile(rf"((sea|ocean|air|road|less|стоимость) )?({_CHARGE})( (costs?|charges?|fees?))?( \d+)*")
+_PALLETS = r"pallets?|tare|пал+ет\w*|поддон\w*|тар[аыой]+|托盘|栈板"
+_TARE_LABEL = re.compile(rf"((weight of|вес|масса) )?({_PALLETS})( weight| tare|重量?)?( \d+)*")
+_WITH_TARE = re.compile(rf"(\b(with|incl\w*|с|включая|с учетом)\.? |[含带连])({_PALLETS})")
+# Words of headings that no rule knows: those of other numbers than a figure, and those that suggest one.
+_OTHER_NUMBER = re.compile(
+    r"\b(no|nr|id|code|number|date|year|volume|vol|cbm|m3|meas\w*|size|dimensions?|length|width|height|cm|mm|rate|tax"
+    r"|vat|duty|freight|discount|tare|pallets?|ean|barcode|lot|batch|order|po|marks?|remarks?|notes?|код|номер|дата|год"
+    r"|объем|м3|размер\w*|габарит\w*|длина|ширина|высота|см|мм|ставка|ндс|акциз\w*|налог\w*|скидк\w+|тар[аы]|пал+ет\w*"
+    r"|поддон\w*|штрих\w*|партия|примечани\w+|таможенн\w+|статист\w+)\b|[号码率税]|日期|体积|尺寸|^[长宽高]$|托盘|皮重|备注"
+)
+_SUGGESTIONS = {
+    "net_mass": re.compile(r"\bnet\b|нетто|净"),
+    "gross_mass": re.compile(r"\bgross\b|брутто|毛"),
+    "quantity": re.compile(rf"quantity|количество|数量|\b({_PIECES})\b"),
+    "value": re.compile(r"\b(amount|amt|value|cost|price)\b|сумма|стоимость|цена|金额|价"),
+}
+_MASS_WORD = re.compile(r"\b(weight|wt|mass|вес|масса|салма\w+)\b|重")
+_PER_PACKAGE = re.compile(r"per (ctn|carton|box|package|мест|кор|箱)|[每单]箱|装箱|\b(в|1|одно\w+) (мест|короб|упаков)")
+# A single letter is a unit only at the end of its phrase. In `G.Weight` and `T.Qty` it abbreviates a word.
+_INITIAL = re.compile(r"\b(?:[a-z](?=[. ]+[a-z])|[а-я](?=[. ]+[а-я]))")
+_MASSES = frozenset({"net_mass", "gross_mass"})
 _MULTIPLIER = re.compile(r"\b(thousands?|millions?|mln|mio|k|000s?|100(?! ?%)|1000|тыс\w*|млн)\b|[百万亿]|千(?!克)")
 _GROUP = re.compile(r"weight|mass|вес|масса|重量")
 
@@ -181,8 +244,62 @@ def column_of(labels: tuple[str, ...]) -> tuple[str, int] | None:
     return None
 
 
+@dataclass(frozen=True, slots=True)
+class Proposal:
+    """What a heading says. `meaning` is set only if it names one thing; `figures` are those that it could be about."""
+
+    meaning: str = ""
+    figures: frozenset[str] = frozenset()
+    rank: int = 1
+    is_rate: bool = False  # a figure for one piece or package
+    is_per_package: bool = False
+    is_other: bool = False  # a number that is none of the figures, such as a volume
+
+
+@lru_cache(maxsize=4096)
+def propose(labels: tuple[str, ...]) -> Proposal:
+    meaning, rank = column_of(labels) or ("", 1)
+    if meaning and meaning not in (*_SUGGESTIONS, "packages", "unit_price"):
+        return Proposal(meaning, rank=rank)
+    text = " ".join(labels)
+    whole = " ".join(phrase for label in labels for phrase in _phrases(label))
+    suggested = {name for name, pattern in _SUGGESTIONS.items() if pattern.search(whole)}
+    has_currency, has_mass_unit = bool(currencies_in(text)), bool(mass_units_in(text))
+    if meaning == "unit_price":
+        is_rate = not says_total(text) or bool(re.search(_PER_UNIT, whole))
+        return Proposal(meaning if is_rate else "value", frozenset({"value"}), is_rate=is_rate)
+    if meaning == "value" and not has_currency and (has_mass_unit or "quantity" in suggested):
+        # `Amount` and `Total` are also said of pieces and of kilograms.
+        if re.search(rf"\b({_PIECES})\b", whole) or (has_mass_unit and "quantity" in suggested):
+            return Proposal("quantity", frozenset({"quantity"}))
+        return Proposal("", _MASSES | {"quantity"} if has_mass_unit else frozenset({"quantity", "value"}))
+    if meaning in _MASSES and (has_currency or suggested >= _MASSES):
+        return Proposal("", frozenset(suggested | ({"value"} if has_currency else set())))
+    if meaning and not (meaning == "quantity" and _PER_PACKAGE.search(whole)):
+        return Proposal(meaning, frozenset({meaning}))
+    if has_currency:
+        suggested = {"value"}
+    elif has_mass_unit or _MASS_WORD.search(whole):
+        suggested = set(suggested & _MASSES or _MASSES)
+    if re.search(_PER_UNIT, whole):
+        return Proposal("", frozenset(suggested), is_rate=True, is_per_package=bool(_PER_PACKAGE.search(whole)))
+    if _OTHER_NUMBER.search(whole) or "%" in text:
+        return Proposal(is_other=True)
+    return Proposal("", frozenset(suggested))
+
+
+def says_total(heading: str) -> bool:
+    return re.search(_TOTAL, _folded(heading)) is not None
+
+
 def mass_units_in(text: str) -> set[str]:
-    return {str(found.lastgroup) for found in _MASS_UNIT.finditer(_folded(text))}
+    return {str(found.lastgroup) for found in _MASS_UNIT.finditer(_INITIAL.sub("", _folded(text)))}
+
+
+def unit_words_in(heading: str) -> list[str]:
+    """Return the words of a heading that may name its unit. The first of several says what the column is."""
+    found = re.findall(r"[^\W_]+", _INITIAL.sub("", unicodedata.normalize("NFKC", heading).casefold()))
+    return found[1:] or found
 
 
 def currencies_in(text: str) -> set[str]:
@@ -213,10 +330,42 @@ def is_group_heading(text: str) -> bool:
     return bool(phrases) and all(_GROUP.fullmatch(phrase) for phrase in phrases)
 
 
-def starts_with_total(text: str) -> bool:
-    return _TOTAL_LABEL.match(text[:40].casefold()) is not None
+def mentions_total(text: str) -> bool:
+    return _TOTAL_WORD.search(text[:60].casefold()) is not None
 
 
 def is_total_label(text: str) -> bool:
     """Whether the text says "total" and nothing else. A `Total station` is a surveyor's instrument."""
-    return starts_with_total(text) and all(_TOTAL_LABEL.fullmatch(phrase) for phrase in _phrases(text))
+    return _TOTAL_LABEL.match(text[:40].casefold()) is not None and _is_only(_TOTAL_LABEL, text)
+
+
+def is_total_phrase(text: str) -> bool:
+    """Whether the text says "total", and otherwise only of what, as `Invoice total FOB` does."""
+    rest = _TOTAL_WORD.sub(" ", " ".join(_phrases(text)))
+    return mentions_total(text) and all(map(_BESIDE_TOTAL.fullmatch, rest.split()))
+
+
+def mentions_charge(text: str) -> bool:
+    return _CHARGE_WORD.search(text[:MAX_HEADING_CHARS].casefold()) is not None
+
+
+def is_charge_label(text: str) -> bool:
+    return _is_only(_CHARGE_LABEL, text)
+
+
+def mentions_discount(text: str) -> bool:
+    return re.search(_DISCOUNT, text[:MAX_HEADING_CHARS].casefold()) is not None
+
+
+def is_tare_label(text: str) -> bool:
+    return _is_only(_TARE_LABEL, text)
+
+
+def includes_tare(text: str) -> bool:
+    return _WITH_TARE.search(_folded(text)) is not None
+
+
+def _is_only(label: re.Pattern[str], text: str) -> bool:
+    """Whether the text is this label in each of its languages."""
+    phrases = _phrases(text)
+    return bool(phrases) and all(map(label.fullmatch, phrases))

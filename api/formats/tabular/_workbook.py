@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 import warnings
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from decimal import Decimal
 from io import BytesIO
 from typing import IO, Any
@@ -21,7 +21,7 @@ from openpyxl.reader.excel import ExcelReader
 from openpyxl.styles.numbers import BUILTIN_FORMATS, is_date_format
 from openpyxl.utils.cell import range_boundaries
 from openpyxl.utils.escape import unescape
-from openpyxl.worksheet._reader import FORMULA_TAG, ROW_TAG, VALUE_TAG, WorkSheetParser
+from openpyxl.worksheet._reader import COL_TAG, FORMULA_TAG, ROW_TAG, VALUE_TAG, WorkSheetParser
 from openpyxl.xml.constants import ARC_STYLE, SHEET_MAIN_NS
 from openpyxl.xml.functions import fromstring, iterparse
 
@@ -50,21 +50,36 @@ _SURROGATE = re.compile("[\ud800-\udfff]")
 
 def read_sheets(data: bytes, report: Report) -> list[Sheet]:
     """Return every worksheet. Raise FormatError if the workbook is damaged or exceeds a limit."""
+    check_part_count(data)
+    with damage_refused():
+        return list(_sheets(data, report))
+
+
+def check_part_count(data: bytes) -> None:
     # A central directory is parsed whole, so count its entries first.
     if data.count(b"PK\x01\x02") > MAX_PARTS:
         raise FormatError("too_many", Message("sheet.too_many_parts", limit=MAX_PARTS, advice=_TRIM))
+
+
+def check_sheet_count(count: int) -> None:
+    if count > MAX_SHEETS:
+        raise FormatError("too_many", Message("sheet.too_many_sheets", limit=MAX_SHEETS, got=count, advice=_TRIM))
+
+
+@contextmanager
+def damage_refused() -> Iterator[None]:
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # about styles and extensions, which are not read
-            return list(_sheets(data, report))
+            yield
     except FormatError:
         raise
-    except Exception as error:  # zipfile and openpyxl have no common error type for damaged input
+    except Exception as error:  # the libraries have no common error type for damaged input
         message = Message("sheet.damaged", detail=f"{str(error) or repr(error):.120}")
         raise FormatError("malformed", message) from error
 
 
-class _LimitedArchive:
+class LimitedArchive:
     """Stands in for openpyxl's ZipFile, and checks each part before a parser sees it."""
 
     def __init__(self, archive: ZipFile) -> None:
@@ -138,7 +153,7 @@ class _SheetParser(WorkSheetParser):
 
 def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
     reader: Any = ExcelReader(BytesIO(data), read_only=True, data_only=True, keep_links=False)
-    archive = reader.archive = _LimitedArchive(reader.archive)
+    archive = reader.archive = LimitedArchive(reader.archive)
     if archive.has("xl/workbook.bin"):
         raise FormatError("unsupported_format", Message("sheet.save_as"), found=Message("sheet.xlsb"))
     reader.read_manifest()
@@ -146,8 +161,7 @@ def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
     found = [(entry, link) for entry, link in reader.parser.find_sheets() if link.Type.endswith("/worksheet")]
     if not found:
         raise FormatError("unsupported_format", Message("sheet.strict"))
-    if len(found) > MAX_SHEETS:
-        raise FormatError("too_many", Message("sheet.too_many_sheets", limit=MAX_SHEETS, got=len(found), advice=_TRIM))
+    check_sheet_count(len(found))
     sources = [archive.open(link.target) for _, link in found]  # every limit is checked before the slow part
     formats = _number_formats(archive)
     dates = {style for style, code in formats.items() if is_date_format(code)}
@@ -161,7 +175,7 @@ def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
         yield sheet
 
 
-def _number_formats(archive: _LimitedArchive) -> dict[int, str]:
+def _number_formats(archive: LimitedArchive) -> dict[int, str]:
     """Return the number format of each cell style. The rest of the styles is often invalid, and is not needed."""
     if not archive.has(ARC_STYLE):
         return {}
@@ -175,14 +189,14 @@ def _number_formats(archive: _LimitedArchive) -> dict[int, str]:
 
 def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
     """Read rows and merged ranges only. `parser.parse` would also build links and print settings, slowly."""
-    merged = 0
+    merged = last_hidden = 0
     for _, element in iterparse(parser.source):
         if element.tag == ROW_TAG:
             if len(element) > MAX_ROW_CELLS:
                 raise FormatError("too_many", Message("sheet.long_row", limit=MAX_ROW_CELLS), where=sheet.name)
             for cell in parser.parse_row(element)[1]:
                 if cell["value"] is not None:
-                    kind, text = _text(cell["data_type"], cell["value"])
+                    kind, text = cell_text(cell["data_type"], cell["value"])
                     sheet.add(cell["row"], cell["column"], text, kind, formats.get(cell["style_id"], ""))
             element.clear()
         elif element.tag == _MERGED_TAG:
@@ -191,12 +205,16 @@ def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
                     "too_many", Message("sheet.too_many_merged", limit=MAX_MERGED_RANGES), where=sheet.name
                 )
             left, top, right, bottom = range_boundaries(element.get("ref"))
-            if first := sheet.rows.get(top or 0, {}).get(left or 0):
-                first.last_row, first.last_column = bottom or 0, right or 0
+            sheet.merge(top or 0, left or 0, bottom or 0, right or 0)
+        elif element.tag == COL_TAG and (element.get("hidden") in ("1", "true") or element.get("width") == "0"):
+            # Ranges cannot overlap, so starting after the last one bounds the work.
+            first = max(int(element.get("min")), last_hidden + 1)
+            last_hidden = max(last_hidden, min(int(element.get("max")), MAX_ROW_CELLS))
+            sheet.hidden_columns.update(range(first, last_hidden + 1))
     sheet.hidden_rows = {int(row) for row, own in parser.row_dimensions.items() if own.get("hidden") in ("1", "true")}
 
 
-def _text(data_type: str, value: Any) -> tuple[Kind, str]:
+def cell_text(data_type: str, value: Any) -> tuple[Kind, str]:
     if data_type == "n":
         # Excel shows 15 digits. The rest is the noise of binary fractions: 557.1030649999999.
         return Kind.NUMBER, plain(Decimal(f"{value:.{_EXCEL_DIGITS}g}"))

@@ -256,6 +256,43 @@ class GoodsItems(Model):
     items: list[dict[str, Any]] = Field(description="As in `goods` of a payload.")
 
 
+class _ImportText(CodedMessage):
+    """A text in English, and its code for translation."""
+
+    text: str
+
+
+class _ImportReading(Model):
+    """One way to read what is in doubt."""
+
+    label: _ImportText
+    answers: dict[str, str] = Field(description="To choose it, import again with each as `answer=KEY=VALUE`.")
+    totals: _ImportText | None = Field(description="What the import would then add up to.")
+
+
+class _ImportQuestion(_ImportText):
+    """Something that a spreadsheet leaves open. The file is not ready until it is answered."""
+
+    path: str
+    readings: list[_ImportReading]
+
+
+class _ControlTotal(Model):
+    """A total to check before signing. Each figure has its unit, and is empty if there is none."""
+
+    name: str = Field(description="items, packages, net_mass, gross_mass or value.")
+    declared: str = Field(description="In the payload.")
+    sum_of_items: str
+    stated: str = Field(description="By the file itself.")
+
+
+class _SheetLayout(Model):
+    """The answers that hold for the next spreadsheet with the same headings."""
+
+    id: str = Field(description="The same for the same headings; empty if there are none.")
+    answers: dict[str, str]
+
+
 class ImportReport(Model):
     """The payload made from an imported file, and a report on how each of its values was used."""
 
@@ -273,6 +310,10 @@ class ImportReport(Model):
     warnings: list[str] = Field([], description="Show these first: for example, a certificate that was dropped.")
     warning_messages: list[CodedMessage] = Field([], description="The same warnings, for translation.")
     omitted: dict[str, int] = Field({}, description="How many entries each list lacks, if the report is cut short.")
+    questions: list[_ImportQuestion] = []
+    totals: list[_ControlTotal] = []
+    sheets: list[dict[str, Any]] = Field([], description="Each table: its columns' meanings, and some of its rows.")
+    layouts: list[_SheetLayout] = []
 
 
 class MissingElement(CodedMessage):

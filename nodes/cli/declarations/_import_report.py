@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator
 from typing import Any
 
@@ -25,10 +26,15 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
     state = "ready" if report["ready"] else "NOT READY"
     yield f"{report['file']}: {state}: {report['kind'] or 'unknown kind'}{about} ({report['format']})"
     yield from (f"  WARNING: {warning}" for warning in report["warnings"])
-    problems = report["problems"] if full else report["problems"][:_MAX_SHOWN_PROBLEMS]
+    asked = {question["text"] for question in report["questions"]}
+    others = [problem for problem in report["problems"] if problem["message"] not in asked]
+    problems = others if full else others[:_MAX_SHOWN_PROBLEMS]
     yield from (_problem(problem, report["format"]) for problem in problems)
-    if len(problems) < len(report["problems"]):
-        yield f"  and {len(report['problems']) - len(problems)} more problems: --report shows all"
+    if len(problems) < len(others):
+        yield f"  and {len(others) - len(problems)} more problems: --report shows all"
+    for question in report["questions"]:
+        yield from _question(question)
+    yield from _totals(report["totals"])
     yield from (f"  note: {note}" for note in report["notes"])
     counts = ", ".join(f"{count} {fate}" for fate, count in report["fates"].items() if count)
     yield f"  {sum(report['fates'].values())} values: {counts}"
@@ -46,6 +52,23 @@ def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
     elif "detail" in report:
         yield f"  {report['detail']}"
     yield from (f"  LACKING: {message}" for message in report.get("lacking_documents", ()))
+
+
+def _question(question: dict[str, Any]) -> Iterator[str]:
+    yield f"  QUESTION: {': '.join(filter(None, (question['path'], question['text'])))}"
+    for reading in question["readings"]:
+        options = " ".join(f"--answer {shlex.quote(f'{key}={text}')}" for key, text in reading["answers"].items())
+        totals = f" ({reading['totals']['text']})" if reading["totals"] else ""
+        yield f"    {reading['label']['text']}{totals}: {options}"
+
+
+def _totals(totals: list[dict[str, str]]) -> Iterator[str]:
+    rows = [("control totals", "declared", "sum of items", "file states")] if totals else []
+    rows += [
+        (each["name"].replace("_", " "), each["declared"], each["sum_of_items"], each["stated"]) for each in totals
+    ]
+    for name, *figures in rows:
+        yield f"  {name:<14}" + "".join(f"  {figure or '-':>16}" for figure in figures)
 
 
 def _problem(problem: dict[str, Any], document_format: str) -> str:

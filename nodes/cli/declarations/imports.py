@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import click
 
+from comity.api.formats._questions import with_answers
 from comity.api.formats.importing import ImportOptions, format_names
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity.api.runtime._rare_collections import rare_collections
@@ -28,7 +29,7 @@ from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.declarations import _import_run
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.declarations._import_json import json_bytes
-from comity.nodes.cli.declarations._import_mapping import write_mapping
+from comity.nodes.cli.declarations._import_mapping import save_mappings, saved_mappings, write_mapping
 from comity.nodes.cli.declarations._import_network import Gateway, LodgedDeclaration, Network
 from comity.nodes.cli.declarations._import_report import show
 from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, ImportJob, SigningOptions
@@ -67,7 +68,10 @@ class _Arguments:
     fields_path: Path | None
     goods: tuple[Path, ...]
     mapping_path: Path | None
+    answers: tuple[str, ...]
+    mappings_folder: Path | None
     sheet: str
+    goods_sheet: str
     mapping_out: Path | None
     documents: tuple[str, ...]
     attachments: tuple[Path, ...]
@@ -127,7 +131,23 @@ class _Arguments:
     help="A goods list, invoice or packing list that completes FILE, and is attached to it. Repeat for each.",
 )
 @click.option("--mapping", "mapping_path", type=_path, help="Spreadsheets: a saved column mapping (TOML).")
+@click.option(
+    "--answer",
+    "answers",
+    multiple=True,
+    metavar="KEY=VALUE",
+    help="Spreadsheets: answer a question of the report, as in mass_unit=kg. Repeat for each.",
+)
+@click.option(
+    "--mappings",
+    "mappings_folder",
+    type=_folder,
+    envvar="COMITY_MAPPINGS",
+    show_envvar=True,
+    help="Spreadsheets: a folder in which answers are saved, and found again by the sheet's headings.",
+)
 @click.option("--sheet", default="", metavar="NAME", help="Spreadsheets: the sheet to read.")
+@click.option("--goods-sheet", default="", metavar="NAME", help="The sheet to read from --goods, if not --sheet.")
 @click.option(
     "--write-mapping",
     "mapping_out",
@@ -187,7 +207,8 @@ def import_(**values: Any) -> None:
     _check_usage(arguments)
     click.get_current_context().with_resource(rare_collections())
     if arguments.mapping_out is not None:
-        read = ReadOptions(columns=_mapping(arguments.mapping_path), sheet=arguments.sheet)
+        read = _read_options(arguments)
+        read = replace(read, sheet=arguments.goods_sheet or read.sheet)
         write_mapping(arguments.goods or arguments.files, read, arguments.mapping_out)
         return
     gateway = None if arguments.gateway is None else Gateway(arguments.gateway, arguments.iss, arguments.key)
@@ -201,6 +222,8 @@ def import_(**values: Any) -> None:
             if progress is not None:
                 progress(done, len(arguments.files))
     _import_run.finish_reports(jobs, options)
+    if arguments.mappings_folder is not None and options.read.columns:
+        save_mappings(arguments.mappings_folder, jobs)
     _sign(jobs, arguments, options, documents, gateway)
     if arguments.out is not None:
         _write(arguments.out, [job for job in jobs if "state" not in job.report])
@@ -251,7 +274,6 @@ def _pairs(option: str, texts: tuple[str, ...], split: Callable[[str, str], tupl
 
 
 def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway | None) -> ImportOptions:
-    read = ReadOptions(code_tables(arguments.tables_path), _mapping(arguments.mapping_path), arguments.sheet)
     fields = _fields(arguments.fields_path)
     network = Network() if gateway is None else gateway.network()
     return ImportOptions(
@@ -266,10 +288,17 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         with_others=len(arguments.files) > 1,
         goods=[InputFile(read_small_file(path, MAX_FILE_BYTES), path.name) for path in arguments.goods],
         amendment_reason=arguments.amendment_reason,
-        read=read,
+        read=_read_options(arguments),
+        goods_sheet=arguments.goods_sheet,
         authorities=network.authorities,
         contract_version=arguments.contract_version or network.contract_version,
     )
+
+
+def _read_options(arguments: _Arguments) -> ReadOptions:
+    mapping = with_answers(_mapping(arguments.mapping_path), _pairs("--answer", arguments.answers, str.rpartition))
+    saved = saved_mappings(arguments.mappings_folder)
+    return ReadOptions(code_tables(arguments.tables_path), mapping, arguments.sheet, saved)
 
 
 def _fields(path: Path | None) -> dict[str, Any]:

@@ -111,7 +111,7 @@ def test_other_samples_are_refused_by_name(pattern, name):
     [
         (b'<TransitDeclaration xmlns="urn:EEC:R:048:TransitDeclaration:v1.0.0"/>', "unsupported_format", "R.048"),
         (b"%PDF-1.7\n", "unsupported_format", "PDF"),
-        (b"<html><body>Please log in</body></html>", "unknown_format", "root html: expected WCO XML"),
+        (b"<html><body>Please log in</body></html>", "unknown_format", "save it as .xlsx"),
         (wheat(("<gd:GoodsDeclaration ", '<!DOCTYPE x [<!ENTITY a "b">]><gd:GoodsDeclaration ')), "doctype", "line 3"),
         (wheat()[:3000], "malformed", "R.055: line"),
         (wheat().decode().encode("cp1251", "replace"), "encoding", "R.055: line .* is not UTF-8"),
@@ -203,9 +203,10 @@ def test_a_list_with_as_many_items_fills_the_gaps_of_a_declaration():
     assert (fates["32900"], fates["Wheat"]) == ("mapped", "not carried")
 
 
-def test_a_list_of_other_goods_at_the_same_position_is_a_problem():
+def test_a_list_of_other_goods_is_not_joined_by_position():
     result = imported(many_items(2), goods=[InputFile(GOODS_CSV.encode(), "goods.csv")])
-    assert "expected 840001, as at this position in the first file, got 640399" in result.problems[0].message
+    assert not result.ready
+    assert "is not found in the first list" in result.questions[0].message
 
 
 def test_a_list_with_more_items_replaces_them_with_a_warning():
@@ -213,7 +214,10 @@ def test_a_list_with_more_items_replaces_them_with_a_warning():
     content = result.payload["content"]
     assert (result.ready, [item["hs"] for item in content["goods"]]) == (True, ["640399", "611020"])
     assert (content["gross_mass_g"], content["containers"]) == (33_066_000, ["CSQU3054383"])
-    assert result.warnings == ("the 2 items of goods.csv replace the 1 of the first file",)
+    assert result.warnings[:2] == (
+        "the 2 items of goods.csv replace the 1 of the first file",
+        "goods.csv: net_mass_kg: net mass 240 kg differs from the first file's 33000 kg",
+    )
 
 
 def test_a_file_for_an_undeclared_document_is_a_problem():

@@ -70,6 +70,12 @@ export function withoutItem(content, at) {
   return { ...content, goods: content.goods.toSpliced(at, 1), documents: content.documents?.flatMap(renumbered) };
 }
 
+/** Remove what a goods list has filled in. */
+export function withoutGoods(values) {
+  const { value: _value, net_mass_g: _net, gross_mass_g: _gross, packages: _packages, ...head } = values.content;
+  return { ...values, content: { ...head, goods: [{}] }, original: undefined, remarks: [] };
+}
+
 /** A copy is another declaration: files are sealed for one declaration only. */
 export function copyOf({ attachments: _attachments, original: _original, ...content }) {
   return { ...content, documents: content.documents?.map(({ sha256: _sha256, ...document }) => document) };

@@ -2,7 +2,7 @@
 
 import { useData } from "../../core/data.js";
 import { mass, money, ownCountry } from "../../core/format.js";
-import { authorities, countryOf, get, query } from "../../core/gateway.js";
+import { authorities, countryOf, GatewayError, get, query } from "../../core/gateway.js";
 import { language, t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { countryName } from "../../core/terms.js";
@@ -39,11 +39,13 @@ import {
   imported,
   newReference,
   withCurrency,
+  withoutGoods,
 } from "./content.js";
 import { cellsOf, GoodsTable, netMassOf, totalValueOf } from "./goods.js";
 import { loadDeclarations } from "./list.js";
 import { DeclarationReview, documentName, Remarks } from "./review.js";
 import { AMEND, checkFile, LODGE, presentContent, SLOW_MS, sealedStatement } from "./sealing.js";
+import { FileReading, saveAnswers, savedAnswers } from "./sheet.js";
 
 const UCR_PATTERN = "^[A-Z0-9/-]{1,35}$";
 export const CONTAINER_PATTERN = "^[A-Z]{3}[UJZR][0-9]{7}$";
@@ -71,23 +73,46 @@ function countryOptions() {
 }
 
 function FromFile({ form, kind }) {
-  const { run, busy, error } = useAction(async (/** @type {File} */ file) => {
+  const [reading, setReading] = useState(/** @type {any} */ (null));
+  const { run, busy, error } = useAction(async (/** @type {File} */ file, /** @type {any} */ given) => {
     const { home, partner } = form.values;
     const options = { method: "POST", body: file, type: "application/octet-stream", timeout_ms: SLOW_MS };
-    const report = await get(query("v1/import", { home, partner }), options);
-    form.replace(imported(form.values, report, file, kind === AMEND));
+    const read = (answers) => {
+      const answer = Object.entries(answers).map(([key, text]) => `${key}=${text}`);
+      return get(query("v1/import", { home, partner, answer }), options);
+    };
+    let report = await read(given ?? {});
+    const layout = given ? reading.layout : report.layouts[0]?.id;
+    let answers = given ?? savedAnswers(layout);
+    let isRemembered = !given && Object.keys(answers).length > 0;
+    if (isRemembered) {
+      try {
+        report = await read(answers);
+      } catch (refusal) {
+        // Answers that do not fit this file must not keep it from being read.
+        if (!(refusal instanceof GatewayError) || refusal.code !== "bad_document") throw refusal;
+        [answers, isRemembered] = [{}, false];
+      }
+    }
+    if (given) saveAnswers(layout, report.layouts[0].answers);
+    setReading({ file, report, layout, answers, isRemembered });
+    // Figures of an earlier reading must not stay, and none are filled in while a question is open.
+    const values = given || (report.questions.length && form.values.original) ? withoutGoods(form.values) : form.values;
+    form.replace(report.questions.length ? values : imported(values, report, file, kind === AMEND));
     // The new rows register their checks when they appear.
-    setTimeout(() => form.validate());
+    if (!report.questions.length) setTimeout(() => form.validate());
   });
+  const answer = (more) => run(reading.file, { ...reading.answers, ...more });
   const { original } = form.values;
-  const isFilled = Boolean(original) || kind === AMEND;
+  const isFilled = Boolean(original || reading) || kind === AMEND;
   const forget = () => form.replace({ ...form.values, original: undefined });
   return html`
-    <${DropZone} id="import" class="sr-only" compact=${isFilled} accept=".xml,.xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
+    <${DropZone} id="import" class="sr-only" compact=${isFilled} accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file, undefined)}>
       <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
     ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageText(error.problem.detail_message, error.message)}<//>` : html`<${ErrorNotice} error=${error} />`}
     ${original && html`<${Notice} tone="success" title=${t("lodge.imported", { name: original.name })} action=${html`<${Button} small onClick=${forget}>${t("lodge.detach")}<//>`}>${t("lodge.imported.about")}<//>`}
+    ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${() => run(reading.file, {})} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />
   `;
 }

@@ -19,6 +19,7 @@ from fastapi.responses import Response
 from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
 from comity.api.formats import exporting
+from comity.api.formats._questions import with_answers
 from comity.api.formats.epcis import document as epcis
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
@@ -65,7 +66,8 @@ XML = wco.MEDIA_TYPE
 _CSV = "text/csv"
 _XLSX = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 # Browsers on Windows label CSV files as application/vnd.ms-excel.
-_IMPORT_MEDIA_TYPES = (XML, "text/xml", _CSV, _XLSX, "application/vnd.ms-excel", "application/octet-stream")
+_ODS = "application/vnd.oasis.opendocument.spreadsheet"
+_IMPORT_MEDIA_TYPES = (XML, "text/xml", _CSV, _XLSX, _ODS, "application/vnd.ms-excel", "application/octet-stream")
 
 router = APIRouter(tags=["formats"])
 
@@ -375,12 +377,19 @@ async def post_import(
     ] = None,
     sheet: Annotated[str, Query(max_length=64, description="The sheet to read from a workbook.")] = "",
     mapping: Annotated[str, Query(max_length=4096, description="A column mapping for a spreadsheet, in TOML.")] = "",
+    answers: Annotated[
+        list[str] | None,
+        Query(alias="answer", max_length=200, description="`KEY=VALUE` of a reading in `questions`. Repeat for each."),
+    ] = None,
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     if media_type not in _IMPORT_MEDIA_TYPES:
         raise Problem("unsupported_media_type", f"expected {', '.join(_IMPORT_MEDIA_TYPES)}, got {media_type[:80]!r}")
+    if not all("=" in each for each in answers or ()):
+        raise Problem("bad_request", "answer: expected KEY=VALUE")
     try:
-        read = ReadOptions(gateway.code_tables, TomlText(mapping).values, sheet)
+        columns = with_answers(TomlText(mapping).values, dict(each.rsplit("=", 1) for each in answers or ()))
+        read = ReadOptions(gateway.code_tables, columns, sheet)
     except UnparsableInput as error:
         raise Problem("bad_request", f"mapping: {error}") from error
     if not all("=" in each for each in overrides or ()):

@@ -9,6 +9,8 @@ import openpyxl
 from openpyxl.xml.constants import SHARED_STRINGS, SHEET_MAIN_NS
 
 from comity.api.formats import registry
+from comity.api.formats._questions import with_answers
+from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report
 
@@ -16,6 +18,7 @@ HEADINGS = ["No.", "Description", "HS code", "Qty", "Unit", "Net weight (kg)", "
 WHEAT = [1, "Wheat", "1001990000", 490, "bags", 24500, 24600, 7200.5]
 BEEF = [2, "Beef", "0202309000", 40, "cartons", 1000.25, 1050, 4100]
 GOODS = [HEADINGS, WHEAT, BEEF]
+PARTIES = {"consignor.name": "A", "consignee.name": "B", "dispatch_country": "CN", "destination_country": "KZ"}
 
 
 def changed(row, heading, value):
@@ -89,3 +92,19 @@ def read_cleanly(data, **options):
 def only_problem(data, **options):
     (problem,) = read(data, **options)[1].problems
     return str(problem)
+
+
+def rows_of(text):
+    return [[cell or None for cell in line.split(";")] for line in text.splitlines()]
+
+
+def imported(data, answers=None, sheet="", **options):
+    """Import a file with what no spreadsheet has, and with one tariff code for the items that lack theirs."""
+    read_options = ReadOptions(columns=with_answers({}, answers or {}), sheet=sheet)
+    overrides = PARTIES | {"items[*].hs": "110100"}
+    given = ImportOptions(home="cn-gacc", partner="kz-kgd", overrides=overrides, read=read_options, **options)
+    return import_file(InputFile(data), given)
+
+
+def totals_of(result):
+    return {total.name: total.declared for total in result.totals}

@@ -128,7 +128,7 @@ def test_a_wrong_total_is_refused_and_can_be_skipped():
 
 
 def test_an_item_without_a_description_is_not_taken_for_a_total():
-    assert "expected the total of the items" in only_problem(as_csv([*GOODS, [3, *[None] * 6, 99]]))
+    assert only_problem(as_csv([*GOODS, [3, *[None] * 6, 99]])) == "A4: row 4 could be an item or a total"
 
 
 def test_goods_whose_name_begins_with_total_are_an_item():
@@ -146,9 +146,9 @@ def test_a_total_above_the_items_is_checked_too():
     )
 
 
-def test_a_total_in_an_unknown_language_is_pointed_out():
+def test_a_total_in_an_unknown_language_is_asked_about():
     rows = [["Description", "Qty, pcs", "Amount, USD"], ["Tea", 2, 10], ["Rice", 1, 3], ["Gesamt", 3, 13]]
-    assert read(as_csv(rows))[1].warnings[0].startswith("A4: this item equals the sum of the others")
+    assert only_problem(as_csv(rows)) == "A4: row 4 (Gesamt) could be an item or a total"
 
 
 def test_a_second_table_with_other_columns_is_not_read_as_more_items():
@@ -178,8 +178,7 @@ def test_two_columns_that_match_equally_are_refused_until_the_mapping_chooses():
     data = as_csv(
         [["Наименование", "Стоимость без НДС, тг", "Сумма НДС", "Стоимость с НДС, тг"], ["Чай", 100, 12, 112]]
     )
-    with pytest.raises(FormatError, match=r"B1: columns B \(Стоимость без НДС, тг\) and D .* could each be the value"):
-        read(data)
+    assert only_problem(data).startswith("B1: columns B (Стоимость без НДС, тг) and D (Стоимость с НДС, тг) could each")
     for choice in ("B", "стоимость без ндс, тг"):
         assert read_cleanly(data, columns={"value": choice}).value == Money(100, "KZT")
 

@@ -90,7 +90,10 @@ def test_999_items_are_read_and_1000_are_refused():
     ("data", "message"),
     [
         (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + bytes(600), "old or encrypted Office file"),
-        (b"PK\x03\x04" + bytes(26) + b"mimetypeapplication/vnd.oasis.opendocument.spreadsheet", "OpenDocument"),
+        (
+            b"PK\x03\x04" + bytes(26) + b"mimetypeapplication/vnd.oasis.opendocument.spreadsheet",
+            "the workbook is damaged",
+        ),
         (WORKBOOK[:-200], "the workbook is damaged"),
         (b"a,b\n" + b"1,1\n" * 60_000, "at most 100000 cells"),
         (b"a,b\n" + b"," * 1_100_000, "1000000 fields"),

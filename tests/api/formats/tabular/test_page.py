@@ -5,20 +5,69 @@ import re
 import shlex
 import tomllib
 from pathlib import Path
+from types import SimpleNamespace
 
+import pytest
 from click.testing import CliRunner
 
+from comity.api.connect._config import Input
+from comity.api.connect._errors import BadMessageError
+from comity.api.connect._inputs.documents import read_documents
+from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.formats.codes import CodeTables
 from comity.nodes.cli import comity
 
 DOCS = Path(__file__).parents[4] / "docs"
 
 
-def test_a_packing_list_is_imported_with_a_written_and_edited_mapping(tmp_path, monkeypatch):
-    page = (DOCS / "spreadsheets.md").read_text(encoding="utf-8")
-    write, run = (shlex.split(block.replace("\\\n", ""))[1:] for block in re.findall(r"(?s)```sh\n(.*?)```", page))
-    (codes,) = re.findall(r"(?s)```toml\n(.*?)```", page)
+PAGE = (DOCS / "spreadsheets.md").read_text(encoding="utf-8")
+
+
+def blocks(language):
+    return re.findall(rf"(?s)```{language}\n(.*?)```", PAGE)
+
+
+ASK, *WRITE_AND_RUN = (shlex.split(block.replace("\\\n", ""))[1:] for block in blocks("sh"))
+
+
+@pytest.fixture(autouse=True)
+def beside_the_docs(tmp_path, monkeypatch):
     (tmp_path / "docs").symlink_to(DOCS)
     monkeypatch.chdir(tmp_path)
+
+
+def test_a_question_is_answered_once_for_the_same_headings(tmp_path):
+    readings, totals = blocks("text")
+    asked = CliRunner().invoke(comity, ASK)
+    assert (asked.exit_code, readings in asked.stdout) == (1, True), asked.output
+    answered = CliRunner().invoke(comity, [*ASK, "--answer", "mass_unit=kg", "--answer", "rows.#4=item"])
+    assert (answered.exit_code, totals in answered.stdout) == (0, True), answered.output
+    (saved,) = (tmp_path / "suppliers").iterdir()
+    assert tomllib.loads(saved.read_text(encoding="utf-8")).keys() == {"mass_unit", "match"}
+
+    text = Path(ASK[1]).read_text(encoding="utf-8")
+    for changed, exit_code in ((f"April,,,,,\n{text}", 0), (text.replace("CTNS", "Boxes"), 1)):
+        Path("next.csv").write_text(changed, encoding="utf-8")
+        again = CliRunner().invoke(comity, ["import", "next.csv", *ASK[2:]])
+        assert again.exit_code == exit_code
+        assert ("are applied: mass_unit = kg" in again.stdout) == (exit_code == 0)
+
+
+def test_the_connector_lodges_a_sheet_only_once_its_question_is_answered(tmp_path):
+    stated = tomllib.loads(blocks("toml")[0])["in"]["tacheng"]
+    source = Input("tacheng", None, frozenset(), mappings=Path(stated["mappings"]), sheet_fields=stated["sheet_fields"])
+    records = SimpleNamespace(authority="cn-gacc", contract_version=lambda name: None)
+    sides = [SimpleNamespace(name="cn-gacc", country="CN"), SimpleNamespace(name="kz-kgd", country="KZ")]
+    planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=sides), CodeTables())
+    (export,) = read_documents(source, "list.csv", Path(ASK[1]).read_bytes(), CodeTables())
+    with pytest.raises(BadMessageError, match="expected a unit of mass"):
+        planner._read(source, export.file)
+    assert CliRunner().invoke(comity, [*ASK, "--answer", "mass_unit=kg"]).exit_code == 0
+    assert planner._read(source, export.file).payload["content"]["gross_mass_g"] == 910_000
+
+
+def test_a_packing_list_is_imported_with_a_written_and_edited_mapping(tmp_path):
+    (write, run), codes = WRITE_AND_RUN, blocks("toml")[1]
     mapping = tmp_path / "mapping.toml"
 
     assert CliRunner().invoke(comity, write).exit_code == 0

@@ -1,0 +1,81 @@
+"""Control totals: what a declarant is about to sign, beside the sum of its items and what the file itself states.
+
+They are computed from the payload, so they are the same for every format and include the user's corrections.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any
+
+from comity.api.formats.model import Declaration, Money, plain
+from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+
+# A total's field in the content, and in an item.
+_FIELDS = {
+    "packages": ("packages", "packages"),
+    "net_mass": ("net_mass_g", "mass_g"),
+    "gross_mass": ("gross_mass_g", "gross_mass_g"),
+    "value": ("value", "value"),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class ControlTotal:
+    """Each figure is a text with its unit, such as `610 kg`, or is empty if there is none."""
+
+    name: str
+    declared: str
+    sum_of_items: str = ""
+    stated: str = ""
+
+
+def figure_text(figure: Money | Decimal | int, unit: str = "") -> str:
+    amount, unit = (figure.amount, figure.currency) if isinstance(figure, Money) else (Decimal(figure), unit)
+    return f"{plain(round(amount, 6) if amount.adjusted() < 20 else amount)} {unit}".strip()
+
+
+def stated_totals(declaration: Declaration) -> dict[str, str]:
+    """Return the totals in the head of a declaration."""
+    figures = {
+        "packages": (declaration.packages, ""),
+        "net_mass": (declaration.net_mass_kg, "kg"),
+        "gross_mass": (declaration.gross_mass_kg, "kg"),
+        "value": (declaration.value, ""),
+    }
+    return {name: figure_text(figure, unit) for name, (figure, unit) in figures.items() if figure is not None}
+
+
+def control_totals(content: object, stated: Mapping[str, str] | None) -> tuple[ControlTotal, ...]:
+    """Return the totals of a content. It may be incomplete or wrong, because it is shown with its problems.
+
+    `stated` is None if the content's own totals are those of the file.
+    """
+    if not isinstance(content, dict) or not isinstance(content.get("goods"), list):
+        return ()
+    goods = [item for item in content["goods"] if isinstance(item, dict)]
+    totals = [
+        ControlTotal(
+            "items",
+            str(len(goods)),
+        )
+    ]
+    for name, (field, item_field) in _FIELDS.items():
+        of_items = _sum(name, [item.get(item_field) for item in goods])
+        declared = _sum(name, [content.get(field)])
+        totals.append(ControlTotal(name, declared, of_items, declared if stated is None else stated.get(name, "")))
+    return tuple(totals)
+
+
+def _sum(name: str, figures: list[Any]) -> str:
+    sums: dict[str, Decimal] = {}
+    for figure in figures:
+        amount, unit, digits = figure, *(("kg", 3) if name.endswith("mass") else ("", 0))
+        if isinstance(figure, dict):
+            amount, unit = figure.get("amount"), str(figure.get("currency", ""))
+            digits = MINOR_UNIT_DIGITS.get(unit, USUAL_MINOR_UNIT_DIGITS)
+        if isinstance(amount, int):
+            sums[unit] = sums.get(unit, Decimal(0)) + Decimal(amount).scaleb(-digits)
+    return " + ".join(figure_text(amount, unit) for unit, amount in sorted(sums.items()))

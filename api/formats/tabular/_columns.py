@@ -1,0 +1,320 @@
+"""Decides what each column of a table holds.
+
+Headings only propose. A column of figures is accepted if the user says so, if it is the only one whose heading names
+that figure, or if it is the product of two other columns. Every other column that could be a figure becomes a question.
+"""
+
+from __future__ import annotations
+
+import re
+from decimal import Decimal
+from itertools import accumulate, islice
+
+from comity.api._messages import Message
+from comity.api.formats._questions import FIGURE_NAMES, Reading
+from comity.api.formats.errors import FormatError
+from comity.api.formats.tabular import _vocabulary as words
+from comity.api.formats.tabular._grid import Kind, column_letters, column_number
+from comity.api.formats.tabular._headings import MAX_COLUMNS, Table
+from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping, lookup_key
+from comity.api.formats.tabular._numbers import decimal_mark, is_placeholder, split_number
+from comity.api.formats.tabular._units import Names
+
+_LETTERS = re.compile(r"[A-Z]{1,2}")
+_IDENTIFIER = re.compile(r"0\d+|\d{10,}")
+# Products are tried on this many rows and columns, which bounds the work on a very wide sheet.
+_SAMPLE_ROWS, _SAMPLE_COLUMNS = 60, 12
+# What a figure for one package or piece is multiplied by. The order is that of deciding: factors come first.
+_FACTORS = {
+    "packages": (),
+    "quantity": ("packages",),
+    "value": ("quantity", "packages"),
+    "net_mass": ("packages", "quantity"),
+    "gross_mass": ("packages", "quantity"),
+}
+_UNIT_COLUMNS = {"quantity": "unit", "value": "currency", "net_mass": "net_mass_unit", "gross_mass": "gross_mass_unit"}
+
+
+def assign_columns(table: Table, mapping: ColumnMapping, names: Names) -> None:
+    """Fill in `table.columns`, and `table.questions` for what cannot be decided."""
+    _Assignment(table, mapping, names).run()
+
+
+class _Assignment:
+    def __init__(self, table: Table, mapping: ColumnMapping, names: Names) -> None:
+        self._table = table
+        self._mapping = mapping
+        self._names = names
+        self._hidden = table.sheet.hidden_columns
+        self._total_rows = {
+            row for row in table.body if any(words.mentions_total(cell.text) for cell in table.sheet.rows[row].values())
+        }
+        self._proposals: dict[int, words.Proposal] = {}  # of the columns that are still undecided
+        self._stated: set[str] = set(mapping.columns)
+        self._counts_per_package = False  # some column of this table is known to be about one package
+
+    def run(self) -> None:
+        table = self._table
+        self._move_headings_to_figures()
+        decided = self._take_stated()
+        for column in sorted(table.cells.keys() | table.headings.keys())[:MAX_COLUMNS]:
+            if column not in decided:
+                self._proposals[column] = words.propose(tuple(cell.text for cell in table.headings.get(column, ())))
+        figures = [column for column, each in self._proposals.items() if each.figures]
+        figures += [table.columns[name][0] for name in (*SUMMED, "unit_price") if name in table.columns]
+        table.mark = self._mapping.decimal or decimal_mark(cell for at in figures for cell in table.column(at).values())
+        self._take_texts()
+        prices = [column for column, each in self._proposals.items() if each.meaning == "unit_price"]
+        self._confirm_quantity(prices)
+        for name in _FACTORS:
+            if name not in self._stated:
+                self._take_figure(name)
+        self._take_price(prices)
+        self._take_units_beside()
+        self._ask_about_masses_per_package()
+        self._ask_about_unread()
+
+    def _move_headings_to_figures(self) -> None:
+        """One heading may stand above a currency and its amount, in this order."""
+        table = self._table
+        for column in sorted(table.headings):
+            texts = self._texts(column)
+            if column + 1 not in table.headings and texts and self._has_figures(column + 1):
+                is_unit = all(words.as_currency(text) or self._names.unit(text) for text in texts)
+                if is_unit and words.propose(tuple(cell.text for cell in table.headings[column])).figures:
+                    table.headings[column + 1] = table.headings.pop(column)
+
+    def _take_stated(self) -> set[int]:
+        table, decided = self._table, set()
+        for column in sorted(table.cells.keys() | table.headings.keys())[:MAX_COLUMNS]:
+            keys = (table.position(column), table.heading(column))
+            if name := next(filter(None, (self._mapping.headings.get(lookup_key(key)) for key in keys)), ""):
+                decided.add(column)
+                if name != NOT_READ:
+                    table.columns.setdefault(name, []).append(column)
+        for name, columns in table.columns.items():
+            if len(columns) > 1 and name != "description":
+                message = Message("sheet.ambiguous_columns", columns=list(map(table.label, columns)), name=name)
+                raise FormatError("bad_table", message, found="mapping", where="headings")
+        for name, stated in self._mapping.columns.items():
+            if stated and name not in table.columns and (column := _stated_column(table, name, stated)):
+                table.columns[name] = [column] if column not in decided else []
+        table.columns = {name: columns for name, columns in table.columns.items() if columns}
+        self._stated |= table.columns.keys()
+        return decided | {columns[0] for columns in table.columns.values()}
+
+    def _take_texts(self) -> None:
+        """Assign the columns from which nothing is added up."""
+        ranked: dict[str, dict[tuple[bool, int], list[int]]] = {}
+        for column, proposal in list(self._proposals.items()):
+            if proposal.meaning and not proposal.figures:
+                del self._proposals[column]
+                rank = (column in self._hidden, proposal.rank)
+                ranked.setdefault(proposal.meaning, {}).setdefault(rank, []).append(column)
+        for name, ranks in ranked.items():
+            columns = self._distinct(ranks[min(ranks)])
+            if name in self._stated:
+                continue
+            if name == "description":
+                self._table.columns[name] = columns
+            elif len(columns) == 1 or name in ("line_number", "article", "specification"):
+                self._table.columns[name] = columns[:1]
+            else:
+                self._ask_which(name, columns)
+
+    def _confirm_quantity(self, prices: list[int]) -> None:
+        """A column whose heading says too little is the quantity if the price times it is the value."""
+        if "quantity" in self._stated or self._named("quantity"):
+            return
+        values = self._table.columns.get("value") or self._named("value")
+        for column in self._unnamed("quantity") if len(values) == 1 else ():
+            if any(self._is_product(values[0], price, column) for price in prices[:_SAMPLE_COLUMNS]):
+                self._proposals[column] = words.Proposal("quantity", frozenset({"quantity"}))
+                return
+
+    def _take_figure(self, name: str) -> None:
+        named = self._named(name)
+        rates = [at for at, each in self._proposals.items() if each.is_rate and name in each.figures]
+        candidates = self._distinct(named) if named else []
+        for product in [*candidates[:_SAMPLE_COLUMNS], *self._unnamed(name)]:
+            for rate in (*candidates, *rates)[:_SAMPLE_COLUMNS]:
+                factor = self._factor(name, product, rate)
+                if not factor or (rate in rates and candidates and product not in candidates):
+                    continue
+                if rate in candidates and not self._proposals[product].figures:
+                    # No word supports the product, and the column that has the words may be right after all.
+                    self._proposals[product] = words.Proposal("", frozenset({name}))
+                    continue
+                self._counts_per_package |= factor == "packages"
+                self._table.rates[product] = rate
+                candidates = [each for each in candidates if each not in (rate, product)] + [product]
+        for column in {*named, *candidates}:
+            del self._proposals[column]
+        if len(candidates) == 1:
+            self._table.columns[name] = candidates
+        elif candidates:
+            self._ask_which(name, sorted(candidates))
+
+    def _factor(self, name: str, product: int, rate: int) -> str:
+        """Return the figure by which the column `rate` is multiplied to give the column `product`, if there is one."""
+        columns = self._table.columns
+        factors = (each for each in _FACTORS[name] if each in columns and rate != product)
+        return next((each for each in factors if self._is_product(product, rate, columns[each][0])), "")
+
+    def _take_price(self, prices: list[int]) -> None:
+        """A price only checks the value, so several prices are no doubt: the one that fits is used."""
+        table = self._table
+        read = {columns[0] for columns in table.columns.values()}
+        prices = [each for each in prices if each not in read and each not in self._hidden]
+        if "value" in table.columns:
+            value = table.columns["value"][0]
+            fitting = (each for each in prices[:_SAMPLE_COLUMNS] if self._factor("value", value, each) == "quantity")
+            prices = list(islice(fitting, 1)) or prices
+        if len(prices) == 1 and "unit_price" not in self._stated:
+            table.columns["unit_price"] = prices
+
+    def _take_units_beside(self) -> None:
+        table = self._table
+        for name, unit_name in _UNIT_COLUMNS.items():
+            if name not in table.columns or unit_name in table.columns or unit_name in self._stated:
+                continue
+            at = table.columns[name][0]
+            known = {"unit": self._names.unit, "currency": words.as_currency}.get(unit_name, words.as_mass_unit)
+            for column in (at + 1, at - 1):
+                if column in self._proposals and any(map(known, self._texts(column))):
+                    table.columns[unit_name] = [column]
+                    del self._proposals[column]
+                    break
+
+    def _ask_about_masses_per_package(self) -> None:
+        """In a table that counts by the carton, a bare `G.W.` may be that of one carton."""
+        table = self._table
+        if "packages" not in table.columns or set(table.numbers(table.columns["packages"][0]).values()) <= {1}:
+            return
+        rates = {at: each for at, each in self._proposals.items() if each.is_per_package and self._has_figures(at)}
+        for name in (each for each in MASSES if each not in self._stated and each not in self._mapping.multiply):
+            per_package = {f"multiply.{name}": "packages"}
+            if name in table.columns:
+                column = table.columns[name][0]
+                is_sure = column in table.rates or words.says_total(table.heading(column)) or self._is_summed(column)
+                if (rates or self._counts_per_package) and not is_sure:
+                    readings = [
+                        Reading(Message("sheet.per_line"), {f"multiply.{name}": NOT_READ}),
+                        Reading(Message("sheet.per_package"), per_package),
+                    ]
+                    table.ask(Message("sheet.ask_per_package", column=table.label(column)), column, readings)
+            elif column := next((at for at, each in rates.items() if each.figures == {name}), 0):
+                readings = [Reading(Message("sheet.per_package"), table.answer(column, name) | per_package)]
+                self._ask_what(column, [name], readings)
+
+    def _ask_about_unread(self) -> None:
+        table = self._table
+        lacking = {name for name in SUMMED if name not in table.columns and name not in table.undecided}
+        read = {self._content(columns[0]): name for name, columns in table.columns.items()}
+        for column, proposal in self._proposals.items():
+            # Without headings, the user has named every column that is to be read.
+            if proposal.is_rate or proposal.is_other or not table.heading_rows:
+                continue
+            could_be = proposal.figures or (lacking if lacking - {"packages"} else set())
+            if column in self._hidden:
+                could_be = proposal.figures & lacking
+            same_as = read.get(self._content(column))
+            if same_as in could_be or (same_as and not proposal.figures) or not self._has_figures(column):
+                continue
+            if names := [name for name in SUMMED if name in could_be and name not in self._stated]:
+                self._ask_what(
+                    column, names, [Reading(FIGURE_NAMES[each], table.answer(column, each)) for each in names]
+                )
+
+    def _ask_what(self, column: int, names: list[str], readings: list[Reading]) -> None:
+        table = self._table
+        message = Message("sheet.ask_column", column=table.label(column), names=tuple(FIGURE_NAMES[n] for n in names))
+        table.ask(message, column, [*readings, Reading(Message("sheet.is_not_read"), table.answer(column, NOT_READ))])
+
+    def _ask_which(self, name: str, columns: list[int]) -> None:
+        table = self._table
+        table.undecided[name] = columns
+        labels = list(map(table.label, columns))
+        readings = [Reading(Message("text.plain", text=table.label(at)), table.answer(at, name)) for at in columns]
+        table.ask(Message("sheet.ambiguous_columns", columns=labels, name=words.MEANINGS[name]), columns[0], readings)
+
+    def _named(self, name: str) -> list[int]:
+        return [at for at, each in self._proposals.items() if each.meaning == name and at not in self._hidden]
+
+    def _unnamed(self, name: str) -> list[int]:
+        """Return the visible columns of figures that could hold this one, though no heading says so."""
+        found = (
+            column
+            for column, each in self._proposals.items()
+            if not (each.meaning or each.is_rate or each.is_other or column in self._hidden)
+            and (name in each.figures or not each.figures)
+            and self._has_figures(column)
+        )
+        return list(islice(found, _SAMPLE_COLUMNS))
+
+    def _texts(self, column: int) -> list[str]:
+        cells = self._table.column(column).items()
+        return [cell.text for row, cell in cells if row not in self._total_rows and not is_placeholder(cell.text)]
+
+    def _has_figures(self, column: int) -> bool:
+        """Whether a column has amounts. Without a heading that suggests so, codes and row numbers do not count."""
+        cells = [cell for cell in self._table.column(column).values() if cell.kind is not Kind.DATE]
+        if column in self._proposals and self._proposals[column].figures:
+            return any(re.search("[1-9]", cell.text) for cell in cells)
+        texts = self._texts(column)
+        if len(texts) > 1 and texts == [str(number) for number in range(1, len(texts) + 1)]:
+            return False
+        parts = (split_number(cell.text) for cell in cells if not _IDENTIFIER.fullmatch(cell.text))
+        amounts = [digits for digits, unit in filter(None, parts) if not unit or self._is_unit(unit)]
+        return 2 * len(amounts) >= len(texts) and any(re.search("[1-9]", digits) for digits in amounts)
+
+    def _is_unit(self, text: str) -> bool:
+        return bool(words.as_currency(text) or self._names.unit(text))
+
+    def _is_product(self, product: int, first: int, second: int) -> bool:
+        """Whether one column is the product of two others, as far as their rounding allows."""
+        products, firsts, seconds = map(self._table.numbers, (product, first, second))
+        filled = (row for row in firsts if products.get(row) and row in seconds and row not in self._total_rows)
+        rows = list(islice(filled, _SAMPLE_ROWS))
+        fitting = [row for row in rows if _is_close(products[row], firsts[row], seconds[row])]
+        # Total rows without a label do not fit. A factor of one shows nothing.
+        return 3 * len(fitting) >= 2 * len(rows) and any(seconds[row] != 1 for row in fitting)
+
+    def _is_summed(self, column: int) -> bool:
+        """Whether a total row adds this column up, which nobody does with the masses of single cartons."""
+        numbers = self._table.numbers(column)
+        items = [number for row, number in numbers.items() if row not in self._total_rows]
+        totals = {number for row, number in numbers.items() if row in self._total_rows}
+        return sum(items) in totals or (len(items) > 2 and list(accumulate(items))[-2] == items[-1])
+
+    def _content(self, column: int) -> tuple[tuple[int, str], ...]:
+        return tuple(
+            (row, cell.text) for row, cell in self._table.column(column).items() if row not in self._total_rows
+        )
+
+    def _distinct(self, columns: list[int]) -> list[int]:
+        """Leave out columns that are empty or repeat another, as the amounts with and without a tax of 0% do."""
+        seen: dict[object, int] = {}
+        for column in sorted(columns, key=lambda at: -len(self._table.column(at))) if len(columns) > 1 else ():
+            if self._table.column(column):
+                seen.setdefault(self._content(column), column)
+        return sorted(seen.values()) or columns[:1]
+
+
+def _is_close(product: Decimal, rate: Decimal, factor: Decimal) -> bool:
+    return abs(product - rate * factor) <= min(factor * Decimal("0.005") + Decimal("0.5"), product / 50)
+
+
+def _stated_column(table: Table, name: str, stated: str) -> int:
+    """Find a column by its heading or its letter. Return 0 if this sheet has no such heading."""
+    key = lookup_key(stated)
+    found = [
+        column
+        for column, cells in sorted(table.headings.items())
+        if key == lookup_key(table.heading(column)) or any(key == lookup_key(cell.text) for cell in cells)
+    ]
+    if len(found) > 1:
+        letters = " or ".join(f'"{column_letters(column)}"' for column in found)
+        message = Message("sheet.same_heading", heading=f"{stated!r:.60}", letters=letters)
+        raise FormatError("bad_table", message, found="mapping", where=f"columns.{name}")
+    return found[0] if found else column_number(stated) if _LETTERS.fullmatch(stated) else 0

@@ -1,0 +1,50 @@
+"""Looks up units of quantity and countries, also in cells that name them in two languages."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.tabular._mapping import ColumnMapping, lookup_key
+
+_TRANSLATIONS = re.compile(r"[/()（）|]|(?<=[a-zа-я.]) ?(?=[\u3400-\u9fff])|(?<=[\u3400-\u9fff]) ?(?=[a-zа-я])", re.I)
+_MADE_IN = re.compile(r"^(made in|product of|сделано в|произведено в) |(制造|产)$", re.IGNORECASE)
+
+
+class Names:
+    """The spellings of the code tables, and those that the mapping adds."""
+
+    def __init__(self, mapping: ColumnMapping, tables: CodeTables) -> None:
+        self._mapping = mapping
+        self._tables = tables
+
+    def unit(self, text: str) -> str:
+        """Return a code of UN/ECE Recommendation 20, or an empty string."""
+        return self._unit(text) or _agreed(text, self._unit)
+
+    def country(self, text: str) -> str:
+        """Return a code of ISO 3166-1, or an empty string."""
+        return self._country(text) or _agreed(text, self._country)
+
+    def _unit(self, text: str) -> str:
+        table, key = self._tables.get("sheet-units"), lookup_key(text)
+        stated = self._mapping.units.get(key) or self._mapping.units.get(key.replace(".", ""), "")
+        code = table.to_standard(lookup_key(stated or text).replace(".", ""))
+        return code or stated.upper() or (text if table.to_national(text) else "")
+
+    def eaeu_unit(self, text: str) -> str:
+        """Return the unit that a number of the EAEU's classifier stands for, such as 796 for pieces."""
+        return self._tables.get("eaeu-units").to_standard(text.zfill(3)) if text.isdigit() else ""
+
+    def _country(self, text: str) -> str:
+        name = self._mapping.countries.get(lookup_key(text)) or _MADE_IN.sub("", text)
+        key = lookup_key(name).replace(".", "")
+        country = self._tables.get("sheet-countries").to_standard(key)
+        return country or (key.upper() if re.fullmatch("[a-z]{2}", key) else "")
+
+
+def _agreed(text: str, look_up: Callable[[str], str]) -> str:
+    """Return what every part of `шт./pcs` means. `kg/bag` and `China/Vietnam` mean no one thing."""
+    codes = {look_up(part.strip()) for part in _TRANSLATIONS.split(text[:80]) if part.strip()}
+    return codes.pop() if len(codes) == 1 else ""

@@ -1,0 +1,166 @@
+"""A known consignment, written in random layouts, is imported as that consignment or as a question.
+
+Ordinary layouts use headings and labels that exporters use. Awkward ones also use words that the importer does not
+know, and leave out units and names. Both are model-written.
+"""
+
+import random
+from dataclasses import dataclass
+from decimal import Decimal
+
+import pytest
+
+from comity.api.formats.interface import InputFile
+from tests.api.formats.tabular.sheets import as_csv, as_xlsx, imported
+
+# By column: spellings in English, Russian and Chinese.
+HEADINGS = {
+    "no": ("No.|S/N|Item No.", "№|№ п/п", "序号|项号"),
+    "article": ("Article|Part No.|SKU", "Артикул", "货号|料号"),
+    "name": ("Description|Description of goods|Commodity", "Наименование|Товар", "品名|商品名称"),
+    "hs": ("HS code|H.S. CODE", "Код ТН ВЭД", "海关编码|商品编号"),
+    "per_carton": ("PCS/CTN|Qty per carton", "Кол-во в коробке|шт/кор", "每箱数量|装箱数"),
+    "cartons": ("CTNS|Cartons|No. of packages", "Кол-во мест|Мест", "箱数|件数"),
+    "quantity": ("Qty (pcs)|Q'TY/PCS|TTL QTY (PCS)", "Кол-во, шт|Количество, шт / Amount, pcs", "数量(个)|总数量(个)"),
+    "price": ("Unit price (USD)|Price, USD", "Цена, USD", "单价(美元)"),
+    "value": ("Amount (USD)|Total price, USD|TTL AMT (USD)", "Сумма, USD|Общая цена, USD", "金额(美元)|总价(USD)"),
+    "carton_net": ("N.W./CTN (kg)|N.W.(KG)", "Нетто 1 места, кг|Нетто, кг", "单箱净重(kg)|净重(kg)"),
+    "carton_gross": ("G.W./CTN (kg)|G.W.(KG)", "Брутто 1 места, кг|Брутто, кг", "单箱毛重(kg)|毛重(kg)"),
+    "net": ("Net weight (kg)|T.N.W(KGS)|TTL N.W.(KG)", "Вес нетто, кг|Общий вес нетто, кг", "净重(千克)|总净重KG"),
+    "gross": ("G.Weight (kg)|T.G.W(KGS)|TTL G.W.(KG)", "Вес брутто, кг|Общий вес брутто, кг", "毛重(千克)|总毛重KG"),
+    "volume": ("CBM|Meas. (m3)", "Объём, м3", "体积"),
+}
+AWKWARD_HEADINGS = {
+    "quantity": ["Menge", "Саны", "Qty", "PCS"],
+    "value": ["Betrag", "Құны", "Total", "Ext. USD"],
+    "net": ["T.N.W.", "Netto", "Weight, kg"],
+    "gross": ["T.G.W.", "Brutto", "G.Weight", "Салмағы"],
+}
+TOTALS = ("TOTAL|TTL:|Grand total|SAY TOTAL", "Итого|Всего:|Общая сумма", "合计|总计|汇总")
+SUBTOTALS, CHARGES, PALLETS = (
+    ("Subtotal", "Подытог", "小计"),
+    ("Freight", "Доставка", "运费"),
+    ("Pallets", "Поддоны", "托盘"),
+)
+NAMES = ["Kettle", "Toaster", "Total station", "Freight lift", "Чайник", "Мука", "电水壶", "涤纶布", "Pallet jack"]
+SUMMED = ("cartons", "quantity", "value", "net", "gross")
+
+
+@dataclass
+class Layout:
+    data: bytes
+    goods: list[InputFile]
+    items: list[dict]
+    tare: int
+
+
+def consignment(rng, awkward):
+    items = []
+    for number, name in enumerate(rng.sample(NAMES, rng.randint(1, 6)), 1):
+        cartons, per_carton = rng.randint(1, 60), rng.choice([1, 4, 6, 12])
+        net, price = Decimal(rng.randint(20, 300)) / 10, Decimal(rng.randint(50, 9000)) / 100
+        gross = net + Decimal(rng.randint(1, 20)) / 10
+        item = {"cartons": cartons, "per_carton": per_carton, "carton_net": net, "carton_gross": gross, "price": price}
+        item |= {"quantity": cartons * per_carton, "net": net * cartons, "gross": gross * cartons}
+        item |= {"value": price * item["quantity"], "volume": Decimal(rng.randint(1, 99)) / 10}
+        if items and rng.random() < (0.25 if awkward else 0.05):
+            item = dict(items[-1])  # another name, with the same figures
+        items.append(item | {"no": number, "name": name, "article": f"A-{number}", "hs": f"85167{number}0000"})
+    return items
+
+
+def table(rng, items, columns, language, awkward, tare):
+    def spelled(spellings):
+        return rng.choice(spellings[language].split("|"))
+
+    def label(usual, *unknown):
+        return rng.choice(unknown) if awkward and rng.random() < 0.5 else usual
+
+    def summed(text, rows):
+        return {"name": text} | {name: sum(row.get(name, 0) for row in rows) for name in SUMMED}
+
+    headings = {name: spelled(HEADINGS[name]) for name in columns}
+    if rng.random() < 0.2:
+        headings = {name: f"{text}\n{HEADINGS[name][2].split('|')[0]}" for name, text in headings.items()}
+    for name in (each for each in columns if each in AWKWARD_HEADINGS and awkward and rng.random() < 0.15):
+        headings[name] = rng.choice(AWKWARD_HEADINGS[name])
+    rows, extras = [], []
+    cut = rng.randint(1, len(items) - 1) if len(items) > 1 and rng.random() < 0.25 else 0
+    for group in (items[:cut], items[cut:]) if cut else (items,):
+        rows += [*group, *([summed(label(SUBTOTALS[language], "Zwischensumme", None), group)] if cut else [])]
+    if "value" in columns and rng.random() < 0.25:
+        extras.append({"name": label(CHARGES[language], "Fracht", "Комиссия"), "value": rng.choice([150, 900, -40])})
+    if "gross" in columns and tare:
+        extras.append({"name": label(PALLETS[language], "Paletten"), "gross": tare})
+    rows += extras
+    if rng.random() < 0.8:
+        rows.append(summed(label(spelled(TOTALS), "Gesamt", "Toplam", None), items + extras))
+    above = rng.choice([[], [["PACKING LIST"], []], [["Seller:", "Sample Trade"], ["Invoice No. 77"]]])
+    below = rng.choice([[], [[], ["Signature"]]])
+    return [*above, list(headings.values()), *([row.get(name) for name in columns] for row in rows), *below], len(above)
+
+
+def layout(seed, awkward):
+    rng = random.Random(seed)
+    items, language = consignment(rng, awkward), rng.randrange(3)
+    tare = rng.choice([0, 0, 0, 120])
+    naming = ["name", *(name for name in ("no", "article", "hs") if rng.random() < 0.6)]
+    invoice = ["quantity", "value", *(["price"] if rng.random() < 0.7 else [])]
+    packing = ["cartons", "net", "gross", *rng.choice([[], ["volume"], ["per_carton", "carton_net", "carton_gross"]])]
+    form = rng.choice(["one", "one", "one", "merged", "sheets", "files"])
+    if form in ("one", "merged"):
+        columns = naming + rng.sample(invoice + packing, len(invoice + packing))
+        if form == "one":
+            return Layout(as_csv(table(rng, items, columns, language, awkward, tare)[0], ";"), [], items, tare)
+        rows, above = table(rng, items, columns, language, awkward, tare)
+        # Every heading is merged over two rows, and a title over all columns.
+        rows.insert(above + 1, [])
+        merged = [f"{letter}{above + 2}:{letter}{above + 3}" for letter in "ABCDEFGHIJKLMNOP"[: len(columns)]]
+        return Layout(as_xlsx([["INVOICE"], *rows], merged=["A1:F1", *merged]), [], items, tare)
+    first = table(rng, items, naming + invoice, language, awkward, tare)[0]
+    shuffled = [item | {"no": number} for number, item in enumerate(rng.sample(items, len(items)), 1)]
+    second = table(rng, shuffled, naming + packing, language, awkward, tare)[0]
+    if form == "sheets":
+        return Layout(as_xlsx(first, Packing=second), [], items, tare)
+    return Layout(as_csv(first, ";"), [InputFile(as_csv(second, ";"))], items, tare)
+
+
+def is_asked(seed, awkward):
+    """Return whether the layout gives a question. Otherwise it must give the true consignment."""
+    written = layout(seed, awkward)
+    result = imported(written.data, goods=written.goods)
+    if result.questions:
+        assert not result.ready, seed
+        return True
+    assert result.problems == (), seed
+    content = result.payload["content"]
+    assert [
+        (
+            item["description"], item["packages"], item["quantities"][0]["amount"], item["quantities"][0]["unit"],
+            item["mass_g"], item["gross_mass_g"], item["value"],
+        )
+        for item in content["goods"]
+    ] == [
+        (
+            item["name"], item["cartons"], str(item["quantity"]), "H87",
+            item["net"] * 1000, item["gross"] * 1000, {"amount": item["value"] * 100, "currency": "USD"},
+        )
+        for item in written.items
+    ], seed  # fmt: skip
+    assert content["gross_mass_g"] == (sum(item["gross"] for item in written.items) + written.tare) * 1000, seed
+    assert content["value"]["amount"] == sum(item["value"] for item in written.items) * 100, seed
+    return False
+
+
+@pytest.mark.parametrize("awkward", [False, True])
+def test_a_layout_gives_the_true_consignment_or_a_question(awkward):
+    for seed in range(20):
+        is_asked(seed, awkward)
+
+
+def test_nine_in_ten_ordinary_layouts_need_no_question():
+    assert sum(is_asked(seed, awkward=False) for seed in range(300)) <= 30
+
+
+def test_no_awkward_layout_gives_another_consignment():
+    assert 0 < sum(is_asked(seed, awkward=True) for seed in range(300)) < 300
