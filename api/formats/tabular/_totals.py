@@ -76,7 +76,9 @@ class ColumnSum(RunningSum):
             value.skip("a total that cannot be checked, because an item is unreadable or in doubt")
         elif not self.count:
             # With no figures of items to check it by, a later total is the whole only if it includes the earlier ones.
-            self._covers_all = self.stated is None or with_tare or total == self.stated or self._equal(total, self._totals)
+            self._covers_all = (
+                self.stated is None or with_tare or total == self.stated or self._equal(total, self._totals)
+            )
             self.stated, self._total_above = total, (cell, total)
             value.take(self.to)
         elif self.is_grand_total(total):

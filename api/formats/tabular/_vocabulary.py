@@ -107,7 +107,10 @@ _ABBREVIATIONS = (
     (re.compile(rf"(?<![a-zа-я])({_MASS_WORDS})\.? ?/ ?(?=({_CONTAINERS})\b)"), r"\1 per "),
 )
 _PHRASE = re.compile(r"[a-z][a-z0-9 ]*|[а-яәғқңөұүһі][а-яәғқңөұүһі0-9 ]*|[\u3400-\u9fff]+")
-_PER_UNIT = r"\b(per|each|unit|single|за|ед|единиц\w*|одно\w+|1)\b|单[件个位箱台重]|每|装箱[数量率]|\bв (месте|коробке|упаковке)"
+_PER_UNIT = (
+    r"\b(per|each|unit|single|за|ед|единиц\w*|одно\w+|1)\b|\bв (месте|коробке|упаковке)"
+    r"|单[件个位箱台重]|每|装箱[数量率]"
+)
 _TOTAL = r"\b(total|общ\w+|всего|итого)\b|总|合计"
 _PACKAGE = r"(packages?|pkgs?|cartons?|ctns?|cases|boxes|bags|places)"
 

@@ -33,6 +33,16 @@ async def test_a_goods_list_is_completed_by_the_query(running):
     assert (report["ready"], report["payload"]["content"]["consignor"]) == (True, "A=B")
 
 
+async def test_a_question_about_a_sheet_is_answered_by_the_query(running):
+    sheet = b"Goods,HS code,T.G.W.\nKettle,851679,610\n"
+    asked = ImportReport.model_validate((await post(running, sheet, "text/csv")).json())
+    assert [each.answers for each in asked.questions[0].readings] == [{"mass_unit": "kg"}, {"mass_unit": "t"}]
+    assert [each["meaning"] for each in asked.sheets[0]["columns"]] == ["description", "tariff_code", "gross_mass"]
+    answered = ImportReport.model_validate((await post(running, sheet, "text/csv", answer="mass_unit=kg")).json())
+    assert (answered.questions, answered.totals[3].declared) == ([], "610 kg")
+    assert (answered.layouts[0].id, answered.layouts[0].answers) == (asked.layouts[0].id, {"mass_unit": "kg"})
+
+
 @pytest.mark.parametrize(
     ("data", "query", "problem", "words"),
     [
