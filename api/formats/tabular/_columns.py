@@ -170,8 +170,17 @@ class _Assignment:
             value = table.columns["value"][0]
             fitting = (each for each in prices[:_SAMPLE_COLUMNS] if self._factor("value", value, each) == "quantity")
             prices = list(islice(fitting, 1)) or prices
+        elif len(prices) == 1 and not {"value", "unit_price"} & self._stated and "value" not in table.undecided:
+            self._ask_about_summed_price(prices[0])
         if len(prices) == 1 and "unit_price" not in self._stated:
             table.columns["unit_price"] = prices
+
+    def _ask_about_summed_price(self, column: int) -> None:
+        """Some suppliers write `Price` above the amounts. A total row that adds them up suggests so."""
+        if self._is_summed(column):
+            names = ("value", "unit_price")
+            readings = [Reading(words.MEANINGS[name], self._table.answer(column, name)) for name in names]
+            self._ask_what(column, ["value"], readings)
 
     def _take_units_beside(self) -> None:
         table = self._table
@@ -180,6 +189,8 @@ class _Assignment:
                 continue
             at = table.columns[name][0]
             known = {"unit": self._names.unit, "currency": words.as_currency}.get(unit_name, words.as_mass_unit)
+            if name in MASSES and words.mass_units_in(table.heading(at)):
+                continue
             for column in (at + 1, at - 1):
                 if column in self._proposals and any(map(known, self._texts(column))):
                     table.columns[unit_name] = [column]
@@ -213,10 +224,10 @@ class _Assignment:
         read = {self._content(columns[0]): name for name, columns in table.columns.items()}
         for column, proposal in self._proposals.items():
             # Without headings, the user has named every column that is to be read.
-            if proposal.is_rate or proposal.is_other or not table.heading_rows:
+            if proposal.is_rate or not table.heading_rows:
                 continue
             could_be = proposal.figures or (lacking if lacking - {"packages"} else set())
-            if column in self._hidden:
+            if column in self._hidden or proposal.is_other:
                 could_be = proposal.figures & lacking
             same_as = read.get(self._content(column))
             if same_as in could_be or (same_as and not proposal.figures) or not self._has_figures(column):

@@ -52,7 +52,7 @@ class _MissingUnit(UnparsableInput):
 
     def __init__(self, what: Message, setting: str) -> None:
         super().__init__(Message("sheet.no_unit", what=what, setting=f'{setting} = "{_CHOICES[setting][0]}"'))
-        self.setting = setting
+        self.what, self.setting = what, setting
 
 
 @dataclass(slots=True)
@@ -160,6 +160,8 @@ class _TableReader:
         for name, target in FIELDS.items():
             cell, to = row.cell(name), f"{item}.{target}"
             if cell is None:
+                if name in self._sums:
+                    self._sums[name].is_confirmed = False  # a total above says nothing about this item
                 continue
             try:
                 value = readers.get(name, self._figure)(line, name, to)
@@ -185,19 +187,20 @@ class _TableReader:
             cell.value.fault("" if isinstance(error, _MissingUnit) else to, message_of(error.message))
         if isinstance(error, _MissingUnit):
             self._without_unit.add(name)
-            self._offer(error.setting, cell, message_of(error.message))
+            question = Message("sheet.ask_unit", column=self._table.label(cell.column), what=error.what)
+            self._offer(error.setting, cell, question)
             self._sums[name].add_item(self._table.numbers(cell.column).get(cell.row, Decimal(0)))
         elif message_of(error.message).code == "sheet.ambiguous_number":
             self._offer("decimal", cell, message_of(error.message))
         if name in self._sums:
             self._sums[name].is_readable = False
 
-    def _offer(self, setting: str, cell: Cell, problem: Message) -> None:
+    def _offer(self, setting: str, cell: Cell, question: Message) -> None:
         """Offer the usual answers to a problem that one setting of the mapping solves."""
         if setting not in self._asked:
             self._asked.add(setting)
             readings = [Reading(Message("text.plain", text=each), {setting: each}) for each in _CHOICES[setting]]
-            self._report.offer(Question(problem, cell.value.path, readings))
+            self._report.offer(Question(question, cell.value.path, readings))
 
     def _check_width(self, row: Row) -> None:
         """In CSV, a separator inside a value shifts every later value into the wrong column."""

@@ -92,8 +92,10 @@ def read_sheets(file: InputFile, mapping: ColumnMapping, report: Report) -> list
     require("openpyxl")
     from comity.api.formats.tabular import _ods, _workbook
 
+    if _OPEN_DOCUMENT in file.data[:100]:
+        return _ods.read_sheets(file.data, report)
     if file.data.startswith(_ZIP):
-        return (_ods if _OPEN_DOCUMENT in file.data[:100] else _workbook).read_sheets(file.data, report)
+        return _workbook.read_sheets(file.data, report)
     require("xlrd")
     from comity.api.formats.tabular import _xls
 

@@ -240,7 +240,8 @@ class _Sorter:
             return Role.SECOND_QUANTITY
         if role := self._beside_the_goods(row):
             return role
-        if "unit_price" in row.marks and not self._items_added_up(row) > 1:
+        # A total row may add up the prices too, but it has no number and name of its own besides.
+        if "unit_price" in row.marks and (self._items_added_up(row) < 2 or ("line_number" in row.marks and row.name)):
             return Role.ITEM
         return self._named_role(row) if is_named else self._unnamed_role(row)
 
@@ -286,8 +287,6 @@ class _Sorter:
             return Role.ITEM
         added_up, is_plain = self._items_added_up(row), len(row.figures) == 1
         stands_out = not row.marks and any(self._filled[mark] == len(self._items) for mark in _MARKS)
-        if added_up > 1 and stands_out and not is_plain and "tariff_code" not in row.cells:
-            return Role.TOTAL
         if row.marks:
             is_suspect = not is_plain and (added_up > 1 or (added_up and words.mentions_total(row.label)))
             is_suspect = is_suspect or (added_up and self._filled["unit_price"] == len(self._items))

@@ -62,7 +62,7 @@ def layout_id(values: Values) -> str:
 
 def load_saved(folder: Path) -> list[Values]:
     """Read and check every mapping in a folder, which need not exist yet."""
-    saved = []
+    saved: list[Values] = []
     for path in sorted(folder.glob("*.toml")):
         try:
             with path.open("rb") as file:

@@ -256,7 +256,7 @@ class Proposal:
     rank: int = 1
     is_rate: bool = False  # a figure for one piece or package
     is_per_package: bool = False
-    is_other: bool = False  # a number that is none of the figures, such as a volume
+    is_other: bool = False  # probably none of the figures, but a volume, a tax or the like
 
 
 @lru_cache(maxsize=4096)
@@ -287,7 +287,7 @@ def propose(labels: tuple[str, ...]) -> Proposal:
     if re.search(_PER_UNIT, whole):
         return Proposal("", frozenset(suggested), is_rate=True, is_per_package=bool(_PER_PACKAGE.search(whole)))
     if _OTHER_NUMBER.search(whole) or "%" in text:
-        return Proposal(is_other=True)
+        return Proposal("", frozenset(suggested), is_other=True)
     return Proposal("", frozenset(suggested))
 
 

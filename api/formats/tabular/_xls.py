@@ -49,7 +49,7 @@ def _fill(sheet: Sheet, book: Any, number: int) -> None:
         elif kind == xlrd.XL_CELL_ERROR:
             sheet.add(row + 1, column + 1, xlrd.error_text_from_code.get(value, "#N/A"), Kind.ERROR)
         elif kind in (xlrd.XL_CELL_TEXT, xlrd.XL_CELL_BOOLEAN):
-            text = value if kind == xlrd.XL_CELL_TEXT else bool(value)
+            text = value if kind == xlrd.XL_CELL_TEXT else str(bool(value))
             sheet.add(row + 1, column + 1, cell_text("s", text)[1], Kind.TEXT)
 
     book._position = book._sh_abs_posn[number]

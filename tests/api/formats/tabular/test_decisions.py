@@ -19,6 +19,10 @@ ONE_FLOUR = {"items": "1", "gross_mass": "20100 kg", "value": "7000 USD"}
 
 # The file, and its totals.
 READY = {
+    "a numbered item with a price that equals the others": (
+        "No.;Goods;Qty, pcs;Price;Amount, USD;G.W. (kg)\n1;Tea;2;5;10;5\n2;Rice;2;5;10;5\n3;Salt;4;5;20;10",
+        {"items": "3"},
+    ),
     "T for total, with a unit": ("Goods;T.N.W(KGS);T.G.W(KGS)\nKettle;540;610", {"gross_mass": "610 kg"}),
     "carton and line masses": (
         "Goods;CTNS;N.W.(KG);G.W.(KG);TTL N.W.(KG);TTL G.W.\nKettle;50;10.8;12.2;540;610",
@@ -57,6 +61,15 @@ READY = {
 }
 # The file, and for each answer that is offered a total that it gives.
 ASKED = {
+    "prices that are added up": (
+        "Goods;Qty, pcs;Price, USD\nTea;2;10\nRice;3;20\nTotal;5;30",
+        {"value": "value 30 USD", "unit_price": "items 2", "none": "items 2"},
+    ),
+    "a value under another name": ("Goods;Qty, pcs;Order value USD\nTea;2;4", {"value": "4 USD", "none": "items 1"}),
+    "an item without a code that equals the others": (
+        "Goods;HS code;Qty, pcs;G.W. (kg)\nSmall;090210;1;5\nMedium;090210;2;10\nLarge;;3;15",
+        {"item": "30 kg", "total": "15 kg", "skip": "15 kg"},
+    ),
     "goods named like a total": (
         "Goods;Qty, pcs;G.W. (kg)\nTripod;1;5\nTotal station;1;5",
         {"item": "10 kg", "total": "5 kg", "skip": "5 kg"},
@@ -108,6 +121,11 @@ def test_the_last_subtotal_is_not_taken_for_the_mass_of_the_whole():
     text = "Goods;Qty, pcs;G.W. (kg)\nTea;2;\nSubtotal;2;10\nRice;3;\nSubtotal;3;15"
     assert "only subtotals, which add up to 25" in imported(text.encode()).problems[0].message
     assert totals_of(imported(f"{text}\nTotal;5;25".encode()))["gross_mass"] == "25 kg"
+
+
+def test_a_total_does_not_confirm_the_mass_of_an_item_below_it():
+    (problem,) = imported(b"Goods;Qty, pcs;G.W. (kg)\nTea;2;5\nTotal;2;5\nRice;3;").problems
+    assert problem.message.startswith("expected a gross mass")
 
 
 def test_all_doubts_come_in_one_report():
