@@ -80,6 +80,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "contracts.registry.v4.contract": {
         "ROLES": "contracts.kernel.machine:ROLES",
     },
+    "ledger.archive.trust": {
+        "verify_checkpoint": "ledger.tlog.policy:verify_checkpoint",
+    },
     "nodes.config": {
         "KeyLocation": "ledger.keys.loader:KeyLocation",
         "Malformed": "ledger.errors:Malformed",
