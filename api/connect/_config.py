@@ -66,6 +66,7 @@ class Output:
     side: str = ""  # only declarations of which our authority is this side
     first: int | None = 0  # None: from where the ledger ends when this output is first used
     opens: bool = True
+    profiles: Path | None = None  # an importer's profile, or a folder of them, which complete drafts
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
 from comity.api._messages import Message
 from comity.api.formats import registry
+from comity.api.formats._profiles.profile import Profile
 from comity.api.formats.content import from_content
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import DeclarationDraft, WriteOptions
@@ -42,9 +43,18 @@ def check_choice(name: str, version: str = "") -> None:
         )
 
 
+def _check_profiles(name: str, profiles: Iterable[Profile]) -> None:
+    """Raise FormatError if a profile is for another format."""
+    for profile in profiles:
+        if profile.format != name:
+            message = Message("profile.other_format", expected=f"{name:.40}", got=profile.format)
+            raise FormatError("bad_option", message, found=profile.name)
+
+
 def export_draft(name: str, ucr: str, content: Mapping[str, Any], options: WriteOptions) -> DeclarationDraft:
     """Write a draft from a content whose goods items are in place. Values that are still sealed count as missing."""
     check_choice(name, options.version)
+    _check_profiles(name, options.profiles)
     draft = _writers()[name](from_content(ucr, content, options.tables), options)
     # `goods/7/value` and `goods/8/value` are one kind of field.
     sealed = dict.fromkeys(

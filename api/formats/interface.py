@@ -10,6 +10,8 @@ from functools import cached_property
 from typing import Any
 
 from comity.api._messages import Message, message_json
+from comity.api.formats._profiles.completion import FilledField
+from comity.api.formats._profiles.profile import Profile, ProfileForm
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
@@ -49,6 +51,7 @@ class WriteOptions:
     version: str = ""  # one of `Format.versions`; empty for the first
     created: datetime.datetime | None = None  # for formats that record when a file was made
     reference: uuid.UUID | None = None  # the id of the message, which answers repeat
+    profiles: tuple[Profile, ...] = ()  # of importers: that of the consignee completes the draft
 
 
 def short_reference(reference: uuid.UUID) -> str:
@@ -66,12 +69,13 @@ class MissingField:
 
 @dataclass(frozen=True, slots=True)
 class DeclarationDraft:
-    """A national declaration to complete. It has only values that the ledger has, or that follow from them."""
+    """A national declaration to complete. Its values are the ledger's or follow from them, except those in `filled`."""
 
     content: bytes
     missing: tuple[MissingField, ...] = ()
     notes: tuple[Message, ...] = ()  # values that the format has no place or code for, and conversions to check
     media_type: str = "application/xml"
+    filled: tuple[FilledField, ...] = ()  # from the importer's profile
 
     def as_dict(self) -> dict[str, Any]:
         return {
@@ -79,6 +83,10 @@ class DeclarationDraft:
             "draft": self.content.decode(),
             "missing": [
                 {"element": each.element, "what": each.what} | message_json(each.what) for each in self.missing
+            ],
+            "filled": [
+                {"element": each.element, "value": each.value, "source": each.source} | message_json(each.source)
+                for each in self.filled
             ],
             "notes": list(self.notes),
             "note_messages": [message_json(note) for note in self.notes],
@@ -104,3 +112,4 @@ class Format:
     goods_only: bool = False  # its files list goods, and need a declaration or options for the rest
     country: str = ""  # whose document codes `document_table` translates
     document_table: str = ""  # the code table from national document codes to `Document.kind`
+    profile: ProfileForm | None = None  # what an importer's profile may fill

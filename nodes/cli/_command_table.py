@@ -46,6 +46,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "pass": CommandEntry(
             "proofs.crossing_pass:crossing_pass", "Fetch, show and verify passes for the border gate."
         ),
+        "profile": CommandEntry("declarations._profile:profile", "Make an importer's profile, which completes drafts."),
         "proof": CommandEntry("participant:proof", "Fetch the proof of a statement."),
         "sign": CommandEntry("participant:sign", "Sign a statement."),
         "status": CommandEntry("participant:status", "Show the state of the network."),

@@ -230,6 +230,7 @@ def _output(name: str, table: ConfigTable, taken: set[str | Path]) -> Output:
         side=table.choice("side", SIDES, ""),
         first=_first(table) if "from" in table else 0,
         opens=table.flag("open") if chosen == CLOUDEVENTS and "open" in table else True,
+        profiles=table.file("profiles") if chosen in format_names() and "profiles" in table else None,
     )
     table.end()
     return output

@@ -11,6 +11,8 @@ import openpyxl
 import pytest
 from playwright.sync_api import expect
 
+from tests.api.formats.profile_support import NEXT_WHEAT, chinese_import
+from tests.api.formats.support import wheat
 from tests.browser.console_support import downloaded, go, sign, speak, upload
 from tests.browser.corridor import CN, KZ
 
@@ -204,3 +206,29 @@ def test_the_quantities_and_gross_mass_of_a_national_file_are_corrected_in_the_g
     item = opened(corridor, ucr, CN)["goods"][0]
     assert item["gross_mass_g"] == 950_500
     assert (item["quantities"][0]["amount"], item["quantities"][0]["unit"]) == ("12345678901.000025", "LTR")
+
+
+def test_a_profile_made_from_one_import_completes_the_next_draft(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"as": DECLARANT})
+
+    def open_draft_of(export):
+        go(page, "#/lodge")
+        upload(page, "#import", "wheat.xml", export)
+        expect(page.locator("[name='content.consignee']")).to_have_value("塔城样例面粉有限公司")
+        ucr = page.input_value("[name=subject]")
+        sign(page)
+        go(page, f"#/draft/{ucr}")
+
+    open_draft_of(wheat(("CMR-604118", "CMR-1")))
+    upload(page, "#profile", "broken.toml", b'format = "cn-decmessage"\n[importer]\nname = "A"\nTradeMode = 110')
+    expect(page.get_by_role("alert").filter(has_text="broken.toml")).to_contain_text("line 4")
+    page.click("#forget-profile")
+    expect(page.locator("#missing")).to_contain_text("TradeMode")
+    upload(page, "#profile", "filed.xml", chinese_import())
+    expect(page.locator("#missing tbody tr")).to_have_count(3)
+    assert b'CodeTS = "1001990001"' in downloaded(page, "#save-profile")
+    open_draft_of(wheat(*NEXT_WHEAT))
+    expect(page.locator("#filled tr", has_text="TradeMode")).to_contain_text(
+        "profile.toml, line 5, taken from filed.xml"
+    )
+    assert b"<FirstQty>21500</FirstQty>" in downloaded(page, "#save-draft")

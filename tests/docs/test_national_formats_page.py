@@ -48,6 +48,7 @@ def set_up(url):
         run("keys", "new", key)
         run("enrol", "--gateway", url, *registrar, "--participant", name, "--public-key", f"{key}.pub", "--role", role)
     Path("wheat-r055.xml").write_bytes(wheat())
+    Path("cn-import.xml").write_bytes((PAGE.parent / "examples/cn-import.xml").read_bytes())
     Path("invoice.pdf").write_bytes(b"%PDF-1.7 an invoice")
     Path("goods.csv").write_text(GOODS_CSV, encoding="utf-8")
 
@@ -66,10 +67,11 @@ def draft(*options, ucr=EXAMPLE_UCR):
 
 def follow_the_page(url):
     commands = documented_commands(PAGE)
-    assert len(commands) == 5
+    assert len(commands) == 7
     for words in commands:
         run(*(url if word == "http://127.0.0.1:7006" else word for word in words[1:]))
     assert CONSIGNEE in Path("import-draft.xml").read_text(encoding="utf-8")
+    assert "<CodeTS>1001990001<" in Path("next-draft.xml").read_text(encoding="utf-8")
     assert CONSIGNEE.encode() not in Path("lodged/wheat-r055.cose").read_bytes()
     assert CONSIGNEE not in draft("--gateway", url, *DECLARANT)["draft"]
 

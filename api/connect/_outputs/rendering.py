@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import datetime
 import json
+import re
 from typing import Any
 
 from comity.api.certificates.builder import require_valid_certificate
@@ -12,15 +13,17 @@ from comity.api.client.errors import NotFound
 from comity.api.connect._config import CERTIFICATE_FILE, CLOUDEVENTS, Output
 from comity.api.connect._content import ContentOpener, OpenedContent
 from comity.api.connect._dead_letters import plain_file_name
-from comity.api.connect._errors import BadMessageError, NotYetError
+from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError
 from comity.api.connect._followers.events import CERTIFICATE, RecordEvent
 from comity.api.connect._ledger import Ledger
 from comity.api.connect._links import version_reference
 from comity.api.connect._message import CLOUDEVENTS_MEDIA_TYPE, Message
+from comity.api.formats._profiles.file import load_profiles
+from comity.api.formats._profiles.profile import Profile
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
-from comity.api.formats.exporting import export_draft
-from comity.api.formats.interface import WriteOptions
+from comity.api.formats.exporting import _check_profiles, export_draft
+from comity.api.formats.interface import DeclarationDraft, WriteOptions
 from comity.api.formats.wco.importer import as_json
 from comity.contracts.catalogue import read_record
 from comity.contracts.proofs.certificate import MEDIA_TYPE as CERTIFICATE_MEDIA_TYPE
@@ -34,6 +37,22 @@ _EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
 
 def _time(event: RecordEvent) -> datetime.datetime:
     return _EPOCH + datetime.timedelta(milliseconds=event.time_ms)
+
+
+def output_profiles(output: Output) -> tuple[Profile, ...]:
+    """Return the profiles as they are now. Raises FormatError."""
+    profiles = () if output.profiles is None else load_profiles(output.profiles)
+    _check_profiles(output.format, profiles)
+    return profiles
+
+
+def _sources_comment(draft: DeclarationDraft) -> bytes:
+    """A draft travels alone, so an XML comment says where its values came from and what it still lacks."""
+    lines = [f"note: {note}" for note in draft.notes]
+    lines += (f"filled {each.element}: {each.source}" for each in draft.filled)
+    lines += (f"supply {each.element}: {each.what}" for each in draft.missing)
+    text = "\n".join("".join(char if char.isprintable() else " " for char in line) for line in lines)
+    return f"<!--\n{re.sub('-(?=-)', '- ', text)}\n-->\n".encode()
 
 
 class Renderer:
@@ -141,12 +160,20 @@ class Renderer:
             reason = "it is not visible to this participant" if opened is None else opened.note
             raise BadMessageError(f"the content cannot be opened for a draft: {reason}")
         reference = None if event.version is None else version_reference(event.subject, event.version)
-        options = WriteOptions(self._tables, created=_time(event), reference=reference)
+        options = WriteOptions(self._tables, created=_time(event), reference=reference, profiles=self._profiles())
         try:
             draft = export_draft(name, event.subject, opened.content, options)
         except FormatError as error:
             raise BadMessageError(str(error)) from error
-        return self._message(event, f"v{event.version}.xml", draft.media_type, draft.content)
+        body = draft.content + (_sources_comment(draft) if self._output.profiles else b"")
+        return self._message(event, f"v{event.version}.xml", draft.media_type, body)
+
+    def _profiles(self) -> tuple[Profile, ...]:
+        try:
+            return output_profiles(self._output)
+        except FormatError as error:
+            # A draft without the profile's values would be typed by hand, so it waits for the correction.
+            raise NotTakenError(f"a profile must be corrected: {error}") from error
 
     def _certificate(self, event: RecordEvent) -> bytes:
         try:

@@ -5,6 +5,7 @@ No official schema is public. The mapping rests on third parties' samples; docs/
 
 from comity.api._messages import Message
 from comity.api.formats.decmessage._form import CHINA, ROOT
+from comity.api.formats.decmessage._profile import PROFILE
 from comity.api.formats.decmessage._reader import read
 from comity.api.formats.decmessage._writer import write
 from comity.api.formats.interface import Format
@@ -17,4 +18,5 @@ FORMAT = Format(
     write=write,
     country=CHINA,
     document_table="cn-documents",
+    profile=PROFILE,
 )

@@ -42,7 +42,7 @@ _AEO_COUNTRY = re.compile(r"(?:AEO)?([A-Z]{2})")
 def read(file: InputFile, options: ReadOptions, report: Report) -> model.Declaration:
     """Return what the file declares, and account for every value in the report."""
     root = xml.parse(file.data, report, item="DecList")
-    _drop_unfilled(root)
+    drop_unfilled(root)
     message = only_message(root)
     if message is not root:
         root.skip("part of the wrapper or signature of the transmission")
@@ -59,11 +59,11 @@ def only_message(root: Element) -> Element:
     return messages[0]
 
 
-def _drop_unfilled(parent: Element) -> None:
+def drop_unfilled(parent: Element) -> None:
     """Remove the elements without a real value. Most of a form is unfilled, and its lists have blank rows."""
     for child in parent.children:
         if child.children:
-            _drop_unfilled(child)
+            drop_unfilled(child)
         elif child.text and _PLACEHOLDER.fullmatch(child.text):
             child.skip(_PLACEHOLDER_REASON)
     parent.children = [

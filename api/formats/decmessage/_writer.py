@@ -1,26 +1,30 @@
 """Writes a `DecMessage` draft: China's import from another country's export, or a Chinese declaration again.
 
-An element stays empty unless the declaration has its value. In particular, another country's tariff code, procedure,
-offices and tariff units are never written as China's. The draft's `missing` lists the empty required elements.
+An element stays empty unless the declaration or the importer's profile has its value. Another country's tariff code,
+procedure, offices and tariff units are never written as China's. `missing` lists the empty required elements.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from decimal import Decimal
+from decimal import ROUND_HALF_UP, Decimal
 from xml.etree import ElementTree
 
 from comity.api._messages import Message
 from comity.api.formats import model
+from comity.api.formats._profiles.completion import Completion, ProfileValues
+from comity.api.formats._units import amount_in
 from comity.api.formats.decmessage import _form as form
 from comity.api.formats.decmessage._form import CHINA, national_name
+from comity.api.formats.decmessage._profile import PROFILE
 from comity.api.formats.interface import DeclarationDraft, MissingField, WriteOptions, short_reference
 from comity.api.formats.model import plain
 
 _Fields = dict[str, str]
 
 _MAX_ITEMS = 50
+_PRICE_STEP = Decimal("0.0001")
 _MAX_CHARS = {
     "GName": 255,
     "GModel": 255,
@@ -120,6 +124,7 @@ class _Writer:
         else:
             self._importing = declaration.dispatch_country != CHINA
         self._direction = form.DIRECTIONS["import" if self._importing else "export"]
+        self._completion = Completion(declaration, PROFILE, options.profiles)
         self._missing: list[MissingField] = []
         self._notes: dict[Message, None] = {}
         self._hints: dict[str, Message] = {}  # what is known about the empty elements being written
@@ -158,7 +163,8 @@ class _Writer:
             self._add(root, "EcoRelation", form.ORIGIN_LINK, link)
         ElementTree.indent(root)
         content = ElementTree.tostring(root, encoding="UTF-8", xml_declaration=True) + b"\n"
-        return DeclarationDraft(content, tuple(self._missing), tuple(self._notes))
+        notes = (*self._completion.notes, *self._notes)
+        return DeclarationDraft(content, tuple(self._missing), notes, filled=tuple(self._completion.filled))
 
     def _note(self, message: Message) -> None:
         self._notes[message] = None
@@ -185,6 +191,13 @@ class _Writer:
         if standard and not code:
             self._hints[element] = Message("export.no_code", value=standard, table=table)
         return code.zfill(digits) if code else ""  # a spreadsheet may have dropped a table's leading zeros
+
+    def _complete(self, path: str, fields: _Fields, profile: ProfileValues) -> None:
+        """Add the profile's values. Its units are not copied: they select a quantity."""
+        units = [unit for _, unit in form.QUANTITIES.values()]
+        for name in (each for each in profile.entries if each not in units):
+            provisional = self._provisional.pop(name, None) is not None
+            fields[name] = profile.fill(name, f"{path}/{name}", fields.get(name, ""), provisional=provisional)
 
     def _list_missing(self, path: str, required: dict[str, Message], fields: _Fields) -> None:
         for name in {**required, **self._hints}:
@@ -230,6 +243,7 @@ class _Writer:
         if declaration.incoterm_place:
             self._note(Message("export.no_place", place=declaration.incoterm_place))
         fields = _merged(fields, _restored(declaration.national_fields, form.HEAD))
+        self._complete("DecHead", fields, self._completion.whole)
         if declaration.ucr:
             fields["NoteS"] = "; ".join(filter(None, (form.UCR_PREFIX + declaration.ucr, fields.get("NoteS"))))
         required = _REQUIRED_IN_HEAD | {f"{direction.overseas}Ename": Message("export.foreign_party")}
@@ -330,12 +344,8 @@ class _Writer:
             "MnufctrRegNo": item.producer.registration,
             "MnufctrRegName": item.producer.name,
         }
-        quantities = self._quantities(item)
-        for kind, quantity in quantities.items():
-            amount_name, unit_name = form.QUANTITIES[kind]
-            fields[amount_name] = _number(quantity.amount)
-            fields[unit_name] = self._code(unit_name, "cn-units", quantity.unit, 3)
-        fields |= self._prices(item, quantities.get("commercial"))
+        profile = self._completion.item(item, position)
+        fields |= self._figures(item, path, profile)
         if item.dangerous is not None:
             groups = {group: code for code, group in form.PACKING_GROUPS.items()}
             fields |= {"Uncode": item.dangerous.un_number, "DangPackType": groups.get(item.dangerous.packing_group, "")}
@@ -344,7 +354,7 @@ class _Writer:
         elif 0 < len(code) < 10:
             self._provisional["CodeTS"] = Message("export.remaining_digits")
         if item.net_mass_kg is not None:
-            self._hints["FirstQty"] = Message("export.net_is", n=plain(item.net_mass_kg))
+            self._hints.setdefault("FirstQty", Message("export.net_is", n=plain(item.net_mass_kg)))
         if not self._own and item.description and not _CHINESE.search(item.description):
             self._provisional["GName"] = Message("export.translated_name")
         # The declaration elements are a list in Chinese, separated by bars.
@@ -355,7 +365,49 @@ class _Writer:
         ):
             self._provisional["GModel"] = Message("export.replace_elements")
         fields = _merged(fields, _restored(item.national_fields, form.ITEM))
+        self._complete(path, fields, profile)
         self._list_missing(path, _REQUIRED_IN_ITEM | {direction.origin: Message("export.origin")}, fields)
+        return fields
+
+    def _figures(self, item: model.Item, path: str, profile: ProfileValues) -> _Fields:
+        """Return the quantities and prices. The profile's units apply where the ledger has no quantity of that kind."""
+        units, quantities = self._tables.get("cn-units"), self._quantities(item)
+        sold = quantities.get("commercial")
+        is_sold = sold is not None and (self._own or sold.kind in ("commercial", ""))
+        fields: _Fields = {}
+        for kind, (amount_name, unit_name) in form.QUANTITIES.items():
+            code, stated = profile.get(unit_name), quantities.get(kind)
+            amount = amount_in(code, units, item) if code else None
+            if stated and is_sold and stated.unit != units.to_standard(code):
+                amount = None
+            if amount is not None:
+                fields[unit_name] = profile.fill(unit_name, f"{path}/{unit_name}", "")
+                if stated and stated.unit == units.to_standard(code):
+                    fields[amount_name] = _number(stated.amount)
+                else:
+                    source = Message("profile.in_unit", unit=code)
+                    fields[amount_name] = profile.record(f"{path}/{amount_name}", _number(amount), source)
+                if kind == "commercial":
+                    sold, is_sold = model.Quantity(Decimal(fields[amount_name]), units.to_standard(code)), True
+            elif stated:
+                fields[amount_name] = _number(stated.amount)
+                fields[unit_name] = self._code(unit_name, "cn-units", stated.unit, 3)
+            elif code:
+                self._hints[amount_name] = Message("profile.quantity_in", unit=code)
+        if sold and not is_sold:
+            self._note(Message("export.check_quantity"))
+        fields |= self._prices(item, sold)
+        if (
+            profile.entries
+            and is_sold
+            and sold
+            and sold.amount
+            and fields.get("DeclTotal")
+            and not fields.get("DeclPrice")
+        ):
+            price = (Decimal(fields["DeclTotal"]) / sold.amount / _PRICE_STEP).to_integral_value(ROUND_HALF_UP)
+            source = Message("profile.quotient")
+            fields["DeclPrice"] = profile.record(f"{path}/DeclPrice", _number(price * _PRICE_STEP), source)
         return fields
 
     def _quantities(self, item: model.Item) -> dict[str, model.Quantity]:
@@ -371,10 +423,7 @@ class _Writer:
             usable.append(model.Quantity(item.net_mass_kg, "KGM", "statutory"))
         if not usable:
             return {}
-        chosen = min(usable, key=lambda each: each.kind not in ("commercial", ""))
-        if chosen.kind not in ("commercial", ""):
-            self._note(Message("export.check_quantity"))
-        return {"commercial": chosen}
+        return {"commercial": min(usable, key=lambda each: each.kind not in ("commercial", ""))}
 
     def _prices(self, item: model.Item, sold: model.Quantity | None) -> _Fields:
         value = item.value or (self._declaration.value if len(self._declaration.items) == 1 else None)

@@ -2,6 +2,7 @@
 
 from comity.api._messages import Message
 from comity.api.formats.interface import Format
+from comity.api.formats.r055._profile import PROFILE
 from comity.api.formats.r055._reader import detect, read
 from comity.api.formats.r055._schema import DOCUMENT_TABLE, WRITTEN_VERSIONS
 from comity.api.formats.r055._writer import write
@@ -15,4 +16,5 @@ FORMAT = Format(
     versions=tuple(WRITTEN_VERSIONS),
     country="KZ",
     document_table=DOCUMENT_TABLE,
+    profile=PROFILE,
 )

@@ -6,6 +6,7 @@ import re
 from typing import Any
 
 from comity.api._messages import Message
+from comity.api.formats._profiles.completion import ProfileValues
 from comity.api.formats.errors import require
 from comity.api.formats.interface import MissingField
 from comity.api.formats.r055._schema import namespaces
@@ -14,11 +15,14 @@ from comity.api.formats.r055._schema import namespaces
 _FORMS = {
     name: re.compile(pattern)
     for pattern, names in {
-        ".{1,20}": "TaxpayerId DocKindCode UnifiedTransportModeCode",
+        ".{1,20}": "TaxpayerId RoomNumberId DocKindCode UnifiedTransportModeCode",
         ".{1,25}": "RegistrationNumberId",
         ".{1,40}": "CAUniqueCustomsNumberId TransportMeansRegId",
-        ".{1,50}": "DocId",
-        ".{1,120}": "RegionName CityName StreetName PlaceName",
+        ".{1,50}": "DocId BuildingNumberId CustomsControlZoneId",
+        ".{1,120}": "RegionName DistrictName CityName SettlementName StreetName PlaceName PositionName"
+        " FirstName MiddleName LastName",
+        "[A-Z]{2}": "CACountryCode UnifiedCountryCode",
+        "[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])": "DocCreationDate",
         ".{1,300}": "SubjectName",
         ".{1,500}": "DocName",
         ".{2}": "CustomsProcedureCode PreviousCustomsProcedureModeCode",
@@ -52,15 +56,40 @@ class Node:
         self._name = name
         self._path = path
         self._element: Any = None
+        self._profile = ProfileValues()
+        self._slot = ""  # the path from the element at which the profile's slots start
 
     def child(self, name: str, position: int = 0) -> Node:
         """Return a new child. `name` has its prefix, as in `cacdo:ConsignorDetails`."""
-        step = name.partition(":")[2] + (f"[{position}]" if position else "")
-        return Node(self._tree, self, name, f"{self._path}/{step}".lstrip("/"))
+        local = name.partition(":")[2]
+        child = Node(self._tree, self, name, self._path_to(local + (f"[{position}]" if position else "")))
+        child._profile, child._slot = self._profile, f"{self._slot}{local}/"
+        return child
+
+    def complete_from(self, profile: ProfileValues) -> Node:
+        """Fill the empty leaves from here down with these values."""
+        self._profile, self._slot = profile, ""
+        return self
+
+    def in_profile(self, path: str) -> str:
+        """Return the profile's value for a path of local names."""
+        return self._profile.get(self._slot + path)
+
+    def completed(self, local: str, stated: str, *, provisional: bool = False) -> str:
+        """Return the text for a leaf: the ledger's, or the profile's if that is empty or provisional."""
+        return self._profile.fill(self._slot + local, self._path_to(local), stated, provisional=provisional)
+
+    def derived(self, local: str, text: str, source: Message) -> str:
+        """Record and return a value that follows from the profile."""
+        return self._profile.record(self._path_to(local), text, source)
 
     def add(self, name: str, value: object, needed: Message | None = None, /, **attributes: str) -> bool:
         """Add a leaf, and return whether it was written. `needed` describes a value that the importer must supply."""
         text = "" if value is None else " ".join(str(value).split())
+        return self.write(name, self.completed(name.partition(":")[2], text), needed, **attributes)
+
+    def write(self, name: str, text: str, needed: Message | None = None, /, **attributes: str) -> bool:
+        """As `add`, with a text that is final."""
         local = name.partition(":")[2]
         if text and fits(local, text):
             self._tree.etree.SubElement(self.element(), self._tree.qualified(name), attributes).text = text
@@ -72,7 +101,10 @@ class Node:
         return False
 
     def missing(self, path: str, what: Message) -> None:
-        self._tree.missing.append(MissingField(f"{self._path}/{path}".strip("/"), what))
+        self._tree.missing.append(MissingField(self._path_to(path), what))
+
+    def _path_to(self, path: str) -> str:
+        return f"{self._path}/{path}".strip("/")
 
     def element(self) -> Any:
         if self._element is None:

@@ -2,6 +2,7 @@
 
 A declaration of an EAEU country is written back in full. For another country's, the draft is the counterpart: it takes
 the facts about the goods, and leaves out that country's procedure, offices, customs values and registrations.
+The importer's profile may supply its own.
 """
 
 from __future__ import annotations
@@ -13,10 +14,12 @@ from collections import defaultdict
 from decimal import Decimal
 
 from comity.api._messages import Message
-from comity.api.formats._units import KILOGRAMS
+from comity.api.formats._profiles.completion import Completion, ProfileValues
+from comity.api.formats._units import KILOGRAMS, amount_in
 from comity.api.formats.interface import DeclarationDraft, WriteOptions
-from comity.api.formats.model import Declaration, Document, Item, Money, Party, Quantity, plain
+from comity.api.formats.model import Address, Declaration, Document, Item, Money, Party, Quantity, plain
 from comity.api.formats.r055 import _schema as schema
+from comity.api.formats.r055._profile import ADDRESS, MEASURE_UNIT, PROFILE
 from comity.api.formats.r055._tree import Node, Tree, fits
 
 MAX_DOCUMENT_REFERENCES = 30_000
@@ -45,6 +48,7 @@ class _Writer:
         self._created = options.created
         self._reference = options.reference
         self._tree = Tree(options.version or next(iter(schema.WRITTEN_VERSIONS)))
+        self._completion = Completion(declaration, PROFILE, options.profiles)
         self._own = declaration.country in schema.MEMBER_STATES
         self._direction = self._draft_direction()
         self._notes: dict[Message, None] = {}
@@ -52,7 +56,7 @@ class _Writer:
         self._documents = self._documents_by_item()
 
     def write(self) -> DeclarationDraft:
-        declaration, root = self._declaration, self._tree.root
+        declaration, root = self._declaration, self._tree.root.complete_from(self._completion.whole)
         root.add("csdo:EDocCode", "R.055")
         derived_id = uuid.uuid5(uuid.NAMESPACE_OID, f"R.055 {declaration.ucr} {self._created}")
         root.add("csdo:EDocId", self._reference or derived_id)
@@ -70,9 +74,30 @@ class _Writer:
         declarant.element()  # required, even if empty
         self._party(declarant, declaration.other_parties.get("declarant") if self._own else None, "declarant")
         self._shipment(root.child("cacdo:GDGoodsShipmentDetails"))
-        root.missing("SignatoryPersonV2Details", Message("export.signatory"))
+        self._signatory(root.child("cacdo:SignatoryPersonV2Details"))
         self._note_omissions()
-        return DeclarationDraft(self._tree.to_bytes(), tuple(self._tree.missing), tuple(self._notes))
+        notes, filled = (*self._completion.notes, *self._notes), tuple(self._completion.filled)
+        return DeclarationDraft(self._tree.to_bytes(), tuple(self._tree.missing), notes, filled=filled)
+
+    def _signatory(self, node: Node) -> None:
+        signing = node.child("cacdo:SigningDetails")
+        if self._created is None or not signing.in_profile("FullNameDetails/LastName"):
+            node.missing("", Message("export.signatory"))
+            return
+        name = signing.child("ccdo:FullNameDetails")
+        for part in ("FirstName", "MiddleName", "LastName"):
+            name.add(f"csdo:{part}", "")
+        signing.add("csdo:PositionName", "")
+        today = signing.derived("SigningDate", self._created.date().isoformat(), Message("profile.draft_date"))
+        signing.write("casdo:SigningDate", today)
+
+    def _location(self, node: Node) -> None:
+        if not node.add("casdo:GoodsLocationCode", "", **self._list("locations")):
+            node.missing("", Message("export.location"))
+            return
+        for name in ("csdo:CustomsOfficeCode", "casdo:PlaceName", "casdo:CustomsControlZoneId"):
+            node.add(name, "")
+        node.child("cacdo:RegisterDocumentIdDetails").add("casdo:RegistrationNumberId", "")
 
     def _documents_by_item(self) -> dict[int, list[Document]]:
         """R.055 repeats a document under each item that it covers, which could make a draft of gigabytes."""
@@ -150,9 +175,10 @@ class _Writer:
         )
         nature.add("casdo:TransactionFeatureCode", self._national("TransactionFeatureCode"))
         self._consignment(node.child("cacdo:GDConsignmentDetails"))
-        node.missing("GoodsLocationDetails", Message("export.location"))
+        self._location(node.child("cacdo:GoodsLocationDetails"))
         for number, item in enumerate(declaration.items, 1):
-            self._item(node.child("cacdo:GDGoodsItemDetails", number), item, number)
+            profile = self._completion.item(item, number)
+            self._item(node.child("cacdo:GDGoodsItemDetails", number).complete_from(profile), item, number)
         if not declaration.items:
             node.missing("GDGoodsItemDetails", Message("export.items"))
         if len(declaration.items) > 1 and not self._item_containers.issuperset(declaration.containers):
@@ -160,11 +186,14 @@ class _Writer:
             node.missing("GDGoodsItemDetails/ContainerListDetails", Message("export.which_items", container=unassigned))
 
     def _party(self, node: Node, party: Party | None, role: str) -> None:
-        if party is None:
+        if party is None and not node.in_profile("SubjectName"):
             node.missing("", _PARTIES[role])
             return
+        party = party or Party()
         domestic = role != ("consignee" if self._direction == "export" else "consignor")
-        node.add("csdo:SubjectName", party.name or party.other_name, Message("export.party_name", party=_PARTIES[role]))
+        name = " ".join((party.name or party.other_name).split())
+        name = node.completed("SubjectName", name, provisional=not _CYRILLIC.search(name))
+        node.write("csdo:SubjectName", name, Message("export.party_name", party=_PARTIES[role]))
         node.add("casdo:CAUniqueCustomsNumberId", party.customs_number if self._own else "")
         # The element is defined for the taxpayers of the member states only.
         is_taxpayer = self._own or domestic
@@ -175,23 +204,34 @@ class _Writer:
             party.business_number if is_taxpayer else "",
             Message("export.party_bin", party=_PARTIES[role]) if domestic else None,
         )
-        address = node.child("ccdo:SubjectAddressDetails")
-        address.add(
-            "csdo:UnifiedCountryCode",
-            party.address.country,
-            Message("export.party_country", party=_PARTIES[role]),
-            **self._list("countries"),
-        )
-        address.add("csdo:RegionName", party.address.region)
-        address.add("csdo:CityName", party.address.city)
-        address.add("csdo:StreetName", party.address.street, Message("export.party_address", party=_PARTIES[role]))
-        address.add("csdo:PostCode", party.address.postcode)
+        self._address(node.child("ccdo:SubjectAddressDetails"), party.address, _PARTIES[role])
         if party.aeo_number and role != "payer" and fits("RegistrationNumberId", party.aeo_number):
             register = node.child("cacdo:RegisterDocumentIdDetails")
             register.add("csdo:UnifiedCountryCode", party.aeo_country, **self._list("countries"))
             register.add("casdo:RegistrationNumberId", party.aeo_number)
         elif party.aeo_number and role != "payer":
             node.missing("RegisterDocumentIdDetails", Message("export.aeo_number", aeo_number=party.aeo_number))
+
+    def _address(self, node: Node, address: Address, party: Message) -> None:
+        stated = {
+            "RegionName": address.region,
+            "CityName": address.city,
+            "StreetName": address.street,
+            "PostCode": address.postcode,
+        }
+        same_country = address.country in ("", node.in_profile("UnifiedCountryCode"))
+        needed = Message("export.party_country", party=party)
+        node.add("csdo:UnifiedCountryCode", address.country, needed, **self._list("countries"))
+        # Parts of two addresses must not make a third.
+        if (
+            address.street
+            or not same_country
+            or any(text not in ("", node.in_profile(name)) for name, text in stated.items())
+        ):
+            node.complete_from(ProfileValues())
+        for name in ADDRESS:
+            street = Message("export.party_address", party=party) if name == "StreetName" else None
+            node.add(f"csdo:{name}", stated.get(name), street)
 
     def _consignment(self, node: Node) -> None:
         declaration = self._declaration
@@ -216,7 +256,7 @@ class _Writer:
             details = node.child("cacdo:BorderCustomsOfficeDetails")
             details.add("csdo:CustomsOfficeCode", office.code)
             details.add("csdo:UnifiedCountryCode", office.country, **self._list("countries"))
-        if not offices:
+        if not offices and not node.child("cacdo:BorderCustomsOfficeDetails").add("csdo:CustomsOfficeCode", ""):
             node.missing(
                 "BorderCustomsOfficeDetails", Message("export.exit_office" if role == "exit" else "export.entry_office")
             )
@@ -226,24 +266,24 @@ class _Writer:
         whole = self._declaration if len(self._declaration.items) == 1 and not self._own else Declaration()
         member = next((each for each in schema.MEMBER_STATES if each in item.tariff_codes), "")
         code = item.tariff_codes.get(member) or item.hs6
+        code = node.completed("CommodityCode", code, provisional=len(code) < 10)
         node.add("casdo:ConsignmentItemOrdinal", number)
-        if node.add("csdo:CommodityCode", code, Message("export.tariff_code")) and len(code) < 10:
+        if node.write("csdo:CommodityCode", code, Message("export.tariff_code")) and len(code) < 10:
             node.missing("CommodityCode", Message("export.eaeu_code", code=code))
         self._description(node, item.description)
         self._mass(node, "UnifiedGrossMassMeasure", item.gross_mass_kg or whole.gross_mass_kg, Message("export.gross"))
         self._mass(
             node, "UnifiedNetMassMeasure", item.net_mass_kg or self._net_mass(item, whole), Message("export.net")
         )
-        main, additional = self._quantities(item)
+        main, additional = self._quantities(node, item)
         for quantity in main:
             self._quantity(node.child("cacdo:GoodsMeasureDetails"), quantity)
-        if not main and (lost := [each for each in item.quantities if not self._unit_code(each.unit)]):
-            stated = f"{plain(lost[0].amount)} {lost[0].unit}"
-            node.missing("GoodsMeasureDetails", Message("export.eaeu_quantity", quantity=stated))
         node.add("casdo:CommodityAddCode", item.tariff_extensions.get(member))
         for quantity in additional:
             self._quantity(node.child("cacdo:AddGoodsMeasureDetails"), quantity)
         group = node.child("cacdo:GoodsItemGroupDetails")
+        if item.specification and not self._own:
+            self._notes[Message("export.not_translated")] = None
         for line in schema.split_lines(item.specification):
             group.add("casdo:GoodsDescriptionText", line)
         producer = group.child("cacdo:CommodityGroupItemDetails").child("cacdo:ManufacturerDetails")
@@ -256,7 +296,8 @@ class _Writer:
         statistical = item.valuation.statistical_value if self._own else None
         self._money(node, "StatisticValueAmount", statistical, Message("export.statistical_value"))
         for position, document in enumerate(self._documents[number], 1):
-            self._document(node.child("cacdo:PresentedDocDetails", position), document)
+            profile = self._completion.document(document)
+            self._document(node.child("cacdo:PresentedDocDetails", position).complete_from(profile), document)
         if self._direction == "import":
             node.missing("CustomsPaymentDetails", Message("export.duties"))
 
@@ -266,18 +307,21 @@ class _Writer:
         return whole.net_mass_kg or (exact[0] if exact and not self._own else None)
 
     def _description(self, node: Node, text: str) -> None:
+        # Only a text in Cyrillic was written for the EAEU.
+        is_foreign = not self._own and not node.in_profile("GoodsDescriptionText")
+        text = node.completed("GoodsDescriptionText", text, provisional=not _CYRILLIC.search(text))
         lines = schema.split_lines(text, _MAX_DESCRIPTION_LINES)
         if len(lines) > _MAX_DESCRIPTION_LINES:
             node.missing("GoodsDescriptionText", Message("export.short_description", text=repr(text)))
             return
         for line in lines or [""]:
-            node.add("casdo:GoodsDescriptionText", line, Message("export.description"))
-        if lines and not self._own:
+            node.write("casdo:GoodsDescriptionText", line, Message("export.description"))
+        if lines and is_foreign:
             if not _CYRILLIC.search(text):
                 node.missing("GoodsDescriptionText", Message("export.russian_description"))
             self._notes[Message("export.not_translated")] = None
 
-    def _quantities(self, item: Item) -> tuple[list[Quantity], list[Quantity]]:
+    def _quantities(self, node: Node, item: Item) -> tuple[list[Quantity], list[Quantity]]:
         """Return the quantity in the tariff's supplementary unit, if it is known, and the additional ones."""
         units = self._tables.get(schema.UNIT_TABLE)
         quantities: list[Quantity] = []
@@ -286,13 +330,30 @@ class _Writer:
                 self._notes[Message("export.eaeu_unit", unit=each.unit, table=units.name)] = None
             elif self._own or (each.unit not in KILOGRAMS and all(each.unit != other.unit for other in quantities)):
                 quantities.append(each)
-        main = [each for each in quantities if each.kind == "supplementary" or not self._own][:1]
-        if main and not self._own:
-            self._notes[Message("export.check_unit")] = None
-        additional = [each for each in quantities if not main or each is not main[0]]
+        if code := node.in_profile(MEASURE_UNIT):
+            main = self._quantity_in(node, code, item)
+            additional = [each for each in quantities if self._unit_code(each.unit) != code]
+        else:
+            main = [each for each in quantities if each.kind == "supplementary" or not self._own][:1]
+            additional = [each for each in quantities if not main or each is not main[0]]
+            if main and not self._own:
+                self._notes[Message("export.check_unit")] = None
+            if not main and (lost := [each for each in item.quantities if not units.to_national(each.unit)]):
+                stated = f"{plain(lost[0].amount)} {lost[0].unit}"
+                node.missing("GoodsMeasureDetails", Message("export.eaeu_quantity", quantity=stated))
         if len(additional) > _MAX_ADDITIONAL_QUANTITIES:
             self._notes[Message("export.additional_quantities", limit=_MAX_ADDITIONAL_QUANTITIES)] = None
         return main, additional[:_MAX_ADDITIONAL_QUANTITIES]
+
+    def _quantity_in(self, node: Node, code: str, item: Item) -> list[Quantity]:
+        """Return the quantity in the profile's unit, or list it as missing."""
+        units = self._tables.get(schema.UNIT_TABLE)
+        amount = amount_in(code, units, item)
+        if amount is None:
+            node.missing("GoodsMeasureDetails", Message("profile.quantity_in", unit=code))
+            return []
+        node.completed(MEASURE_UNIT, "")
+        return [Quantity(amount, units.to_standard(code))]
 
     def _quantity(self, node: Node, quantity: Quantity) -> None:
         node.add("casdo:GoodsMeasure", plain(quantity.amount), **self._unit(quantity.unit))
@@ -319,15 +380,20 @@ class _Writer:
 
     def _procedure(self, item: Node) -> None:
         declaration = self._declaration
+        node = item.child("cacdo:CustomsProcedureDetails")
+        procedure = declaration.procedure if self._own else self._completion.whole.get("CustomsProcedureCode")
         codes = (
-            ("CustomsProcedureCode", declaration.procedure, "procedures"),
-            ("PreviousCustomsProcedureModeCode", declaration.previous_procedure, "procedures"),
+            ("CustomsProcedureCode", procedure, "procedures"),
+            ("PreviousCustomsProcedureModeCode", declaration.previous_procedure if self._own else "", "procedures"),
             ("GoodsMoveFeatureCode", self._national("GoodsMoveFeatureCode"), "movement features"),
         )
-        if not all(fits(name, code) for name, code, _ in codes):  # the schema requires all three
+        if not all(
+            fits(name, code or node.in_profile(name)) for name, code, _ in codes
+        ):  # the schema requires all three
             item.missing("CustomsProcedureDetails", Message("export.procedures"))
             return
-        node = item.child("cacdo:CustomsProcedureDetails")
+        if not self._own:
+            node.derived("CustomsProcedureCode", procedure, self._completion.whole.entries["CustomsProcedureCode"][1])
         for name, code, code_list in codes:
             node.add(f"casdo:{name}", code, **self._list(code_list))
 
@@ -337,6 +403,7 @@ class _Writer:
         name = f"{document.kind or 'document'} {document.number}"
         what = Message("export.eaeu_document_code", document=name)
         node.add("csdo:DocKindCode", code, what, **self._list("documents"))
+        code = code or node.in_profile("DocKindCode")
         node.add("csdo:DocName", document.name or ("" if code or self._own else document.kind))
         node.add("csdo:DocId", document.number)
         node.add("csdo:DocCreationDate", document.date, Message("export.document_date", document=name))

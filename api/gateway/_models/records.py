@@ -323,6 +323,34 @@ class MissingElement(CodedMessage):
     what: str
 
 
+class FilledElement(CodedMessage):
+    """A value of a draft that comes from the importer's profile, or follows from it."""
+
+    element: str
+    value: str
+    source: str
+
+
+class ProfileRequest(Model):
+    """An import declaration from which to make a profile."""
+
+    model_config = ConfigDict(val_json_bytes="base64", ser_json_bytes="base64")
+
+    name: str = Field(max_length=255, description="Of the declaration's file.")
+    declaration: bytes = Field(description="The `DecMessage` or R.055 file, in base64.")
+    profile: bytes = Field(b"", description="A profile of the same importer to extend, in base64.")
+
+
+class ImporterProfile(Model):
+    """A profile to save, edit and send with later requests for a draft."""
+
+    format: str
+    profile: str = Field(description="The TOML file, to be saved in UTF-8.")
+    products: int
+    notes: list[str] = Field(description="What was left out, and why.")
+    note_messages: list[CodedMessage]
+
+
 class NationalDraft(Model):
     """A national declaration to complete, made from the present version of a declaration."""
 
@@ -332,6 +360,7 @@ class NationalDraft(Model):
     media_type: str
     draft: str = Field(description="The file, to be saved in UTF-8.")
     missing: list[MissingElement]
+    filled: list[FilledElement] = []
     notes: list[str] = Field(description="Fields that stayed sealed, values left out, and conversions to check.")
     note_messages: list[CodedMessage] = Field([], description="The same notes, for translation.")
 

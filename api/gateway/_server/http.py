@@ -38,7 +38,7 @@ from comity.api.gateway.routes._pages import console, verify
 from comity.api.gateway.routes._proofs import bundles as _bundles
 from comity.api.gateway.routes._proofs import certificates, proofs
 from comity.api.gateway.routes._records import any_contract as _any_contract
-from comity.api.gateway.routes._records import contracts, formats, gates, inbound, lookup, records, work
+from comity.api.gateway.routes._records import contracts, formats, gates, inbound, lookup, profiles, records, work
 from comity.api.gateway.routes._records import fleet as _fleet
 from comity.api.gateway.routes._reports import figures as _figures
 from comity.api.gateway.routes._reports import statistics
@@ -56,6 +56,7 @@ ROUTES = (
     _official_documents,
     certificates,
     proofs,
+    profiles,
     formats,  # before `records`: a UCR may contain slashes, so those routes match any suffix
     inbound,
     work,

@@ -57,6 +57,7 @@ def _load_config(file: Path) -> ConnectorConfig:
 
 def _load_secrets(config: ConnectorConfig) -> Secrets:
     from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.api.connect._outputs.rendering import output_profiles
     from comity.api.connect._session import Secrets
     from comity.api.formats.codes import CodeTables
     from comity.api.formats.errors import FormatError
@@ -67,6 +68,8 @@ def _load_secrets(config: ConnectorConfig) -> Secrets:
         stop(f"{config.policy}: expected a trust file, which names the ledger and follows changes of keys", EXIT_USAGE)
     try:
         CodeTables(config.code_tables).check()
+        for output in config.outputs:
+            output_profiles(output)
     except FormatError as error:
         stop(str(error), EXIT_USAGE)
     envelope_keys = tuple(read_pem(path, EnvelopePrivateKey.from_pem) for path in config.envelope_keys)

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
 # The gateway's reasons for not opening. The draft is then written without the sealed fields.
 _STAYS_SEALED = ("not_yours_to_open", "envelope_key_not_held", "attachment_deleted")
 _MAX_SHOWN_MISSING = 40
+_MAX_SHOWN_FILLED = 80
 _PROOF_WAIT_S = 10.0
 
 
@@ -99,6 +100,9 @@ def write_draft(
         click.echo(draft.content, nl=False)
     lines = [f"{out or name}: a draft of {ucr}, with {len(draft.missing)} fields still to supply"]
     lines += [f"  note: {note}" for note in draft.notes]
+    lines += [f"  filled {each.element}: {each.value} ({each.source})" for each in draft.filled[:_MAX_SHOWN_FILLED]]
+    if len(draft.filled) > _MAX_SHOWN_FILLED:
+        lines.append(f"  and {len(draft.filled) - _MAX_SHOWN_FILLED} more: --json lists all")
     lines += [f"  supply {each.element}: {each.what}" for each in draft.missing[:_MAX_SHOWN_MISSING]]
     if len(draft.missing) > _MAX_SHOWN_MISSING:
         lines.append(f"  and {len(draft.missing) - _MAX_SHOWN_MISSING} more: --json lists all")

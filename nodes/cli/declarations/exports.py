@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import datetime
 import json
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -49,6 +50,7 @@ class _DraftOptions:
     envelope_keys: tuple[Path, ...]
     attachments: tuple[Path, ...]
     tables_path: Path | None
+    profile_path: Path | None = None
 
 
 @click.command()
@@ -92,6 +94,12 @@ class _DraftOptions:
     type=click.Path(path_type=Path),
     help="Drafts from an archive, and tables: an envelope or a goods list. Repeat for each. Tables also take folders.",
 )
+@click.option(
+    "--profile",
+    "profile_path",
+    type=click.Path(path_type=Path),
+    help="Drafts: the importer's profile (`comity profile`), or a folder of them, of which the consignee's is used.",
+)
 @tables_option
 @genesis_option
 @signer_options
@@ -132,8 +140,10 @@ def export(
     """
     draft = _DraftOptions(**draft_values)
     if document_format in _TABLE_FORMATS:
-        if ucr is not None or mrn is not None or draft.version or draft.tables_path:
-            stop("--movement, --declaration, --format-version and --tables do not apply to tables", EXIT_USAGE)
+        if ucr is not None or mrn is not None or draft.version or draft.tables_path or draft.profile_path:
+            stop(
+                "--movement, --declaration, --profile, --format-version and --tables do not apply to tables", EXIT_USAGE
+            )
         source = _Source(directory, gateway, policy_path, participant_id, key)
         days = first_day and first_day.date(), last_day and last_day.date()
         _export_tables(document_format, source, genesis_path, draft, out, days, as_json)
@@ -149,7 +159,10 @@ def export(
         _export_draft(document_format, _subject(None, ucr), source, draft, out, as_json)
         return
     if any(draft_values.values()):
-        stop("--format-version, --envelope-key, --attachment and --tables apply only to a national format", EXIT_USAGE)
+        stop(
+            "--profile, --format-version, --envelope-key, --attachment and --tables apply only to a national format",
+            EXIT_USAGE,
+        )
     if directory is None or policy_path is None:
         stop(f"--format {document_format} needs DIRECTORY and --policy", EXIT_USAGE)
     policy = read_policy(policy_path)
@@ -209,30 +222,50 @@ def _export_tables(
 
 
 def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, out: Path | None, as_json: bool) -> None:
-    from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.api.formats._profiles.file import load_profiles
     from comity.api.formats.errors import FormatError
-    from comity.api.formats.exporting import check_choice
+    from comity.api.formats.exporting import _check_profiles, check_choice
     from comity.api.formats.interface import WriteOptions
-    from comity.nodes.cli.declarations._export_draft import content_from_archive, content_from_gateway, write_draft
+    from comity.nodes.cli.declarations._export_draft import write_draft
 
     try:
         check_choice(name, draft.version)
     except FormatError as error:
         stop(f"--format-version: {error}", EXIT_USAGE)
-    options = WriteOptions(code_tables(draft.tables_path), draft.version, datetime.datetime.now(datetime.UTC))
-    keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in draft.envelope_keys]
+    try:
+        profiles = () if draft.profile_path is None else load_profiles(draft.profile_path)
+        _check_profiles(name, profiles)
+    except FormatError as error:
+        stop(f"--profile: {error}", EXIT_USAGE)
+    if draft.profile_path is not None and not profiles:
+        stop(f"--profile: {draft.profile_path} has no .toml file", EXIT_USAGE)
+    now = datetime.datetime.now(datetime.UTC)
+    options = WriteOptions(code_tables(draft.tables_path), draft.version, now, profiles=profiles)
+    content = _declaration_content(ucr, source, draft.envelope_keys, draft.attachments, "DIRECTORY")
+    write_draft(name, ucr, content, options, out, as_json)
+
+
+def _declaration_content(
+    ucr: str, source: _Source, envelope_keys: Sequence[Path], attachments: Sequence[Path], archive_option: str
+) -> Mapping[str, Any]:
+    from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.nodes.cli.declarations._export_draft import content_from_archive, content_from_gateway
+
+    keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in envelope_keys]
     policy = None if source.policy_path is None else read_policy(source.policy_path)
     try:
-        if source.gateway and source.participant_id and source.directory is None and not draft.attachments:
+        if source.gateway and source.participant_id and source.directory is None and not attachments:
             with open_client(source.gateway, source.participant_id, source.key) as client:
                 content = content_from_gateway(client, ucr, keys, policy)
         elif source.directory is not None and policy is not None and source.gateway is None:
-            content = content_from_archive(_history(source.directory, policy, ucr), ucr, keys, draft.attachments)
+            content = content_from_archive(_history(source.directory, policy, ucr), ucr, keys, attachments)
         else:
-            stop("give either --gateway, --as and --key, or DIRECTORY, --policy and any --attachment", EXIT_USAGE)
+            stop(
+                f"give either --gateway, --as and --key, or {archive_option}, --policy and any --attachment", EXIT_USAGE
+            )
     except LedgerError as error:
         stop(f"{ucr}: {error}", EXIT_FAILED)
-    write_draft(name, ucr, content, options, out, as_json)
+    return content
 
 
 def _export_archive(

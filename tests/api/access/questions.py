@@ -216,6 +216,11 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question("/v1/gates/2", "", "DELETE", sided=True)
     yield Question("/v1/gates", sided=True)
     yield Question("/v1/import", "", "POST", b"<a/>", "application/xml")
+    profile = b'format = "eaeu-r055"\n[importer]\nname = "A"'
+    yield Question(
+        f"/v1/declarations/{s.UCR}/draft?format=eaeu-r055", "", "POST", profile, "application/toml", sided=True
+    )
+    yield Question(f"/v1/declarations/{s.UCR}/profile", "", "POST", b"{}", "application/json", sided=True)
     yield Question("/v1/seal/declaration", "", "POST", b"{}", "application/json")
     yield Question(f"/v1/seal/document?subject={s.UCR}&name=empty.pdf", "", "POST", b"", "application/pdf")
     yield Question("/v1/enrolment-lists", "", "POST", b"id,key\n", "text/csv", sided=True)

@@ -1,8 +1,12 @@
 """National drafts at a gateway that has its authority's envelope key."""
 
 import asyncio
+import base64
 
-from comity.api.gateway._models.records import NationalDraft
+from comity.api.gateway._models.records import ImporterProfile, NationalDraft
+from tests.api.formats.profile_support import chinese_import
+from tests.api.formats.support import content_of
+from tests.api.formats.support import wheat as exported_wheat
 from tests.api.gateway.document_support import CARRIER, KZ, KZ_OFFICER, OTHER_DECLARANT, corridor, home, problem
 from tests.api.people import UCR
 from tests.contracts.declaration.v3.samples import wheat
@@ -50,3 +54,37 @@ async def test_the_command_has_the_gateway_open_if_it_has_no_envelope_key(corrid
         result = await asyncio.to_thread(run, "export", "--format", "eaeu-r055", "--declaration", UCR, *caller)
         assert (result.exit_code, CONSIGNEE in result.stdout) == (0, opened), result.output
         assert ("give --envelope-key" in result.stderr) != opened
+
+
+async def test_a_profile_is_made_and_used_only_by_those_who_see_the_parties(corridor, home):
+    await corridor.lodge(home, content=content_of(exported_wheat()))
+
+    async def post(who, path, **body):
+        return await home.http.post(f"/v1/declarations/{UCR}/{path}", headers=home.auth(who), **body)
+
+    filed = {"name": "filed.xml", "declaration": base64.b64encode(chinese_import()).decode()}
+    profile = ImporterProfile.model_validate((await post(KZ_OFFICER, "profile", json=filed)).json()).profile
+    path = "draft?format=cn-decmessage"
+    completed = NationalDraft.model_validate((await post(KZ_OFFICER, path, content=profile)).json())
+    assert (len(completed.missing), completed.filled[0].source) == (3, "profile.toml, line 5, taken from filed.xml")
+    assert (await post(CARRIER, path, content=profile)).json()["filled"] == []
+    assert problem(await post(CARRIER, "profile", json=filed)) == (400, "bad_document")
+    assert problem(await post(KZ_OFFICER, "profile", json={"name": "a"})) == (400, "bad_request")
+    assert problem(await post(KZ_OFFICER, path, content="[")) == (400, "bad_document")
+    for each in (path, "profile"):
+        assert problem(await post(OTHER_DECLARANT, each, json=filed)) == (404, "not_found")
+
+
+async def test_the_commands_make_a_profile_and_complete_a_draft(corridor, home, tmp_path):
+    await corridor.lodge(home, content=content_of(exported_wheat()))
+    (tmp_path / "caller.pem").write_bytes(corridor.people[KZ_OFFICER].to_pem())
+    (tmp_path / "filed.xml").write_bytes(chinese_import())
+    source = ("--declaration", UCR, "--gateway", home.url, "--as", KZ_OFFICER, "--key", tmp_path / "caller.pem")
+    profile = tmp_path / "flour.toml"
+    made = await asyncio.to_thread(run, "profile", tmp_path / "filed.xml", "--out", profile, *source)
+    assert (made.exit_code, made.stdout) == (0, f"{profile}: a profile for cn-decmessage; products: 1\n"), made.output
+    result = await asyncio.to_thread(run, "export", "--format", "cn-decmessage", "--profile", profile, *source)
+    assert "with 3 fields still to supply" in result.stderr
+    assert "filled DecHead/TradeMode: 0110 (flour.toml, line 5, taken from filed.xml)" in result.stderr
+    wrong = await asyncio.to_thread(run, "export", "--format", "eaeu-r055", "--profile", profile, *source)
+    assert (wrong.exit_code, "expected a profile for eaeu-r055" in wrong.stderr) == (2, True)

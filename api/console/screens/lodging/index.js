@@ -1,6 +1,7 @@
 // The screens of a declarant, and the lists of declarations.
 
-import { Attach, NationalDraft } from "./files.js";
+import { NationalDraft } from "./draft.js";
+import { Attach } from "./files.js";
 import { Amend, Copy, Lodge } from "./form.js";
 import { Declarations, preloadDeclarations } from "./list.js";
 

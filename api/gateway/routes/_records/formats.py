@@ -316,8 +316,12 @@ async def get_national_draft(
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
     options = WriteOptions(gateway.code_tables, version, datetime.datetime.now(datetime.UTC))
+    return await _national_draft(gateway, caller, ucr, name, options)
+
+
+async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: str, options: WriteOptions) -> Response:
     try:
-        exporting.check_choice(name, version)
+        exporting.check_choice(name, options.version)
         opened = await gateway.opener.declaration(caller, ucr, purpose="export", required=False)
         draft = await gateway.work.documents.run(caller, exporting.export_draft, name, ucr, opened.content, options)
     except FormatError as error:
