@@ -53,7 +53,7 @@ def _sum(
     known = [each for each in parts if each is not None]
     if total is None or not known:
         return
-    stated, added = Decimal(total), sum(known, Decimal(0))
+    stated, added = Decimal(total), Decimal(sum(known))
     tolerance = Decimal(0) if isinstance(total, int) else _rounding(total, 0) + sum(map(_rounding, map(Decimal, known)))
     if added - stated > tolerance or (len(known) == len(parts) and stated - added > tolerance):
         yield Message("import.total_differs", what=what, stated=plain(stated) + unit, sum=plain(added) + unit)

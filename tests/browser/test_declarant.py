@@ -229,6 +229,6 @@ def test_a_profile_made_from_one_import_completes_the_next_draft(corridor, compu
     assert b'CodeTS = "1001990001"' in downloaded(page, "#save-profile")
     open_draft_of(wheat(*NEXT_WHEAT))
     expect(page.locator("#filled tr", has_text="TradeMode")).to_contain_text(
-        "profile.toml, line 5, taken from filed.xml"
+        "importer.toml, line 5, taken from filed.xml"
     )
     assert b"<FirstQty>21500</FirstQty>" in downloaded(page, "#save-draft")

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from comity.api._messages import Message
 from comity.api.formats._profiles.profile import (
     DOCUMENT,
+    HS_DIGITS,
     PRODUCT,
     ROUTE,
     SUPPLIER,
@@ -28,8 +29,6 @@ from comity.api.formats._profiles.profile import (
     item_facts,
 )
 from comity.api.formats.model import Declaration, Document, Item
-
-_HS_DIGITS = 6
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,12 +79,13 @@ class Completion:
         self._facts = consignment_facts(export)
         self._profile = self._choose(profiles)
         self._sections: dict[tuple[str, str], list[Section]] = defaultdict(list)
+        self._documents: dict[tuple[str, str], ProfileValues] = {}
         self.whole = ProfileValues()
         if self._profile is None:
             return
         for section in self._profile.sections:
-            for start in {code[:_HS_DIGITS] for code in section.conditions.get("code", ("",))}:
-                self._sections[section.scope, start].append(section)
+            for group in section.groups:
+                self._sections[group].append(section)
         chosen = (self._only(scope, self._facts) for scope in (ROUTE, SUPPLIER, TERMS))
         self.whole = self._values([self._profile.importer, *filter(None, chosen)])
 
@@ -107,8 +107,11 @@ class Completion:
         return self._values([section])
 
     def document(self, document: Document) -> ProfileValues:
-        section = self._only(DOCUMENT, self._facts | document_facts(document))
-        return self._values([section] if section else [])
+        key = document.kind, document.number
+        if key not in self._documents:  # R.055 repeats a document under every item
+            section = self._only(DOCUMENT, self._facts | document_facts(document))
+            self._documents[key] = self._values([section] if section else [])
+        return self._documents[key]
 
     def _choose(self, profiles: Sequence[Profile]) -> Profile | None:
         export = self._export
@@ -129,21 +132,19 @@ class Completion:
         return None
 
     def _only(self, scope: str, facts: Facts, item: int = 0) -> Section | None:
-        candidates = self._sections[scope, facts.get("code", "")[:_HS_DIGITS]]
-        found = [each for each in candidates if each.applies(facts)]
+        candidates = self._sections[scope, facts.get("code", "")[:HS_DIGITS]]
+        compared = {name: comparable(fact) for name, fact in facts.items()}
+        differences = [(each, each.unmet(compared)) for each in candidates]
+        found = [each for each, unmet in differences if not unmet]
         if len(found) == 1:
             return found[0]
         what = Message("profile.item", item=item) if item else f"[[{scope}]]"
         if found:
             self.note(Message("profile.ambiguous", what=what, lines=tuple(each.line for each in found[:10])))
         elif candidates and scope != DOCUMENT:
-            nearest = min(
-                candidates, key=lambda each: sum(not each.meets(name, facts[name]) for name in each.conditions)
-            )
-            unmet = tuple(
-                f'{name} = "{facts[name]}"' for name in nearest.conditions if not nearest.meets(name, facts[name])
-            )
-            self.note(Message("profile.unmet", what=what, line=nearest.line, facts=unmet))
+            nearest, unmet = min(differences, key=lambda each: len(each[1]))
+            stated = tuple(f'{name} = "{facts[name]}"' for name in unmet)
+            self.note(Message("profile.unmet", what=what, line=nearest.line, facts=stated))
         elif item:
             self.note(Message("profile.new_product", item=item, code=facts["code"]))
         return None

@@ -6,6 +6,7 @@ import datetime
 import json
 import re
 import unicodedata
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from pathlib import Path
@@ -28,6 +29,7 @@ from comity.ledger.parsing.toml_text import TomlText
 
 MAX_PROFILE_BYTES = 2 * 1024 * 1024
 MAX_PROFILE_SECTIONS = 5_000
+MAX_ALTERNATIVE_SECTIONS = 500  # of one scope, or products of one six-digit code: each is compared with every item
 MAX_PROFILE_TEXT_CHARS = 2_000
 MAX_PROFILES = 1_000  # in one folder
 
@@ -112,6 +114,9 @@ class _Parser:
             raise self._error("format", Message("import.format_choice", choices=", ".join(forms), got=f"{name!r:.40}"))
         keys = [key for key in self._text.values if key.lower() in tables]
         sections = [each for key in keys for each in self._sections(key, tables[key.lower()], forms[name])]
+        for (scope, code), count in Counter(group for each in sections for group in each.groups).items():
+            if count > MAX_ALTERNATIVE_SECTIONS:
+                raise self._error(scope, located(code, Message("profile.too_many", limit=MAX_ALTERNATIVE_SECTIONS)))
         importers = [each for each in sections if each.scope == IMPORTER]
         if len(importers) != 1:
             raise self._error(IMPORTER, Message("profile.one_importer"))

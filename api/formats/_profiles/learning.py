@@ -226,9 +226,7 @@ def _is_complete(section: Section) -> bool:
 
 
 def _identity(section: Section) -> Hashable:
-    return section.scope, frozenset(
-        (name, frozenset(map(comparable, each))) for name, each in section.conditions.items()
-    )
+    return section.scope, frozenset(section.accepted.items())
 
 
 def _merged(earlier: Profile, new: Profile) -> Profile:
@@ -239,12 +237,16 @@ def _merged(earlier: Profile, new: Profile) -> Profile:
     }
     importer = replace(_updated(earlier.importer, new.importer), conditions=conditions)
     sections = list(earlier.sections)
+    groups: dict[Hashable, list[tuple[int, Section]]] = defaultdict(list)
+    for at, old in enumerate(sections):
+        for group in old.groups:
+            groups[group].append((at, old))
     for section in new.sections:
-        facts = defaultdict(str, {name: each[0] for name, each in section.conditions.items()})
+        facts = {name: comparable(each[0]) for name, each in section.conditions.items()}
         applied = [
             at
-            for at, old in enumerate(earlier.sections)
-            if old.scope == section.scope and old.applies(facts)
+            for at, old in (each for group in section.groups for each in groups[group])
+            if not old.unmet(facts)
             # A section that was broadened by hand also serves other goods. Both stay, and a draft then asks.
             if _identity(old) == _identity(section) or not _contradicts(old, section)
         ]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import unicodedata
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import cached_property
 
 from comity.api.formats.model import Declaration, Document, Item
 
@@ -27,6 +28,7 @@ REQUIRED_CONDITIONS = {
     DOCUMENT: ("kind",),
     PRODUCT: ("code", "description"),
 }
+HS_DIGITS = 6
 _QUOTATION_MARKS = str.maketrans("", "", "\"'«»“”„‘’")
 
 
@@ -58,7 +60,7 @@ class ProfileForm:
     translates_terms: bool = False  # it has fewer terms than the Incoterms, so the importer chooses one of them
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Section:
     scope: str
     conditions: Mapping[str, tuple[str, ...]]  # each with the spellings that meet it
@@ -66,12 +68,25 @@ class Section:
     source: str = ""  # the declaration that they were taken from
     line: int = 0
 
-    def meets(self, name: str, fact: str) -> bool:
-        spellings = map(comparable, self.conditions[name])
-        return comparable(fact).startswith(tuple(spellings)) if name == "code" else comparable(fact) in spellings
+    @cached_property
+    def accepted(self) -> dict[str, frozenset[str]]:
+        """The conditions in their comparable form."""
+        return {name: frozenset(map(comparable, spellings)) for name, spellings in self.conditions.items()}
 
-    def applies(self, facts: Facts) -> bool:
-        return all(self.meets(name, facts[name]) for name in self.conditions)
+    @property
+    def groups(self) -> set[tuple[str, str]]:
+        """Under which the section is looked up: its scope, and a product's six-digit codes."""
+        return {(self.scope, code[:HS_DIGITS]) for code in self.conditions.get("code", ("",))}
+
+    def meets(self, name: str, fact: str) -> bool:
+        """Whether a fact, in its comparable form, meets a condition. A code need only begin with the section's."""
+        if name == "code":
+            return any(fact[:length] in self.accepted[name] for length in range(HS_DIGITS, len(fact) + 1))
+        return fact in self.accepted[name]
+
+    def unmet(self, facts: Facts) -> list[str]:
+        """Return the conditions that these facts, in their comparable form, do not meet."""
+        return [name for name in self.conditions if not self.meets(name, facts.get(name, ""))]
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,8 +100,8 @@ class Profile:
         """Whether the consignee is this importer. Companies may share a name, so numbers decide if both have one."""
         consignee, importer = declaration.consignee, self.importer
         if consignee.business_number and any(importer.conditions.get("number", ())):
-            return importer.meets("number", consignee.business_number)
-        return any(importer.meets("name", name) for name in (consignee.name, consignee.other_name) if name)
+            return importer.meets("number", comparable(consignee.business_number))
+        return any(importer.meets("name", comparable(name)) for name in (consignee.name, consignee.other_name) if name)
 
 
 def comparable(text: str) -> str:

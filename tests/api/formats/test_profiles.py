@@ -267,6 +267,10 @@ def test_a_legacy_encoding_an_empty_file_and_a_large_one_are_refused(chinese):
     for data, words in (
         (chinese.encode("gb18030"), "save it as UTF-8"),
         (b"", "format"),
+        (
+            (chinese + '[[product]]\ncode = "100199"\ndescription = "a"\n' * 500).encode(),
+            "100199: expected at most 500",
+        ),
         (b" " * (MAX_PROFILE_BYTES + 1), "limit|at most"),
     ):
         with pytest.raises(FormatError, match=words):

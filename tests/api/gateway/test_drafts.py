@@ -66,7 +66,7 @@ async def test_a_profile_is_made_and_used_only_by_those_who_see_the_parties(corr
     profile = ImporterProfile.model_validate((await post(KZ_OFFICER, "profile", json=filed)).json()).profile
     path = "draft?format=cn-decmessage"
     completed = NationalDraft.model_validate((await post(KZ_OFFICER, path, content=profile)).json())
-    assert (len(completed.missing), completed.filled[0].source) == (3, "profile.toml, line 5, taken from filed.xml")
+    assert (len(completed.missing), completed.filled[0].source) == (3, "importer.toml, line 5, taken from filed.xml")
     assert (await post(CARRIER, path, content=profile)).json()["filled"] == []
     assert problem(await post(CARRIER, "profile", json=filed)) == (400, "bad_document")
     assert problem(await post(KZ_OFFICER, "profile", json={"name": "a"})) == (400, "bad_request")

@@ -27,7 +27,7 @@ import { backTo } from "./files.js";
 
 const FORMATS = { CN: ["cn-decmessage", "DecMessage"], KZ: ["eaeu-r055", "R.055"] };
 const PROFILE_TYPE = "application/toml";
-const NEW_PROFILE = "profile.toml";
+const NEW_PROFILE = "importer.toml";
 
 // A file has too many bytes to pass as the arguments of one call.
 const toBase64 = (bytes) => btoa(Array.from(bytes, (each) => String.fromCharCode(each)).join(""));

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import datetime
 from typing import Annotated, Any
 
@@ -76,14 +75,13 @@ async def post_national_draft(
     caller: CallerDep,
     name: Annotated[str, Query(alias="format", max_length=40, description=f"{' or '.join(exporting.format_names())}.")],
     version: Annotated[str, Query(max_length=16, description="Version of the format; the newest if omitted.")] = "",
-    file: Annotated[str, Query(max_length=255, description="The profile's name, for messages.")] = "profile.toml",
+    file: Annotated[str, Query(max_length=255, description="The profile's name, for messages.")] = "importer.toml",
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
     with gateway.attaching.uploading(caller):
         raw = await read_body(request, MAX_PROFILE_BYTES)
         try:
-            async with gateway.documents:
-                profiles = (await asyncio.to_thread(parse_profile, raw, file),)
+            profiles = (await gateway.work.imports.run(caller, parse_profile, raw, file),)
             exporting._check_profiles(name, profiles)
         except FormatError as error:
             raise _refusal(error) from error
@@ -98,7 +96,7 @@ async def post_national_draft(
     description="For those to whom the gateway opens the declaration's sealed fields. It logs that, and keeps no file.",
     response_model=ImporterProfile,
     openapi_extra=_body(
-        "application/json", ProfileRequest.model_json_schema(), {"name": "import.xml", "declaration": "PERlY01l"}
+        "application/json", ProfileRequest.model_json_schema(), {"name": "filed.xml", "declaration": "PERlY01l"}
     ),
     responses={
         200: example(
@@ -127,7 +125,6 @@ async def post_profile(request: Request, ucr: UcrInPath, gateway: GatewayDep, ca
             return {"format": learned.format, "profile": learned.text, "products": learned.products} | notes
 
         try:
-            async with gateway.documents:
-                return json_response(await asyncio.to_thread(learn), 200, NO_STORE)
+            return json_response(await gateway.work.imports.run(caller, learn), 200, NO_STORE)
         except FormatError as error:
             raise _refusal(error) from error
