@@ -70,7 +70,7 @@ SUBJECTS: dict[str, str] = {
     "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes._records.formats"
     " nodes.cli.declarations.imports",
     "import report": "api.formats.importing api.formats._form_check",
-    "importer's profile": "api.formats._profiles.file",
+    "importer's profile": "api.formats._profile_file",
     "national XML": "api.formats.xml",
     "Chinese declaration and receipt": "api.formats.decmessage.*",
     "EAEU declaration": "api.formats.r055.*",

@@ -18,7 +18,7 @@ from comity.api.connect._followers.events import CERTIFICATE, RecordEvent
 from comity.api.connect._ledger import Ledger
 from comity.api.connect._links import version_reference
 from comity.api.connect._message import CLOUDEVENTS_MEDIA_TYPE, Message
-from comity.api.formats._profiles.file import load_profiles
+from comity.api.formats._profile_file import load_profiles
 from comity.api.formats._profiles.profile import Profile
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError

@@ -1,4 +1,5 @@
 """An importer's profile: the values that its declarations repeat, each with the facts under which it holds.
 
-`profile` is the model, `file` reads and writes it, `learning` makes one, and `completion` applies one to a draft.
+`profile` is the model, and `completion` applies one to a draft. The formats build on both, so the modules that need the
+formats, `_profile_file` and `_profile_learning`, are outside this folder.
 """

@@ -54,8 +54,8 @@ def profile(
     export on the ledger gives the exporter's wording, by which the next consignment is recognised. You can edit the
     file. `comity export --profile` completes drafts from it.
     """
-    from comity.api.formats._profiles.file import load_profile
-    from comity.api.formats._profiles.learning import learn_profile
+    from comity.api.formats._profile_file import load_profile
+    from comity.api.formats._profile_learning import learn_profile
     from comity.api.formats.content import from_content
     from comity.api.formats.errors import FormatError
     from comity.api.formats.interface import MAX_FILE_BYTES, InputFile

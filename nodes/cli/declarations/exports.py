@@ -222,7 +222,7 @@ def _export_tables(
 
 
 def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, out: Path | None, as_json: bool) -> None:
-    from comity.api.formats._profiles.file import load_profiles
+    from comity.api.formats._profile_file import load_profiles
     from comity.api.formats.errors import FormatError
     from comity.api.formats.exporting import _check_profiles, check_choice
     from comity.api.formats.interface import WriteOptions

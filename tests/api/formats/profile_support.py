@@ -1,7 +1,7 @@
 """Model-written pairs of an export and the import that answered it, in both directions, and their repeats."""
 
-from comity.api.formats._profiles.file import parse_profile
-from comity.api.formats._profiles.learning import learn_profile
+from comity.api.formats._profile_file import parse_profile
+from comity.api.formats._profile_learning import learn_profile
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.content import from_content
 from comity.api.formats.exporting import export_draft

@@ -10,7 +10,7 @@ from comity.api.connect._config import Folder, Output
 from comity.api.connect._errors import NotTakenError
 from comity.api.connect._followers.events import RecordEvent
 from comity.api.connect._outputs.rendering import Renderer
-from comity.api.formats._profiles.file import MAX_PROFILE_BYTES, parse_profile
+from comity.api.formats._profile_file import MAX_PROFILE_BYTES, parse_profile
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from tests.api.formats.decmessage.support import example

@@ -11,8 +11,8 @@ from pydantic import ValidationError
 
 from comity.api._messages import located, message_json
 from comity.api.formats import exporting
-from comity.api.formats._profiles.file import MAX_PROFILE_BYTES, parse_profile
-from comity.api.formats._profiles.learning import learn_profile
+from comity.api.formats._profile_file import MAX_PROFILE_BYTES, parse_profile
+from comity.api.formats._profile_learning import learn_profile
 from comity.api.formats.content import from_content
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, WriteOptions

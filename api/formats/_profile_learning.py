@@ -14,8 +14,8 @@ from typing import Any
 
 from comity.api._messages import Message
 from comity.api.formats import model, registry
+from comity.api.formats._profile_file import parse_profile, profile_text
 from comity.api.formats._profiles.completion import is_counterpart
-from comity.api.formats._profiles.file import parse_profile, profile_text
 from comity.api.formats._profiles.profile import (
     CONDITIONS,
     DOCUMENT,
