@@ -25,6 +25,8 @@ _SPELLINGS = {
     mark: re.compile(rf"(\d*|[1-9]\d{{0,2}}([{other} '’])\d{{3}}(?:\2\d{{3}})*)(?:[{mark}](\d+))?", re.ASCII)
     for mark, other in (".,", ",.")
 }
+# Three decimals could be a group of thousands.
+_PLAIN = re.compile(r"\d{1,15}(\.(\d\d?|\d{4,20}))?", re.ASCII)
 _SCIENTIFIC = re.compile(r"\d(?:[.,]\d{1,14})?[Ee][+-]?\d\d?", re.ASCII)
 _NEGATIVE = re.compile(r"([^\d(−–-]{0,4})[−–-] ?(.+)|\((.+)\)")
 _PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无"))
@@ -75,6 +77,8 @@ def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
     require_value(cell)
     if cell.kind is Kind.DATE:
         raise UnparsableInput(Message("sheet.date_for_number", got=cell.text))
+    if _PLAIN.fullmatch(cell.text) and (mark != "," or cell.text.isdigit()):
+        return Decimal(cell.text), ""  # most figures, and each is read twice
     # `3.31E+01` is exact. In `1.2E+07`, a narrow column may have hidden digits.
     if (
         _SCIENTIFIC.fullmatch(cell.text)

@@ -334,7 +334,7 @@ def is_group_heading(text: str) -> bool:
 
 
 def mentions_total(text: str) -> bool:
-    return _TOTAL_WORD.search(text[:60].casefold()) is not None
+    return not text.isdigit() and _TOTAL_WORD.search(text[:60].casefold()) is not None
 
 
 def is_total_label(text: str) -> bool:
