@@ -24,6 +24,7 @@ from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._outputs.rendering import Renderer
 from comity.api.connect._store import DataMismatchError, Store
 from comity.api.formats.codes import CodeTables
+from comity.api.formats.ucr import _secret_of
 from comity.contracts.registry.record import Participant
 from comity.ledger.algorithms import PrivateKey
 
@@ -99,7 +100,8 @@ class Session:
     def judge(self, store: Store) -> Judge:
         records = Records(store, self.me, self.ledger.genesis_sha256, is_complete=self.reads_whole_log)
         links, tables = Links(store), CodeTables(self.config.code_tables)
-        exports = ExportPlanner(records, links, self._opener(), self.ledger.genesis, tables)
+        secret = _secret_of(self.secrets.key)
+        exports = ExportPlanner(records, links, self._opener(), self.ledger.genesis, tables, self.ledger.client, secret)
         return Judge(
             records, Planner(records, links, exports), Signer(self.ledger, self.me.id, self.secrets.key), tables
         )

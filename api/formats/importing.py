@@ -22,7 +22,7 @@ from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.tabular._saved import answers_of, layout_id
-from comity.api.formats.ucr import derived_ucrs
+from comity.api.formats.ucr import _keyed_ucrs, derived_ucrs
 from comity.api.formats.wco import importer as wco
 from comity.api.formats.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.goods_list import check_full_content, fold_if_large
@@ -70,6 +70,8 @@ class ImportOptions:
     authorities: Mapping[str, str] = field(default_factory=dict)
     contract_version: int | None = None
     goods_sheet: str = ""  # the sheet to read from `goods`, in place of `read.sheet`
+    # Keys a derived UCR. Without it, whoever reads the UCR can test guesses of what it is derived from.
+    ucr_secret: bytes = field(default=b"", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -268,6 +270,9 @@ def _subjects(declaration: Declaration, options: ImportOptions, report: Report) 
             report.problem(Message("import.no_ucr_to_amend"), "subject")
         basis = "customs number" if declaration.number else "parties, transport, documents and goods"
         report.note(f"the UCR is derived from the {basis}")
+        if options.ucr_secret:
+            return _keyed_ucrs(declaration, options.ucr_secret)
+        report.note("do not lodge under this UCR, which can be guessed: an import with a key derives a private one")
         return derived_ucrs(declaration)
     if declaration.ucr not in ("", given):
         report.note("ucr: given with the import")

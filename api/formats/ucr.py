@@ -1,7 +1,8 @@
 """Derives a UCR for a declaration whose format has none, so that importing it twice lodges it once.
 
-The UCR depends on what is declared, not on the file: encoding, wrapper, schema version and the time of saving do not
-change it. Prices are left out, because the UCR is open and a hash would confirm a guessed price.
+The UCR depends on what is declared, not on the file: encoding, wrapper, schema version, prices and the time of saving
+do not change it. It is keyed with a secret of the declarant, because everybody on the truck reads it: a plain hash, as
+release 0.3.0 used, gives away the customs number, confirms guessed names, and lets a rival lodge under it first.
 
 Changing what is hashed here would lodge every earlier file again. A test pins the result.
 """
@@ -10,23 +11,65 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import hmac
+import re
+from dataclasses import replace
 from decimal import Decimal
 from typing import Any
 
 from comity.api.formats.model import Declaration, plain
+from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import encode
+from comity.ledger.errors import Misuse
 
 _HASH_CHARS = 20  # 100 bits
+# A keyed UCR ends with a tag by which the holder of the secret recognises its own.
+_TAG_CHARS = 6
+_KEYED = re.compile(rf"(?:[A-Z]{{2}}-)?[A-Z2-7]{{{_HASH_CHARS + _TAG_CHARS}}}")
+# Release 0.3.0 dropped an R.055's quantities in these units.
+_UNITS_SINCE_0_4 = frozenset({"DTN", "LEF", "LM", "NMP", "SET"})
 
 
 def derived_ucrs(declaration: Declaration) -> tuple[str, ...]:
-    """Return the UCR to lodge under, and then any other that an earlier file of this declaration would have got.
+    """Return the unkeyed UCR, and then any other that an earlier file of this declaration would have got.
 
     The customs number identifies a declaration, even after a correction. A file saved before registration has no
     number yet, and is identified by its parties, transport, documents and goods.
     """
     by_content = _ucr(declaration, "content", _identifying_content(declaration))
     return (_ucr(declaration, "number", declaration.number), by_content) if declaration.number else (by_content,)
+
+
+def _keyed_ucrs(declaration: Declaration, secret: bytes) -> tuple[str, ...]:
+    """Return the UCR to lodge under, and then all others under which this secret or release 0.3.0 may have lodged."""
+    unkeyed = derived_ucrs(declaration)
+    keyed = []
+    for ucr in unkeyed:
+        body = ucr[:-_HASH_CHARS] + _mac(secret, "ucr", ucr)[:_HASH_CHARS]
+        keyed.append(body + _mac(secret, "tag", body)[:_TAG_CHARS])
+    items = [
+        replace(item, quantities=[each for each in item.quantities if each.unit not in _UNITS_SINCE_0_4])
+        for item in declaration.items
+    ]
+    return tuple(dict.fromkeys((*keyed, *unkeyed, *derived_ucrs(replace(declaration, items=items)))))
+
+
+def _is_of_another_secret(ucr: str, secret: bytes) -> bool:
+    """Return whether a UCR has the form of a keyed one, and was not derived with this secret."""
+    return bool(_KEYED.fullmatch(ucr)) and ucr[-_TAG_CHARS:] != _mac(secret, "tag", ucr[:-_TAG_CHARS])[:_TAG_CHARS]
+
+
+def _secret_of(key: PrivateKey) -> bytes:
+    """Return the secret of a signing key. A token's ECDSA key gives another each time; fingerprints make up for it."""
+    try:
+        material = key.to_pem()
+    except Misuse:
+        material = key.sign(b"comity.ucr.secret.v1")
+    return hmac.digest(material, b"comity.ucr.secret.v1", "sha256")
+
+
+def _mac(secret: bytes, purpose: str, text: str) -> str:
+    return base64.b32encode(hmac.digest(secret, encode(("comity.ucr.v2", purpose, text)), "sha256")).decode()
 
 
 def _identifying_content(declaration: Declaration) -> Any:

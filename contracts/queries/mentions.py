@@ -26,6 +26,7 @@ from comity.contracts.kernel.identifiers import (
 )
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.schema import Schema, Type
+from comity.contracts.queries._fingerprints import FINGERPRINT, lodged_fingerprint
 from comity.contracts.queries.search import TEXT
 from comity.contracts.queries.work import LISTINGS
 
@@ -44,7 +45,7 @@ BATCH = "batch"
 # The subject of a record, unless it is one of the identifiers above; and a title or description.
 SUBJECT, NAME = "subject", "name"
 NAME_CHARS = 64
-LOOKUP_KINDS = (*MENTIONED.values(), BATCH, SUBJECT, NAME, TEXT)
+LOOKUP_KINDS = (*MENTIONED.values(), BATCH, SUBJECT, NAME, TEXT, FINGERPRINT)
 NOT_COVERED = ("registry", "governance")
 
 Mention = tuple[str, str]  # kind of identifier, its text
@@ -152,6 +153,8 @@ def mentions(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = 
 def search_terms(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = "") -> dict[Mention, None]:
     """Return everything by which a statement's record can be found: its `mentions`, its subject and its names."""
     found = mentions(kind, subject, payload, issuer)
+    if fingerprint := lodged_fingerprint(kind, payload):
+        found[FINGERPRINT, fingerprint] = None
     contract = kind.partition(".")[0]
     if contract not in _SUBJECTS:
         found[SUBJECT, subject] = None

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import unicodedata
 
+from comity.contracts.queries._fingerprints import FINGERPRINT
 from comity.ledger.parsing.codes import LOOK_ALIKES
 
 # The lookup kind of a query for a part of any identifier or name.
@@ -41,6 +42,8 @@ def is_searchable(folded: str) -> bool:
 
 def fragments(kind: str, text: str) -> list[str]:
     """Return the folded text from each position at which a query may begin, cut to `FRAGMENT_CHARS`."""
+    if kind == FINGERPRINT:  # nobody types a part of one
+        return []
     words = _words(text)
     folded = "".join(words)
     starts = set(range(max(0, len(folded) - _TAIL_CHARS.get(kind, _DEFAULT_TAIL_CHARS)), len(folded)))

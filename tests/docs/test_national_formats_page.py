@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from comity.ledger.keys.loader import parse_key_location
 from comity.nodes.cli import comity
 from comity.nodes.cli.connection import connect
-from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, ROOT, many_items, wheat
+from tests.api.formats.support import GOODS_CSV, NUMBER, ROOT, many_items, wheat
 from tests.docs.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running
 
@@ -61,7 +61,12 @@ def lodge(url, name, data, *options, status=0):
     return json.loads(result.stdout)["documents"][0]
 
 
-def draft(*options, ucr=EXAMPLE_UCR):
+def wheat_ucr():
+    return json.loads(Path("lodged/wheat-r055.report.json").read_bytes())["subject"]
+
+
+def draft(*options, ucr=""):
+    ucr = ucr or wheat_ucr()
     return json.loads(run("export", "--format", "eaeu-r055", "--declaration", ucr, "--json", *options).stdout)
 
 
@@ -69,6 +74,7 @@ def follow_the_page(url):
     commands = documented_commands(PAGE)
     assert len(commands) == 7
     for words in commands:
+        words = [wheat_ucr() if word == "UCR" else word for word in words]
         run(*(url if word == "http://127.0.0.1:7006" else word for word in words[1:]))
     assert CONSIGNEE in Path("import-draft.xml").read_text(encoding="utf-8")
     assert "<CodeTS>1001990001<" in Path("next-draft.xml").read_text(encoding="utf-8")
@@ -78,22 +84,24 @@ def follow_the_page(url):
 
 def check_second_imports(url):
     registered = lodge(url, "registered.xml", wheat(NUMBER, ("UTF-8", "UTF-16")).decode().encode("utf-16"))
-    assert (registered["state"], registered["subject"]) == ("already_lodged", EXAMPLE_UCR)
+    assert (registered["state"], registered["subject"]) == ("already_lodged", wheat_ucr())
     changed = lodge(url, "changed.xml", wheat((">CPT<", ">FCA<")), status=1)
     assert "differs in delivery_terms" in changed["detail"]
     assert not list(Path("lodged").glob("[rc]*"))
+    with connect(url, "kz/declarant/agro", parse_key_location("declarant.key", Path())) as client:
+        assert client.import_declaration(wheat())["subject"] == wheat_ucr(), "the gateway has another secret"
 
 
 def check_amendment_and_archive(url):
     def decide(event, payload):
         Path(f"{event}.json").write_text(json.dumps(payload), encoding="utf-8")
-        about = ("--kind", f"declaration.{event}", "--about", EXAMPLE_UCR, "--payload", f"{event}.json")
+        about = ("--kind", f"declaration.{event}", "--about", wheat_ucr(), "--payload", f"{event}.json")
         run("sign", *OFFICER, *about, "--out", f"{event}.cose")
         run("submit", f"{event}.cose", "--gateway", url, "--wait", "final")
 
     decide("register", {})
     decide("accept", {"number": "57301/161126/0001234"})
-    amended = lodge(url, "amended.xml", wheat(("8745.00", "9000.10")), "--amend", "new price", "--ucr", EXAMPLE_UCR)
+    amended = lodge(url, "amended.xml", wheat(("8745.00", "9000.10")), "--amend", "new price", "--ucr", wheat_ucr())
     assert amended["state"] == "final"
     online = ("--gateway", url, *OFFICER, *POLICY, "--envelope-key", "kz-envelope.key")
     assert ">8745<" in draft(*online)["draft"]
@@ -113,10 +121,10 @@ def check_large_declaration(url):
 
 def check_routes(url):
     with connect(url, "kz/declarant/agro", parse_key_location("declarant.key", Path())) as client:
-        assert [file["kind"] for file in client.documents(EXAMPLE_UCR)].count("document") == 3
+        assert [file["kind"] for file in client.documents(wheat_ucr())].count("document") == 3
         report = client.import_declaration(wheat(NUMBER))
-        assert (report["ready"], report["subject"], report["payload"]["home"]) == (True, EXAMPLE_UCR, "kz-kgd")
-        written = client.draft(EXAMPLE_UCR, "cn-decmessage")
+        assert (report["ready"], report["subject"], report["payload"]["home"]) == (True, wheat_ucr(), "kz-kgd")
+        written = client.draft(wheat_ucr(), "cn-decmessage")
         assert (written["version"], "sealed" in written["notes"][0], CONSIGNEE in written["draft"]) == (2, True, False)
 
 

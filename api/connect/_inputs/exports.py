@@ -4,16 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from comity.api.attachments.documents import Document, media_type_of
+from comity.api.client._fingerprints import find_by_fingerprint
+from comity.api.client.http import Client
 from comity.api.connect._config import Input
 from comity.api.connect._content import ContentOpener
 from comity.api.connect._dead_letters import plain_file_name
-from comity.api.connect._errors import BadMessageError
+from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.records import Intent, Records
 from comity.api.connect._inputs.documents import read_options, references_in
 from comity.api.connect._links import DeclarationLink, Links
+from comity.api.formats._already_lodged import Candidate, candidate_subjects, derived_subjects, is_same_declaration
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
@@ -31,17 +35,26 @@ _SHOWN_PARTS = ("field", "path", "line", "message")
 
 class ExportPlanner:
     def __init__(
-        self, records: Records, links: Links, opener: ContentOpener, genesis: Genesis, tables: CodeTables
+        self,
+        records: Records,
+        links: Links,
+        opener: ContentOpener,
+        genesis: Genesis,
+        tables: CodeTables,
+        client: Client,
+        ucr_secret: bytes,
     ) -> None:
         self._records = records
         self._links = links
         self._opener = opener
         self._countries = {each.name: each.country for each in genesis.authorities}
         self._tables = tables
+        self._client = client
+        self._ucr_secret = ucr_secret
 
     def intents(self, source: Input, file: InputFile, seed: bytes) -> Iterator[Intent]:
         result = self._read(source, file)
-        lodged = self._lodged(result)
+        lodged = self._lodged(source, result)
         ucr = result.subject if lodged is None else lodged.ucr
         self._links.add(references_in(file), DeclarationLink(ucr, result.number))
         intent = Intent(result.kind, ucr, seed)
@@ -75,6 +88,7 @@ class ExportPlanner:
             overrides={} if file.xml_outline else source.sheet_fields,
             authorities=self._countries,
             contract_version=self._records.contract_version("declaration"),
+            ucr_secret=self._ucr_secret,
         )
         try:
             result = import_file(file, replace(options, read=read_options(source, self._tables)))
@@ -86,15 +100,30 @@ class ExportPlanner:
             raise BadMessageError(f"{problems}. `comity import --report` shows the whole report")
         return result
 
-    def _lodged(self, result: ImportResult) -> Declaration | None:
-        """Return the declaration that this file is a version of. Two customs numbers are two declarations."""
-        for ucr in (result.subject, *result.earlier_subjects):
-            record: Declaration | None = self._records.get(f"declaration/{ucr}")
-            if record is not None:
-                number = record.number or record.content.payload().get("original", {}).get("number")
-                if ucr == result.subject or number in (None, result.number):
-                    return record
+    def _lodged(self, source: Input, result: ImportResult) -> Declaration | None:
+        """Return the declaration that this file is a version of."""
+        for ucr in candidate_subjects(result, partial(find_by_fingerprint, self._client)):
+            key, is_derived = f"declaration/{ucr}", ucr in derived_subjects(result)
+            record: Declaration | None = self._records.get(key)
+            if record is None:
+                if not is_derived:
+                    raise NotYetError(f"{ucr} may be the same declaration, and has not been read yet", key)
+                continue
+            content: Mapping[str, Any] = record.content.payload()
+            is_own = self._is_own(source, result, record)
+            if is_own and not is_derived:
+                content = self._opener.open(ucr, record.content.payload(), record.content_statement).content
+            candidate = Candidate(ucr, content, record.number, is_own, record.version > 1)
+            if is_same_declaration(result, candidate, self._ucr_secret):
+                return record
         return None
+
+    def _is_own(self, source: Input, result: ImportResult, record: Declaration) -> bool:
+        """Whether the file's declarant lodged the record, or customs have accepted it under the file's number."""
+        me = self._records.me
+        if record.declarant == me.id or (result.number and record.number == result.number):
+            return True
+        return record.declarant == _trader(source, result.payload) if SYSTEM in me.roles else record.carrier != me.id
 
     def _differences(self, result: ImportResult, lodged: Declaration) -> list[str]:
         """Compare with the newest content that the declarant has sent: a pending amendment, or else the present one."""

@@ -25,6 +25,7 @@ from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.escort.record import Movement
 from comity.contracts.identify import KINDS, MAX_TEXT_CHARS, identify
 from comity.contracts.queries import search
+from comity.contracts.queries._fingerprints import FINGERPRINT
 from comity.contracts.queries.mentions import SUBJECT
 from comity.contracts.queries.work import LISTINGS, contract_of_record
 from comity.contracts.views import declaration_view, movement_view
@@ -128,6 +129,9 @@ def parse_queries(asked: Mapping[str, str], text: str) -> tuple[IdentifierQuery,
         return _guess_queries(text)
     questions = []
     for name, identifier in asked.items():
+        if name == FINGERPRINT:
+            questions.append(IdentifierQuery(name, identifier))
+            continue
         form = KINDS["participant" if name == "truck" else name] if name != NUMBER else None
         found = identify(identifier, (form.name,) if form else ("kz_number", "cn_number", "ucr"))
         if not found.readings:

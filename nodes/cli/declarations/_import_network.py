@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from comity.api.formats._already_lodged import Candidate, candidate_subjects, is_same_declaration
+from comity.api.formats.importing import ImportResult
 from comity.contracts.declaration.commitments import parse_openings
 from comity.contracts.declaration.private_fields import COMMITMENTS, reveal
 from comity.ledger.errors import LedgerError
@@ -32,14 +35,6 @@ class Network:
 
 
 @dataclass(frozen=True, slots=True)
-class LodgedDeclaration:
-    """A declaration that is on the ledger already, or earlier in this run."""
-
-    ucr: str
-    content: Mapping[str, Any]
-
-
-@dataclass(frozen=True, slots=True)
 class Gateway:
     url: str
     participant: str | None
@@ -57,25 +52,32 @@ class Gateway:
             return Network()
         return Network(authorities, versions.get("declaration"))
 
-    def find_lodged(self, subjects: Sequence[str], openings: bytes = b"") -> LodgedDeclaration | None:
-        """Return the declaration under the first of these UCRs that the caller can see.
+    def find_lodged(self, result: ImportResult, secret: bytes, openings: bytes = b"") -> Candidate | None:
+        """Return the declaration that the file is a version of, if the caller can see one.
 
         Its sealed fields are opened with `openings` if those are its own, or else by the gateway if it will.
         """
         from comity.api.attachments._opening import open_sealed
+        from comity.api.client._fingerprints import find_by_fingerprint
         from comity.api.client.http import NotFound
         from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch
 
         with self._client() as client:
-            for ucr in subjects:
+            for ucr in candidate_subjects(result, partial(find_by_fingerprint, client)):
                 try:
                     record = client.declaration(ucr)["record"]
                 except NotFound:
                     continue
+                if record["declarant"] != self.participant == record["carrier"] and ucr != result.subject:
+                    continue  # somebody else's, whose files a carrier cannot fetch
                 statement = content_statement(client, ucr, record)
                 signed: Any = statement.payload["content"]
-                content = open_sealed(ucr, signed, gateway_fetch(client, statement))
-                return LodgedDeclaration(ucr, _opened(client, ucr, content, openings))
+                content = _opened(client, ucr, open_sealed(ucr, signed, gateway_fetch(client, statement)), openings)
+                numbers = [each for each in record["numbers"].values() if each]
+                number = result.number if result.number in numbers else next(iter(numbers), "")
+                candidate = Candidate(ucr, content, number, is_amended=record["version"] > 1)
+                if is_same_declaration(result, candidate, secret):
+                    return candidate
         return None
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:

@@ -10,6 +10,7 @@ from typing import Any
 
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, read_document
+from comity.api.formats._already_lodged import Candidate, derived_subjects, is_same_declaration
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
@@ -22,7 +23,7 @@ from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.statement import Statement
 from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.declarations._import_json import json_bytes
-from comity.nodes.cli.declarations._import_network import Gateway, LodgedDeclaration
+from comity.nodes.cli.declarations._import_network import Gateway
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import STATEMENT_SUFFIX, read_small_file, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
@@ -98,24 +99,28 @@ def finish_reports(jobs: list[ImportJob], options: ImportOptions) -> None:
 
 
 def skip_if_lodged(
-    job: ImportJob, earlier: dict[str, LodgedDeclaration], gateway: Gateway | None, out: Path | None = None
+    job: ImportJob, earlier: dict[str, Candidate], gateway: Gateway | None, out: Path | None, secret: bytes
 ) -> bool:
-    """Return whether this declaration is on the ledger or earlier in this run, and say so in its report."""
+    """Return whether this declaration is on the ledger or earlier in this run, and say so in its report.
+
+    An amendment is never skipped, but gets the UCR under which its declaration was lodged.
+    """
     result = job.result
-    if result is None or result.format == WCO or result.kind != LODGE:
+    if result is None or result.format == WCO or (result.kind != LODGE and not result.earlier_subjects):
         return False
-    subjects = (result.subject, *result.earlier_subjects)
-    lodged = next((earlier[ucr] for ucr in subjects if ucr in earlier), None)
-    lodged = lodged or (gateway.find_lodged(subjects, _saved_openings(job, out)) if gateway is not None else None)
-    if (
-        lodged is not None
-        and result.number
-        and lodged.content.get("original", {}).get("number") not in (None, result.number)
-    ):
-        # Two customs numbers are two declarations, however alike. Only a given UCR can then be a conflict.
-        lodged = lodged if lodged.ucr == result.subject else None
+    subjects = derived_subjects(result)
+    in_this_run = (earlier[ucr] for ucr in subjects if ucr in earlier)
+    lodged = next(
+        (each for each in in_this_run if not result.number or is_same_declaration(result, each, secret)), None
+    )
+    if lodged is None and gateway is not None:
+        lodged = gateway.find_lodged(result, secret, _saved_openings(job, out))
+    if result.kind != LODGE:
+        if lodged is not None:
+            job.result, job.report["subject"] = replace(result, subject=lodged.ucr), lodged.ucr
+        return False
     if lodged is None:
-        earlier.update(dict.fromkeys(subjects, LodgedDeclaration(result.subject, result.payload["content"])))
+        earlier.update(dict.fromkeys(subjects, Candidate(result.subject, result.payload["content"])))
         return False
     job.report["subject"] = lodged.ucr
     if different := differences(result.payload["content"], lodged.content):

@@ -15,9 +15,11 @@ from typing import Any, NamedTuple
 
 import click
 
+from comity.api.formats._already_lodged import Candidate
 from comity.api.formats._questions import with_answers
 from comity.api.formats.importing import ImportOptions, format_names
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity.api.formats.ucr import _secret_of
 from comity.api.runtime._rare_collections import rare_collections
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity.ledger.keys.loader import KeyLocation
@@ -30,11 +32,11 @@ from comity.nodes.cli.declarations import _import_run
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.declarations._import_json import json_bytes
 from comity.nodes.cli.declarations._import_mapping import save_mappings, saved_mappings, write_mapping
-from comity.nodes.cli.declarations._import_network import Gateway, LodgedDeclaration, Network
+from comity.nodes.cli.declarations._import_network import Gateway, Network
 from comity.nodes.cli.declarations._import_report import show
 from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, ImportJob, SigningOptions
 from comity.nodes.cli.files.envelope import keys_to_seal_to
-from comity.nodes.cli.keys import KEY, write_all_or_none
+from comity.nodes.cli.keys import KEY, private_key, write_all_or_none
 from comity.nodes.cli.offline import progress_bar, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_from_json
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -292,6 +294,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         goods_sheet=arguments.goods_sheet,
         authorities=network.authorities,
         contract_version=arguments.contract_version or network.contract_version,
+        ucr_secret=b"" if arguments.key is None else _secret_of(private_key(arguments.key)),
     )
 
 
@@ -361,9 +364,9 @@ def _sign(
         arguments.key, arguments.iss, keys, arguments.in_the_open, arguments.attachments, documents
     )
     reachable = gateway if options.authorities else None
-    earlier: dict[str, LodgedDeclaration] = {}
+    earlier: dict[str, Candidate] = {}
     for job in ready:
-        if not _import_run.skip_if_lodged(job, earlier, reachable, arguments.out):
+        if not _import_run.skip_if_lodged(job, earlier, reachable, arguments.out, options.ucr_secret):
             _import_run.sign(job, signing, options, arguments.goods)
 
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import datetime
-from collections.abc import Sequence
+import hmac
+from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from typing import Annotated, Any
@@ -19,6 +20,7 @@ from fastapi.responses import Response
 from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
 from comity.api.formats import exporting
+from comity.api.formats._already_lodged import Candidate, derived_subjects, fingerprints, is_same_declaration
 from comity.api.formats._questions import with_answers
 from comity.api.formats.epcis import document as epcis
 from comity.api.formats.errors import FormatError
@@ -26,6 +28,7 @@ from comity.api.formats.importing import ImportOptions, ImportResult, import_fil
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions, WriteOptions
 from comity.api.formats.wco import notifications as wco
 from comity.api.gateway._access.access import Principal
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.records import GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.core import Gateway
@@ -51,6 +54,7 @@ from comity.contracts.declaration.record import Declaration, declaration_key, nu
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.queries import governed_settings
+from comity.contracts.queries._fingerprints import FINGERPRINT
 from comity.ledger.cbor import decode
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
@@ -363,6 +367,7 @@ async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: s
             "body_too_slow",
             "unsupported_media_type",
             "overloaded",
+            "index_incomplete",
             "validators_unreachable",
         ),
     },
@@ -413,11 +418,12 @@ async def post_import(
             read=read,
             authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
             contract_version=await _contract_version(gateway),
+            ucr_secret=hmac.digest(gateway.notices.cursor_key, f"comity.ucr.secret.v1 {caller.id}".encode(), "sha256"),
         )
         result = await _import(gateway, caller, raw, options)
-        if result.number and not ucr and (not result.subject or result.earlier_subjects):
-            found = await _ucr_of_number(gateway, caller, result.number)
-            found = found or await _lodged_before_registration(gateway, caller, result.earlier_subjects)
+        if not ucr and (not result.subject or result.earlier_subjects):
+            found = await _ucr_of_number(gateway, caller, result.number) if result.number else ""
+            found = found or await _lodged_ucr(gateway, caller, result, options.ucr_secret)
             if found and found != result.subject:
                 result = await _import(gateway, caller, raw, replace(options, ucr=found))
         return await gateway.work.imports.run(
@@ -425,15 +431,29 @@ async def post_import(
         )
 
 
-async def _lodged_before_registration(gateway: Gateway, caller: Principal, subjects: Sequence[str]) -> str:
-    """Return the UCR under which this declaration was lodged from a file without a number, if the caller may see it."""
-    for ucr in subjects:
+async def _lodged_ucr(gateway: Gateway, caller: Principal, result: ImportResult, secret: bytes) -> str:
+    """Return the UCR under which the file was lodged before, if the caller may see that declaration, or else ""."""
+    async for ucr in _candidate_subjects(gateway, result):
         raw = (await gateway.pool.records([declaration_key(ucr)])).get(declaration_key(ucr))
         if raw is not None and await gateway.access.may_see_declaration(caller, ucr):
             record: Declaration = read_record("declaration", raw)[1]
-            if not record.number:  # otherwise it was accepted under another number
+            is_own = caller.id == record.declarant or caller.id != record.carrier
+            candidate = Candidate(ucr, record.content.payload(), record.number, is_own, record.version > 1)
+            if is_same_declaration(result, candidate, secret):
                 return ucr
     return ""
+
+
+async def _candidate_subjects(gateway: Gateway, result: ImportResult) -> AsyncIterator[str]:
+    for ucr in derived_subjects(result) if result.subject else ():
+        yield ucr
+    try:
+        for each in fingerprints(result):
+            for found in (await gateway.pool.find(FINGERPRINT, each, b"", RECORDS_PER_QUERY)).found:
+                yield found.key.partition("/")[2]
+    except Problem as problem:
+        if problem.code != "bad_request":  # which is how validators of release 0.3.0 answer
+            raise
 
 
 async def _contract_version(gateway: Gateway) -> int | None:

@@ -22,6 +22,7 @@ from comity.api.gateway.routes.common import (
 from comity.api.gateway.routes.paging import Limit, decode_cursor, encode_cursor, page_size
 from comity.api.problems import Problem
 from comity.contracts.identify import MAX_TEXT_CHARS
+from comity.contracts.queries._fingerprints import FINGERPRINT
 
 router = APIRouter(tags=["records"])
 
@@ -103,9 +104,13 @@ async def get_lookup(
     participant: Annotated[str, _identifier_query("Any participant that a movement or declaration names.")] = "",
     cursor: Annotated[str | None, Query(max_length=2048, description="`next` of the previous page.")] = None,
     limit: Limit = None,
+    fingerprint: Annotated[
+        str, Query(pattern="^([0-9a-f]{32})?$", description="Of an imported declaration, as `comity import` sends it.")
+    ] = "",
 ) -> Response:
     given = (ucr, number, kz_number, cn_number, mrn, container, seal, vehicle, truck, participant)
     named = {name: text for name, text in zip(INDEX_KINDS, given, strict=True) if text}
+    named |= {FINGERPRINT: fingerprint} if fingerprint else {}
     if len(named) > 1:
         raise Problem("bad_request", f"expected one identifier, got {', '.join(named)}")
     questions = parse_queries(named, q)

@@ -107,7 +107,7 @@ class LodgedWheat:
         self.raw, self.opened = (folder / "out/wheat.cose").read_bytes(), opened
 
     def declaration(self, ucr):
-        return {"record": {"content_statement": "00"}}
+        return {"record": {"content_statement": "00", "declarant": "d", "carrier": None, "numbers": {}, "version": 1}}
 
     def statement(self, statement_id):
         return SimpleNamespace(raw=self.raw)
@@ -133,7 +133,7 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
         result = run("import", "wheat.xml", *SIGN, *SEAL, "--submit", "http://gateway.invalid", "--json")
         return result.exit_code, json.loads(result.stdout)["documents"][0]["detail"]
 
-    same = f"already lodged as {EXAMPLE_UCR}, so nothing was sent"
+    same = f"already lodged as {first['subject']}, so nothing was sent"
     status, detail = again(wheat(("8745.00", "9000.10")))
     if source == "none":
         assert (status, detail) == (0, f"{same}; sealed values were not compared")

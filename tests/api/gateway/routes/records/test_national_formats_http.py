@@ -17,7 +17,7 @@ async def post(running, data, media_type="application/xml", **query):
 
 async def test_the_format_is_detected_and_the_report_has_the_documented_form(running):
     report = ImportReport.model_validate((await post(running, wheat())).json())
-    assert (report.ready, report.format, report.subject) == (True, "eaeu-r055", EXAMPLE_UCR), report.problems
+    assert (report.ready, report.format) == (True, "eaeu-r055"), report.problems
     assert {"consignee", "goods/0/value"} <= set(report.commercial)
 
 
@@ -67,3 +67,14 @@ async def test_a_report_is_cut_short_and_keeps_the_fault_at_the_end(running):
     assert len(answer.content) < 1 << 20
     assert len(report.elements) + report.omitted["elements"] == sum(report.fates.values()) > 10_000
     assert "dear" in [each.value for each in report.elements if each.fate == "fault"]
+
+
+async def test_each_caller_gets_a_ucr_of_its_own_and_a_rivals_declaration_is_ignored(running):
+    async def subject(who):
+        headers = running.auth(who) | {"content-type": "application/xml"}
+        return (await running.http.post("/v1/import", params=SIDES, content=wheat(), headers=headers)).json()["subject"]
+
+    own = await subject("kz/declarant/astyk")
+    put_declaration(running.ledger, declaration(EXAMPLE_UCR, "kz/declarant/other", "kz/declarant/astyk"))
+    assert await subject("kz/declarant/astyk") == own
+    assert own not in (EXAMPLE_UCR, await subject("kz/carrier/sary"))

@@ -1,0 +1,74 @@
+"""Decides whether an imported file is a declaration that is on the ledger already.
+
+The candidates are the declarations under the file's derived UCRs, and those with its fingerprints. The fingerprints
+find what was lodged with another secret: under an earlier key, or in the console. The command line, the gateway and
+the connector fetch candidates in their own ways, and all decide here.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from comity.api.formats.importing import ImportResult
+from comity.api.formats.lodging import differences
+from comity.api.formats.ucr import _is_of_another_secret
+from comity.contracts.queries._fingerprints import fingerprint
+
+# The fields from which a UCR is derived, as `differences` names them.
+_is_identifying = re.compile(
+    r"consignor|consignee|vehicles|documents|goods|goods/\d+/(hs|description|net_mass_g|gross_mass_g|quantities)"
+).fullmatch
+
+
+@dataclass(frozen=True, slots=True)
+class Candidate:
+    """A lodged declaration. Its content has the sealed fields and listed goods that the caller could get."""
+
+    ucr: str
+    content: Mapping[str, Any]
+    number: str = ""  # under which customs accepted it
+    is_own: bool = True  # false if somebody else lodged it
+    is_amended: bool = False
+
+
+def derived_subjects(result: ImportResult) -> tuple[str, ...]:
+    return (result.subject, *result.earlier_subjects)
+
+
+def fingerprints(result: ImportResult) -> tuple[str, ...]:
+    """Return those under which this file, or its draft, may have been lodged. There are none if a UCR was given."""
+    if not result.earlier_subjects or not result.ready:
+        return ()
+    content = result.payload["content"]
+    outlines = (fingerprint(content, by_number=False, with_documents=each) for each in (True, False))
+    return tuple(dict.fromkeys((fingerprint(content), *outlines)))
+
+
+def candidate_subjects(result: ImportResult, find: Callable[[str], Iterable[str]]) -> Iterator[str]:
+    """Yield the derived UCRs, and then those that `find` returns for the fingerprints."""
+    yield from derived_subjects(result)
+    for each in fingerprints(result):
+        yield from find(each)
+
+
+def is_same_declaration(result: ImportResult, candidate: Candidate, secret: bytes) -> bool:
+    """Return whether the file is a version of the candidate. `secret` is the one that its UCR was derived with."""
+    if candidate.ucr == result.subject:
+        return True
+    if not candidate.is_own:  # anybody can lodge under a UCR of release 0.3.0, or with the same fingerprint
+        return False
+    number = candidate.number or candidate.content.get("original", {}).get("number")
+    if result.number and number:  # two customs numbers are two declarations, however alike
+        return result.number in (number, candidate.content.get("original", {}).get("number"))
+    if candidate.ucr in result.earlier_subjects:
+        return True
+    if not _is_of_another_secret(candidate.ucr, secret):  # then the same consignment would have had the same UCR
+        return False
+    if candidate.is_amended:
+        return True
+    ours, lodged = result.payload["content"], candidate.content
+    unseen = {} if "goods" in lodged else {name: ours.get(name, []) for name in ("goods", "documents")}
+    return not any(map(_is_identifying, differences(ours, {**lodged, **unseen})))
