@@ -353,9 +353,12 @@ class AsyncClient:
         """Return whether the gateway has a file with this hash that the caller may download."""
         return await self._run(self._driver.has_attachment(sha256))
 
-    async def attachments_about(self, subject: str) -> list[dict[str, Any]]:
-        """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors."""
-        return await self._run(self._driver.attachments_about(subject))
+    async def attachments_about(self, subject: str, *, related: bool = False) -> list[dict[str, Any]]:
+        """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors.
+
+        With `related`, list instead the files of its official documents and movements, each with its own `about`.
+        """
+        return await self._run(self._driver.attachments_about(subject, related))
 
     async def deletions(self, after: int = 0) -> list[dict[str, Any]]:
         """List a page of the files that the gateway has deleted, after a deletion's number. For customs, auditors."""

@@ -476,9 +476,12 @@ def has_attachment(sha256: str, retry: Retry, rng: random.Random) -> Conversatio
     return True
 
 
-def attachments_about(subject: str, retry: Retry, rng: random.Random) -> Conversation[list[dict[str, Any]]]:
+def attachments_about(
+    subject: str, retry: Retry, rng: random.Random, related: bool = False
+) -> Conversation[list[dict[str, Any]]]:
     """List the stored and deleted attachments about a subject."""
-    document = yield from fetch_query("/v1/attachments", {"about": subject}, retry, rng)
+    query = {"about": subject} | ({"related": "true"} if related else {})
+    document = yield from fetch_query("/v1/attachments", query, retry, rng)
     return member(document, "attachments", list)
 
 

@@ -440,9 +440,12 @@ class Client:
         """Return whether the gateway has a file with this hash that the caller may download."""
         return self._run(self._driver.has_attachment(sha256))
 
-    def attachments_about(self, subject: str) -> list[dict[str, Any]]:
-        """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors."""
-        return self._run(self._driver.attachments_about(subject))
+    def attachments_about(self, subject: str, *, related: bool = False) -> list[dict[str, Any]]:
+        """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors.
+
+        With `related`, list instead the files of its official documents and movements, each with its own `about`.
+        """
+        return self._run(self._driver.attachments_about(subject, related))
 
     def deletions(self, after: int = 0) -> list[dict[str, Any]]:
         """List a page of the files that the gateway has deleted, after a deletion's number. For customs, auditors."""

@@ -270,8 +270,8 @@ class RequestDriver:
     def has_attachment(self, sha256: str) -> Conversation[bool]:
         return exchange.has_attachment(sha256, self.retry, self._rng)
 
-    def attachments_about(self, subject: str) -> Conversation[list[dict[str, Any]]]:
-        return exchange.attachments_about(subject, self.retry, self._rng)
+    def attachments_about(self, subject: str, related: bool = False) -> Conversation[list[dict[str, Any]]]:
+        return exchange.attachments_about(subject, self.retry, self._rng, related)
 
     def deletions(self, after: int) -> Conversation[list[dict[str, Any]]]:
         return exchange.deletions(after, self.retry, self._rng)

@@ -27,6 +27,7 @@ class AttachmentAbout(Model):
     )
     state: Literal["kept", "damaged", "deleted", "absent"]
     on_ledger: bool = Field(description="A final statement about the subject names it.")
+    about: str | None = Field(None, description="With `related`: the subject that the file belongs to.")
 
 
 class AttachmentsAbout(Model):

@@ -10,6 +10,7 @@ from __future__ import annotations
 import base64
 import json
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
@@ -75,7 +76,7 @@ def erase(
     goods lists, documents, telemetry and photos, including damaged files and those that no statement names. It lists
     them, deletes them permanently, and explains what remains. For a participant, it finds the files that it uploaded,
     and those about the declarations that it lodged and the movements that it drove. The gateway keeps a record of the
-    deletion, signed with your key.
+    deletion, signed with your key. Files of related official documents and movements are named, and not deleted.
 
     Only the other authority can delete its own copies: --ask sends it a request. --requests lists the requests about
     SUBJECT, or all requests, and whether each was carried out. --refuse declines a request that you may not carry out.
@@ -114,6 +115,7 @@ def erase(
         for about in subjects:
             for attachment in client.attachments_about(about):
                 found.setdefault(attachment["sha256"], {"about": about, **attachment})
+        related = _related_files(client, subjects)
         if not found and not _is_known(client, subject):
             stop(f"{_unknown_subject_message(subject)}; nothing was deleted or recorded", EXIT_USAGE)
         # Include absent files: the other side may have them, and a copy may be in transit.
@@ -133,7 +135,7 @@ def erase(
     asked = None if ask is None else _send_request(ask, participant_id, key, signer, subject)
     if as_json:
         report = {"subject": subject, "attachments": list(found.values()), "signed": signed, "asked": asked}
-        click.echo(json.dumps(report, indent=2))
+        click.echo(json.dumps(report | {"related": related}, indent=2))
     elif not only_list:
         record = (
             f"; it keeps a record, signed by {participant_id}"
@@ -145,8 +147,22 @@ def erase(
             click.echo(
                 f"\n{asked} was asked to do the same: `comity erase {subject} --requests --gateway {ask}` shows it."
             )
+    if related and not as_json:
+        _show_related(related)
     if left:
         raise SystemExit(EXIT_FAILED)
+
+
+def _related_files(client: Client, subjects: list[str]) -> list[dict[str, Any]]:
+    """Return the remaining files of these subjects' documents and movements. An older gateway names none."""
+    files = (each for subject in subjects for each in client.attachments_about(subject, related=True))
+    return list({each["sha256"]: each for each in files if each.get("about") not in (None, *subjects)}.values())
+
+
+def _show_related(files: list[dict[str, Any]]) -> None:
+    click.echo("\nThese related files remain, and may name the same people. Others may still need them:")
+    for about, count in Counter(each["about"] for each in files).items():
+        click.echo(f"- {count} of {about}: `comity erase {about}` deletes {'it' if count == 1 else 'them'}")
 
 
 def _is_known(client: Client, subject: str) -> bool:

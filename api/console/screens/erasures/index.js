@@ -54,7 +54,7 @@ function Erasures() {
   `;
 }
 
-function Files({ files }) {
+function Files({ files, title = t("erasure.files"), note = t("erasure.remains") }) {
   const groups = Map.groupBy(files, ({ about, kind, state }) => JSON.stringify([about, kind, state]));
   const columns = [
     { title: t("erasure.about"), value: ([{ about }]) => about },
@@ -63,9 +63,9 @@ function Files({ files }) {
     { title: t("erasure.count"), type: "number", value: (group) => group.length },
   ];
   return html`
-    <${Card} flush title=${t("erasure.files")} count=${files.length}>
-      <${Table} plain label=${t("erasure.files")} columns=${columns} rows=${[...groups.values()]} />
-      <p class="card-note">${t("erasure.remains")}</p>
+    <${Card} flush title=${title} count=${files.length}>
+      <${Table} plain label=${title} columns=${columns} rows=${[...groups.values()]} />
+      <p class="card-note">${note}</p>
     <//>
   `;
 }
@@ -133,7 +133,10 @@ function Erasure({ params: [subject = ""], caller }) {
   const content = (erasure) => html`
     ${erasure.holds.map(hold)}
     <div class="split">
-      <${Files} files=${erasure.files} />
+      <div class="stack">
+        <${Files} files=${erasure.files} />
+        ${erasure.related.length > 0 && html`<${Files} files=${erasure.related} title=${t("erasure.related")} note=${t("erasure.related.about")} />`}
+      </div>
       <div class="stack">
         ${mayErase(caller) && html`<${Card} class="yours" title=${t("movement.decision")}><${Answer} subject=${subject} erasure=${erasure} onAnswered=${result.reload} /><//>`}
         <${Card} id="history" title=${t("record.history")} hidden=${!erasure.statements.length}>

@@ -22,7 +22,7 @@ async function subjectsOf(subject) {
   return subjects;
 }
 
-/** Fetch what was said about a subject's erasure, the holds in force on it, and its files. */
+/** Fetch what was said about a subject's erasure, the holds in force on it, its files, and related files. */
 export async function fetchErasure(subject) {
   const [statements, holds, subjects] = await Promise.all([
     getAll("v1/erasures", "erasures", { about: subject }),
@@ -34,8 +34,13 @@ export async function fetchErasure(subject) {
     const { attachments } = await get(query("v1/attachments", { about }));
     for (const each of attachments) if (!files.has(each.sha256)) files.set(each.sha256, { about, ...each });
   }
+  const related = new Map();
+  for (const about of subjects) {
+    const { attachments } = await get(query("v1/attachments", { about, related: "true" }));
+    for (const each of attachments) if (!subjects.includes(each.about)) related.set(each.sha256, each);
+  }
   const inForce = holds.filter((hold) => hold.stands && subjects.includes(hold.subject));
-  return { statements, holds: inForce, subjects, files: [...files.values()] };
+  return { statements, holds: inForce, subjects, files: [...files.values()], related: [...related.values()] };
 }
 
 async function answer(kind, subject, fields) {

@@ -24,6 +24,7 @@ from comity.api.gateway.files.models import (
 )
 from comity.api.gateway.files.store import AttachmentInfo
 from comity.api.gateway.routes._downloads import Download, download_headers, requested_range
+from comity.api.gateway.routes._files._related_files import related_files
 from comity.api.gateway.routes._log.statements import statement_id_of
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
@@ -232,8 +233,12 @@ async def list_attachments(
     gateway: GatewayDep,
     caller: CallerDep,
     about: Annotated[str, Query(min_length=1, max_length=128, description="UCR, MRN or participant id.")],
+    related: Annotated[
+        bool,
+        Query(description="List instead the files of its official documents and movements, which an erasure leaves."),
+    ] = False,
 ) -> Response:
-    found = await gateway.attaching.about(caller, about)
+    found = await (related_files(gateway, caller, about) if related else gateway.attaching.about(caller, about))
     return json_response({"about": about, "attachments": found}, 200, NO_STORE)
 
 

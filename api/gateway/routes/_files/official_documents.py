@@ -5,7 +5,6 @@ Records, lists and the work queue are those of every contract: `/v1/records/docu
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from contextlib import ExitStack
 from itertools import permutations
 from typing import Annotated, Any, TypeVar
@@ -16,12 +15,12 @@ from pydantic import ValidationError
 
 from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE
 from comity.api.gateway._access.access import Principal
-from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.official_documents import DocumentCheck, DocumentKinds, RequiredDocuments
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files.opening import PROBLEMS
 from comity.api.gateway.routes._downloads import Download, download_headers
+from comity.api.gateway.routes._files._remote_state import evaluate
 from comity.api.gateway.routes._files.attachments import Sha256, attachment_hash
 from comity.api.gateway.routes._files.documents import served_media_type
 from comity.api.gateway.routes._proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
@@ -43,13 +42,8 @@ from comity.contracts.declaration.required_documents import declaration_coverage
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import movement_coverage
 from comity.contracts.governance.record import authorities
-from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.parameters import (
     Parameters,
-    encode_parameter,
-    genesis_parameters,
-    parameter_key,
-    read_parameters,
 )
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.coverage import Coverage, Direction, Matcher
@@ -64,8 +58,6 @@ MAX_CHECK_BYTES = 1024 * 1024
 router = APIRouter(tags=["records"])
 
 _T = TypeVar("_T")
-# They stand in for parameter records that have not been fetched yet.
-_DEFAULTS = {parameter_key(name): encode_parameter(value) for name, value in genesis_parameters({}).items()}
 _ID = "phytosanitary/KZ/0702-4711"
 _DocumentInPath = Annotated[str, Path(description="Kind, country and number.", examples=[_ID])]
 _PROBLEM = {
@@ -89,39 +81,6 @@ _COVERAGE_RESPONSES = {
     **problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
 }
 _REQUIREMENT = {"kind": "phytosanitary", "exporting": "kz-kgd", "importing": "cn-gacc", "rule": "10 12"}
-
-
-class _PartialState:
-    """The records fetched so far. Any other key reads as absent, and is noted."""
-
-    def __init__(self) -> None:
-        self.values: dict[str, bytes | None] = {}
-        self.wanted: set[str] = set()
-
-    def get(self, key: str) -> bytes | None:
-        if key not in self.values:
-            self.wanted.add(key)
-        return self.values.get(key)
-
-
-async def _evaluate(gateway: Gateway, function: Callable[[WorkingSet, Parameters], _T]) -> _T:
-    """Run a function on the validators' state, again and again until it has read only records that were fetched.
-
-    Each run asks for many keys at once, so a declaration that cites a thousand numbers needs only a few.
-    """
-    state = _PartialState()
-    while True:
-        try:
-            result = function(WorkingSet(state), read_parameters(lambda key: state.get(key) or _DEFAULTS.get(key)))
-            if not state.wanted:
-                return result
-        except (ContractBug, Problem):
-            if not state.wanted:
-                raise
-        keys, state.wanted = sorted(state.wanted), set()
-        for start in range(0, len(keys), RECORDS_PER_QUERY):
-            batch = keys[start : start + RECORDS_PER_QUERY]
-            state.values |= dict.fromkeys(batch) | await gateway.pool.records(batch)
 
 
 def _now_ms(gateway: Gateway) -> int:
@@ -156,7 +115,7 @@ async def get_document_kinds(gateway: GatewayDep) -> Response:
             ],
         }
 
-    return json_response(await _evaluate(gateway, read), 200, NO_STORE)
+    return json_response(await evaluate(gateway, read), 200, NO_STORE)
 
 
 @router.post(
@@ -205,7 +164,7 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
         )
 
     async with gateway.work.documents.slot(caller):
-        return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
+        return json_response(coverage_view(await evaluate(gateway, cover), time_ms), 200, NO_STORE)
 
 
 @router.get(
@@ -226,7 +185,7 @@ async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller:
     def cover(working: WorkingSet, parameters: Parameters) -> list[Coverage]:
         return declaration_coverage(working, parameters, time_ms, _found(load_declaration(working, ucr)))
 
-    return json_response(coverage_view(await _evaluate(gateway, cover), time_ms), 200, NO_STORE)
+    return json_response(coverage_view(await evaluate(gateway, cover), time_ms), 200, NO_STORE)
 
 
 @router.get(
@@ -248,7 +207,7 @@ async def get_movement_documents(mrn: MrnInPath, gateway: GatewayDep, caller: Ca
         record = _found(load_movement(working, mrn))
         return record.plan.carrier, movement_coverage(working, parameters, time_ms, record)
 
-    carrier, found = await _evaluate(gateway, cover)
+    carrier, found = await evaluate(gateway, cover)
     shown = [each for each in found if await _may_see_coverage(gateway, caller, each, carrier)]
     view = coverage_view(shown, time_ms) | {"complete": not any(each.shortfalls for each in found)}
     return json_response(view, 200, NO_STORE)

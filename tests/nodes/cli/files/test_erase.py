@@ -37,12 +37,13 @@ class FakeClient:
             DECLARANT: [attachment(1), attachment(5)],
             "KZ26-OTHER": [attachment(6)],
         }
+        self.related: dict[str, list[dict[str, Any]]] = {}
         self.deleted: list[str] = []
         self.kept: list[dict[str, Any]] = []
         self.held: list[dict[str, Any]] = []
 
-    def attachments_about(self, subject: str) -> list[dict[str, Any]]:
-        return self.about.get(subject, [])
+    def attachments_about(self, subject: str, *, related: bool = False) -> list[dict[str, Any]]:
+        return (self.related if related else self.about).get(subject, [])
 
     def delete_attachment(self, sha256: str, *, absent: bool = False) -> None:
         assert absent
@@ -245,3 +246,10 @@ def test_a_hold_has_a_subject_and_a_reason(client: FakeClient) -> None:
     for arguments in ((), (UCR,), (UCR, "--reason", " "), (UCR, "--reason", "x", "--yes"), ("--list", "--lift")):
         assert hold(*arguments).exit_code == 2, arguments
     assert client.held == []
+
+
+def test_related_files_are_named_with_their_command_and_not_deleted(client: FakeClient) -> None:
+    client.related[UCR] = [attachment(7) | {"about": "phytosanitary/KZ/PH-1"}]
+    for subject in (UCR, DECLARANT):
+        assert "`comity erase phytosanitary/KZ/PH-1` deletes it" in run(subject, "--yes").output
+    assert attachment(7)["sha256"] not in client.deleted
