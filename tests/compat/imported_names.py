@@ -16,6 +16,7 @@ SUCCESSORS = {
     "Draft": "contracts.escort.v4._draft:MovementDraft",
     "LineAdapter": "nodes.ordering._link_adapter:LinkAdapter",
     "LineAdmission": "nodes.intake._backlog:LinkAdmission",
+    "LodgedDeclaration": "api.formats._already_lodged:Candidate",
     "ReportWords": None,
     "course_sections": "api.certificates._timeline_sections:timeline_sections",
     "course_view": "contracts.escort._timeline_views:timeline_view",

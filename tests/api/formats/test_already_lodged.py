@@ -114,5 +114,5 @@ def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(decl
     sides = [SimpleNamespace(name=name, country=name[:2].upper()) for name in KEYS]
     links, genesis = SimpleNamespace(add=lambda *_: None), SimpleNamespace(authorities=sides)
     planner = ExportPlanner(records, links, opener, genesis, CodeTables(), ledger, NEW)
-    source = SimpleNamespace(carrier="", declarants={"*": "kz/agro"})
+    source = SimpleNamespace(carrier="", mappings=None, declarants={"*": "kz/agro"})
     assert len(list(planner.intents(source, InputFile(wheat(), "wheat.xml"), b""))) == statements

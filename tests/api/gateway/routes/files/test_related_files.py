@@ -18,7 +18,7 @@ async def test_the_originals_of_cited_and_held_documents_are_named_until_they_ar
     for number, name in enumerate((CITED, HELD)):
         corridor.record(KZ_OFFICER, "document.issue", name, {"attachments": [bytes([number]) * 32]})
     corridor.ledger.mentioned["participant", DECLARANT] = [f"document/{HELD}", f"declaration/{UCR}"]
-    documents = [{"kind": "01207", "number": "ph 1", "certificate": "phytosanitary"}]
+    documents = [{"kind": "01207", "number": "ph/1", "certificate": "phytosanitary"}]
 
     async with corridor.gateway(KZ) as side:
 
