@@ -83,6 +83,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.archive.trust": {
         "verify_checkpoint": "ledger.tlog.policy:verify_checkpoint",
     },
+    "nodes.cli.declarations.imports": {
+        "LodgedDeclaration": "api.formats._already_lodged:Candidate",
+    },
     "nodes.config": {
         "KeyLocation": "ledger.keys.loader:KeyLocation",
         "Malformed": "ledger.errors:Malformed",
