@@ -70,10 +70,11 @@ SUBJECTS: dict[str, str] = {
     "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes._records.formats"
     " nodes.cli.declarations.imports",
     "import report": "api.formats.importing api.formats._form_check",
+    "importer's profile": "api.formats._profile_file",
     "national XML": "api.formats.xml",
     "Chinese declaration and receipt": "api.formats.decmessage.*",
     "EAEU declaration": "api.formats.r055.*",
-    "spreadsheet or CSV invoice": "api.formats.tabular._[cghnvw]*",
+    "spreadsheet or CSV invoice": "api.formats.tabular._[cghnsvw]*",
     "WCO XML": "api.formats.wco.xml_reader api.formats.wco.units api.formats.wco.schemas",
     "reference table (CSV)": "api.gateway.reference_tables",
     "MQTT message": "api.bridge.report",

@@ -230,6 +230,7 @@ def _output(name: str, table: ConfigTable, taken: set[str | Path]) -> Output:
         side=table.choice("side", SIDES, ""),
         first=_first(table) if "from" in table else 0,
         opens=table.flag("open") if chosen == CLOUDEVENTS and "open" in table else True,
+        profiles=table.file("profiles") if chosen in format_names() and "profiles" in table else None,
     )
     table.end()
     return output
@@ -270,6 +271,8 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
         carrier=_participant(table, "carrier") if "carrier" in table else "",
         amends=table.flag("amend"),
         openings=table.file("openings") if "openings" in table else None,
+        mappings=table.file("mappings") if "mappings" in table else None,
+        sheet_fields=_optional_table(table, "sheet_fields", ConfigTable.text),
     )
     table.end()
     return source

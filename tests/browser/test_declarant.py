@@ -11,6 +11,8 @@ import openpyxl
 import pytest
 from playwright.sync_api import expect
 
+from tests.api.formats.profile_support import NEXT_WHEAT, chinese_import
+from tests.api.formats.support import wheat
 from tests.browser.console_support import downloaded, go, sign, speak, upload
 from tests.browser.corridor import CN, KZ
 
@@ -147,6 +149,26 @@ def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computer
     assert (len(goods), goods[276]["hs"]) == (300, "440712")
 
 
+def test_a_sheets_question_is_answered_and_a_column_corrected_once_for_the_supplier(corridor, computers):
+    sheet = b"Description,HS code,CTNS,T.G.W.,Amount (USD)\nKettle,851679,50,610,3000\nToaster,851672,20,300,1600\n"
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    upload(page, "#import", "march.csv", sheet + b"TOTAL,,70,910,4600\n")
+    expect(page.locator(".readings li").last).to_contain_text("gross mass 910000 kg")
+    expect(page.locator(".goods-row [name$=hs]")).to_have_value("")
+    page.locator(".readings").get_by_role("button", name="kg").click()
+    expect(page.locator("[data-total=gross_mass] td")).to_have_text(["910 kg"] * 3)
+    page.get_by_label("What column C holds").select_option("none")
+    expect(page.locator("[data-total=packages] td").first).to_have_text("—")
+
+    upload(page, "#import", "april.csv", sheet.replace(b"610", b"700"))
+    expect(page.locator("[data-total=gross_mass] td")).to_have_text(["1000 kg", "1000 kg", "—"])
+    expect(page.locator(".file-reading")).to_contain_text("mass_unit = kg")
+    expect(page.get_by_label("What column C holds")).to_have_value("none")
+    page.click("#forget-answers")
+    expect(page.locator(".readings li")).to_have_count(2)
+    expect(page.locator(".goods-row [name$=hs]")).to_have_value("")
+
+
 def test_a_warning_and_a_refusal_of_the_importer_are_shown_in_the_readers_language(corridor, computers):
     page = computers.enter(corridor, "declarant", link={"to": "lodge"}, language="ru")
     goods = b"Description,HS code,Quantity (pcs),Unit price (USD),Amount (USD)\nTea,090210,2,3,70\n"
@@ -184,3 +206,29 @@ def test_the_quantities_and_gross_mass_of_a_national_file_are_corrected_in_the_g
     item = opened(corridor, ucr, CN)["goods"][0]
     assert item["gross_mass_g"] == 950_500
     assert (item["quantities"][0]["amount"], item["quantities"][0]["unit"]) == ("12345678901.000025", "LTR")
+
+
+def test_a_profile_made_from_one_import_completes_the_next_draft(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"as": DECLARANT})
+
+    def open_draft_of(export):
+        go(page, "#/lodge")
+        upload(page, "#import", "wheat.xml", export)
+        expect(page.locator("[name='content.consignee']")).to_have_value("塔城样例面粉有限公司")
+        ucr = page.input_value("[name=subject]")
+        sign(page)
+        go(page, f"#/draft/{ucr}")
+
+    open_draft_of(wheat(("CMR-604118", "CMR-1")))
+    upload(page, "#profile", "broken.toml", b'format = "cn-decmessage"\n[importer]\nname = "A"\nTradeMode = 110')
+    expect(page.get_by_role("alert").filter(has_text="broken.toml")).to_contain_text("line 4")
+    page.click("#forget-profile")
+    expect(page.locator("#missing")).to_contain_text("TradeMode")
+    upload(page, "#profile", "filed.xml", chinese_import())
+    expect(page.locator("#missing tbody tr")).to_have_count(3)
+    assert b'CodeTS = "1001990001"' in downloaded(page, "#save-profile")
+    open_draft_of(wheat(*NEXT_WHEAT))
+    expect(page.locator("#filled tr", has_text="TradeMode")).to_contain_text(
+        "importer.toml, line 5, taken from filed.xml"
+    )
+    assert b"<FirstQty>21500</FirstQty>" in downloaded(page, "#save-draft")

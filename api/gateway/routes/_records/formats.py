@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import datetime
-from collections.abc import Sequence
+import hmac
+from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from typing import Annotated, Any
@@ -19,12 +20,15 @@ from fastapi.responses import Response
 from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
 from comity.api.formats import exporting
+from comity.api.formats._already_lodged import Candidate, derived_subjects, fingerprints, is_same_declaration
+from comity.api.formats._questions import with_answers
 from comity.api.formats.epcis import document as epcis
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions, WriteOptions
 from comity.api.formats.wco import notifications as wco
 from comity.api.gateway._access.access import Principal
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.records import GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.core import Gateway
@@ -50,6 +54,7 @@ from comity.contracts.declaration.record import Declaration, declaration_key, nu
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.queries import governed_settings
+from comity.contracts.queries._fingerprints import FINGERPRINT
 from comity.ledger.cbor import decode
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
@@ -65,7 +70,8 @@ XML = wco.MEDIA_TYPE
 _CSV = "text/csv"
 _XLSX = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 # Browsers on Windows label CSV files as application/vnd.ms-excel.
-_IMPORT_MEDIA_TYPES = (XML, "text/xml", _CSV, _XLSX, "application/vnd.ms-excel", "application/octet-stream")
+_ODS = "application/vnd.oasis.opendocument.spreadsheet"
+_IMPORT_MEDIA_TYPES = (XML, "text/xml", _CSV, _XLSX, _ODS, "application/vnd.ms-excel", "application/octet-stream")
 
 router = APIRouter(tags=["formats"])
 
@@ -314,8 +320,12 @@ async def get_national_draft(
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
     options = WriteOptions(gateway.code_tables, version, datetime.datetime.now(datetime.UTC))
+    return await _national_draft(gateway, caller, ucr, name, options)
+
+
+async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: str, options: WriteOptions) -> Response:
     try:
-        exporting.check_choice(name, version)
+        exporting.check_choice(name, options.version)
         opened = await gateway.opener.declaration(caller, ucr, purpose="export", required=False)
         draft = await gateway.work.documents.run(caller, exporting.export_draft, name, ucr, opened.content, options)
     except FormatError as error:
@@ -357,6 +367,7 @@ async def get_national_draft(
             "body_too_slow",
             "unsupported_media_type",
             "overloaded",
+            "index_incomplete",
             "validators_unreachable",
         ),
     },
@@ -375,12 +386,19 @@ async def post_import(
     ] = None,
     sheet: Annotated[str, Query(max_length=64, description="The sheet to read from a workbook.")] = "",
     mapping: Annotated[str, Query(max_length=4096, description="A column mapping for a spreadsheet, in TOML.")] = "",
+    answers: Annotated[
+        list[str] | None,
+        Query(alias="answer", max_length=200, description="`KEY=VALUE` of a reading in `questions`. Repeat for each."),
+    ] = None,
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     if media_type not in _IMPORT_MEDIA_TYPES:
         raise Problem("unsupported_media_type", f"expected {', '.join(_IMPORT_MEDIA_TYPES)}, got {media_type[:80]!r}")
+    if not all("=" in each for each in answers or ()):
+        raise Problem("bad_request", "answer: expected KEY=VALUE")
     try:
-        read = ReadOptions(gateway.code_tables, TomlText(mapping).values, sheet)
+        columns = with_answers(TomlText(mapping).values, dict(each.rsplit("=", 1) for each in answers or ()))
+        read = ReadOptions(gateway.code_tables, columns, sheet)
     except UnparsableInput as error:
         raise Problem("bad_request", f"mapping: {error}") from error
     if not all("=" in each for each in overrides or ()):
@@ -400,11 +418,12 @@ async def post_import(
             read=read,
             authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
             contract_version=await _contract_version(gateway),
+            ucr_secret=hmac.digest(gateway.notices.cursor_key, f"comity.ucr.secret.v1 {caller.id}".encode(), "sha256"),
         )
         result = await _import(gateway, caller, raw, options)
-        if result.number and not ucr and (not result.subject or result.earlier_subjects):
-            found = await _ucr_of_number(gateway, caller, result.number)
-            found = found or await _lodged_before_registration(gateway, caller, result.earlier_subjects)
+        if not ucr and (not result.subject or result.earlier_subjects):
+            found = await _ucr_of_number(gateway, caller, result.number) if result.number else ""
+            found = found or await _lodged_ucr(gateway, caller, result, options.ucr_secret)
             if found and found != result.subject:
                 result = await _import(gateway, caller, raw, replace(options, ucr=found))
         return await gateway.work.imports.run(
@@ -412,15 +431,29 @@ async def post_import(
         )
 
 
-async def _lodged_before_registration(gateway: Gateway, caller: Principal, subjects: Sequence[str]) -> str:
-    """Return the UCR under which this declaration was lodged from a file without a number, if the caller may see it."""
-    for ucr in subjects:
+async def _lodged_ucr(gateway: Gateway, caller: Principal, result: ImportResult, secret: bytes) -> str:
+    """Return the UCR under which the file was lodged before, if the caller may see that declaration, or else ""."""
+    async for ucr in _candidate_subjects(gateway, result):
         raw = (await gateway.pool.records([declaration_key(ucr)])).get(declaration_key(ucr))
         if raw is not None and await gateway.access.may_see_declaration(caller, ucr):
             record: Declaration = read_record("declaration", raw)[1]
-            if not record.number:  # otherwise it was accepted under another number
+            is_own = caller.id == record.declarant or caller.id != record.carrier
+            candidate = Candidate(ucr, record.content.payload(), record.number, is_own, record.version > 1)
+            if is_same_declaration(result, candidate, secret):
                 return ucr
     return ""
+
+
+async def _candidate_subjects(gateway: Gateway, result: ImportResult) -> AsyncIterator[str]:
+    for ucr in derived_subjects(result) if result.subject else ():
+        yield ucr
+    try:
+        for each in fingerprints(result):
+            for found in (await gateway.pool.find(FINGERPRINT, each, b"", RECORDS_PER_QUERY)).found:
+                yield found.key.partition("/")[2]
+    except Problem as problem:
+        if problem.code != "bad_request":  # which is how validators of release 0.3.0 answer
+            raise
 
 
 async def _contract_version(gateway: Gateway) -> int | None:

@@ -17,7 +17,7 @@ async def post(running, data, media_type="application/xml", **query):
 
 async def test_the_format_is_detected_and_the_report_has_the_documented_form(running):
     report = ImportReport.model_validate((await post(running, wheat())).json())
-    assert (report.ready, report.format, report.subject) == (True, "eaeu-r055", EXAMPLE_UCR), report.problems
+    assert (report.ready, report.format) == (True, "eaeu-r055"), report.problems
     assert {"consignee", "goods/0/value"} <= set(report.commercial)
 
 
@@ -31,6 +31,16 @@ async def test_a_goods_list_is_completed_by_the_query(running):
     given = ["consignor.name=A=B", "consignee.name=Дала", "dispatch_country=CN", "destination_country=KZ"]
     report = (await post(running, GOODS_CSV.encode(), "text/csv", set=given)).json()
     assert (report["ready"], report["payload"]["content"]["consignor"]) == (True, "A=B")
+
+
+async def test_a_question_about_a_sheet_is_answered_by_the_query(running):
+    sheet = b"Goods,HS code,T.G.W.\nKettle,851679,610\n"
+    asked = ImportReport.model_validate((await post(running, sheet, "text/csv")).json())
+    assert [each.answers for each in asked.questions[0].readings] == [{"mass_unit": "kg"}, {"mass_unit": "t"}]
+    assert [each["meaning"] for each in asked.sheets[0]["columns"]] == ["description", "tariff_code", "gross_mass"]
+    answered = ImportReport.model_validate((await post(running, sheet, "text/csv", answer="mass_unit=kg")).json())
+    assert (answered.questions, answered.totals[3].declared) == ([], "610 kg")
+    assert (answered.layouts[0].id, answered.layouts[0].answers) == (asked.layouts[0].id, {"mass_unit": "kg"})
 
 
 @pytest.mark.parametrize(
@@ -57,3 +67,14 @@ async def test_a_report_is_cut_short_and_keeps_the_fault_at_the_end(running):
     assert len(answer.content) < 1 << 20
     assert len(report.elements) + report.omitted["elements"] == sum(report.fates.values()) > 10_000
     assert "dear" in [each.value for each in report.elements if each.fate == "fault"]
+
+
+async def test_each_caller_gets_a_ucr_of_its_own_and_a_rivals_declaration_is_ignored(running):
+    async def subject(who):
+        headers = running.auth(who) | {"content-type": "application/xml"}
+        return (await running.http.post("/v1/import", params=SIDES, content=wheat(), headers=headers)).json()["subject"]
+
+    own = await subject("kz/declarant/astyk")
+    put_declaration(running.ledger, declaration(EXAMPLE_UCR, "kz/declarant/other", "kz/declarant/astyk"))
+    assert await subject("kz/declarant/astyk") == own
+    assert own not in (EXAMPLE_UCR, await subject("kz/carrier/sary"))
