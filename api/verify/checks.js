@@ -174,7 +174,8 @@ export function kindOf(data) {
   if (
     startsWith(data, tagged(6, "comity.crossing.v1")) ||
     startsWith(data, tagged(7, "comity.crossing.v2")) ||
-    startsWith(data, tagged(8, "comity.crossing.v3"))
+    startsWith(data, tagged(8, "comity.crossing.v3")) ||
+    startsWith(data, tagged(8, "comity.crossing.v4"))
   )
     return "crossing";
   if (startsWith(data, Uint8Array.of(0xd8, 0x62, 0x84)) || scannedText(data) !== null) return "pass";
@@ -865,7 +866,8 @@ function parseAbridgement(value, statements) {
 
 async function parseCrossing(data) {
   const parts = decode(data, MAX_BYTES.crossing);
-  if (!Array.isArray(parts) || parts.length !== ({ "comity.crossing.v2": 7, "comity.crossing.v3": 8 }[parts[0]] ?? 6))
+  const lengths = { "comity.crossing.v2": 7, "comity.crossing.v3": 8, "comity.crossing.v4": 8 };
+  if (!Array.isArray(parts) || parts.length !== (lengths[parts[0]] ?? 6))
     throw new Malformed("certificate has another number of parts than its format");
   const [, mrn, note, hashes, pairs, record] = parts;
   if (typeof mrn !== "string" || !isMrn(mrn) || !(note instanceof Uint8Array))
@@ -894,7 +896,7 @@ async function parseCrossing(data) {
   const abridgement =
     parts.length === 6 || (states !== null && parts[6] === null) ? null : parseAbridgement(parts[6], statements);
   if (states !== null && (record === null || abridgement?.partial || abridgement?.listed.size))
-    throw new Malformed("comity.crossing.v3 must have the movement's record, and no replay");
+    throw new Malformed(`${parts[0]} must have the movement's record, and no replay`);
   return {
     mrn,
     note,

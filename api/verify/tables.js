@@ -618,12 +618,7 @@ export const TIMELINE = [
   "proposals",
   "rulings",
   "breaches",
-  "notes",
-  "supplement",
-  "encoded",
-  "encoded_lists",
-  "frame",
-  "claims"
+  "notes"
 ];
 
 export const TIMELINE_ENTRIES = {

@@ -16,9 +16,9 @@ export function readTimeline(value) {
   const timeline = named(TIMELINE, values);
   for (const [name, fields] of Object.entries(TIMELINE_ENTRIES))
     timeline[name] = timeline[name].map((each) => named(fields, each));
-  // `escort` 5 leaves out a supplement that has its defaults, and version 4 has none.
-  const supplement = timeline.supplement
-    ? named(Object.keys(SUPPLEMENT_DEFAULTS), timeline.supplement)
+  // The supplement of `escort` 5 is a byte string beside the extension, or null while it has its defaults.
+  const supplement = extension[1]
+    ? named(Object.keys(SUPPLEMENT_DEFAULTS), decode(extension[1], MAX_RECORD_BYTES))
     : SUPPLEMENT_DEFAULTS;
   timeline.supplement = {
     ...supplement,

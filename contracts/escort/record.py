@@ -7,6 +7,9 @@ encodes only a few numbers, not the route and the seals.
 The encoding is canonical. The fields of contract version 2 are appended to the tracking part. Those of version 3 are in
 one extra part, `[particulars, before]`. Both are omitted when empty, so a record that does not use them is byte for
 byte the same as under version 1. Version 4 appends one more part, the timeline (`contracts.escort.timeline`).
+
+A record with a timeline has no undo data in `before`. Version 5 stores the timeline's supplement in that byte string,
+which release 0.3.0 then ignores. Its lanes open only on a record that they can decode, so no array may grow.
 """
 
 from __future__ import annotations
@@ -18,7 +21,7 @@ from operator import attrgetter
 from typing import Any, cast
 
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION, REPORT_FIELDS, MovementExtension, decode_extension
-from comity.contracts.escort.timeline import Timeline, decode_timeline
+from comity.contracts.escort.timeline import Timeline, decode_timeline, encode_supplement
 from comity.contracts.kernel.fast_replace import make_replacer
 from comity.contracts.kernel.working_set import WorkingSet, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
@@ -302,7 +305,8 @@ class Movement:
         if not has_extension:
             return b"".join(parts), b""
         after = [_EXTENSION_START, _NULL if self.particulars is None else self.particulars.encoded]
-        after += [_NULL] if self.before is None else [head(2, len(self.before)), self.before]
+        opaque = self.before if timeline is None else encode_supplement(timeline.supplement)
+        after += [_NULL] if opaque is None else [head(2, len(opaque)), opaque]
         return b"".join(parts), b"".join(after if timeline is None else (*after, timeline.encoded))
 
 
@@ -355,7 +359,7 @@ def decode_movement(raw: bytes) -> Movement:
     has_extension = has_timeline or raw.startswith(_START_WITH_EXTENSION)
     found = cast(Any, record_fields(TAG, raw, _PART_COUNT + has_extension + has_timeline))
     plan, custody, seals, offer, acceptance, incidents, progress, tracking = found[:_PART_COUNT]
-    particulars, before = found[_PART_COUNT] if has_extension else (None, None)
+    particulars, opaque = found[_PART_COUNT] if has_extension else (None, None)
     v2_fields = tracking[len(_TRACKING_NAMES) :] or list(_V2_DEFAULTS)
     values = dict(
         zip(
@@ -376,8 +380,8 @@ def decode_movement(raw: bytes) -> Movement:
         acceptance=_reading(acceptance),
         incidents=tuple(IncidentReport(*incident) for incident in incidents),
         particulars=None if particulars is None else decode_extension(particulars),
-        before=before,
-        course=decode_timeline(found[-1]) if has_timeline else None,
+        before=None if has_timeline else opaque,
+        course=decode_timeline(found[-1], opaque) if has_timeline else None,
         **values,
     )
 

@@ -3,8 +3,9 @@
 Phase, custody and flags are stored independently. The released `state` is derived from them (`released_state`). The
 lists hold what was seen and decided. Each entry has two times: when it happened, and when the ledger recorded it.
 
-The encoding is an array of the fields in class order, with each entry as an array of its own fields. Later versions may
-append fields, but never reorder them. No field holds a boolean, because the encodings are cached and `True == 1`.
+The encoding is an array of the fields in class order, with each entry as an array of its own fields. Lanes of release
+0.3.0 decode it and reject any other length, so new fields go into the `Supplement`, which is stored apart. No field
+holds a boolean, because the encodings are cached and `True == 1`.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
 from comity.contracts.kernel.notes import Note
-from comity.ledger.cbor import encode, encode_sequence, head
+from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 # Entries kept per list: the first half and the latest half. With the shortened texts, they keep a record within the
 # limit of the state whatever is sent, so that it can always be ended. The log has everything in full.
@@ -257,7 +258,7 @@ class Removal(NamedTuple):
 
 
 class Supplement(NamedTuple):
-    """What version 5 adds to a timeline. It comes last, and is left out of the encoding while it has its defaults."""
+    """What version 5 adds to a timeline. The record stores it outside the timeline's array."""
 
     load_number: int = 0  # rises whenever an inspection would no longer be of this load
     load_changed_ms: int = 0
@@ -330,8 +331,7 @@ class Timeline:
         before, after = _encode_settings(_settings(self))
         undo = _NULL if self.undo is None else encode(tuple(self.undo))
         self.encoded_lists = tuple(lists)
-        start, supplement = _encode_supplement(self.supplement)
-        self.encoded = b"".join((start, before, head(0, self.moved_ms), after, undo, *lists, supplement))
+        self.encoded = b"".join((_START, before, head(0, self.moved_ms), after, undo, *lists))
         return self
 
     def open_findings(self) -> tuple[Finding, ...]:
@@ -368,11 +368,12 @@ _LIST_TYPES: dict[str, Any] = {
     "breaches": Breach,
     "notes": Note,
 }
-_NAMES = tuple(each.name for each in fields(Timeline) if each.compare)
+_NAMES = tuple(each.name for each in fields(Timeline) if each.compare and each.name != "supplement")
 _SCALAR_COUNT = _NAMES.index("undo")
-_values = attrgetter(*_NAMES[:-1])
+_values = attrgetter(*_NAMES)
 _settings = attrgetter(*(name for name in _NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
 _lists = attrgetter(*_LIST_TYPES)
+_START = head(4, len(_NAMES))
 _NULL = encode(None)
 _STEP_END = struct.Struct(">2s32sBQBQB")
 _LIST_HEADS = tuple(head(4, length) for length in range(256))
@@ -385,12 +386,12 @@ def _encode_settings(values: tuple[Any, ...]) -> tuple[bytes, bytes]:
 
 
 @lru_cache(ENCODING_CACHE_SIZE)
-def _encode_supplement(supplement: Supplement) -> tuple[bytes, bytes]:
-    """Return the head of the timeline's array, and its last element if it has a supplement."""
+def encode_supplement(supplement: Supplement) -> bytes | None:
+    """Return the encoding, or None for a supplement that has its defaults."""
     if supplement == NO_SUPPLEMENT:
-        return head(4, len(_NAMES) - 1), b""
+        return None
     plain = supplement._replace(removed=tuple(map(tuple, supplement.removed)))  # type: ignore[arg-type]
-    return head(4, len(_NAMES)), encode(tuple(plain))
+    return encode(tuple(plain))
 
 
 @lru_cache(ENCODING_CACHE_SIZE)
@@ -417,13 +418,15 @@ def _as_tuples(value: Any) -> Any:
     return tuple(map(_as_tuples, value)) if isinstance(value, list) else value
 
 
-def decode_timeline(values: list[Any]) -> Timeline:
-    """Build a timeline from its decoded CBOR array."""
+def _decode_supplement(raw: bytes) -> Supplement:
+    supplement = Supplement(*_as_tuples(decode(raw)))
+    return supplement._replace(removed=tuple(Removal(*each) for each in supplement.removed))
+
+
+def decode_timeline(values: list[Any], encoded_supplement: bytes | None = None) -> Timeline:
+    """Build a timeline from its decoded CBOR array and its supplement."""
     values = list(map(_as_tuples, values))
-    supplement = NO_SUPPLEMENT
-    if len(values) == len(_NAMES):
-        supplement = Supplement(*values.pop())
-        supplement = supplement._replace(removed=tuple(Removal(*each) for each in supplement.removed))
+    supplement = NO_SUPPLEMENT if encoded_supplement is None else _decode_supplement(encoded_supplement)
     undo, *lists = values[_SCALAR_COUNT:]
     entries = [tuple(kind(*each) for each in found) for kind, found in zip(_LIST_TYPES.values(), lists, strict=True)]
     arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]

@@ -18,6 +18,9 @@ From `escort` 4 the history is in the movement's record, so the record is requir
     certificate = ["comity.crossing.v3", mrn, checkpoint, hashes, entries, record, null or [omitted, [], false], states]
     states      = [[key, value or null, state proof], ...]    sorted; the records of its declarations and documents
 
+"comity.crossing.v4" has the same elements. It is the tag of a certificate whose seals release 0.3.0 would misreport,
+so that this release refuses it.
+
 All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records show when each
 statement was written to the ledger. The cosignatures show when each side signed all of it.
 
@@ -32,10 +35,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import pairwise
+from typing import Any
 
 from comity.contracts.catalogue import kind_parts
+from comity.contracts.escort.record import decode_movement
+from comity.contracts.escort.timeline import NO_SUPPLEMENT
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity.contracts.proofs.crossing_history import DECLARATION, ESCORT, is_certificate_kind
 from comity.ledger.cbor import decode, encode
@@ -55,6 +61,8 @@ ABRIDGED_TAG = "comity.crossing.v2"
 ABRIDGED_START = b"\x87" + encode(ABRIDGED_TAG)
 TIMELINE_TAG = "comity.crossing.v3"
 TIMELINE_START = b"\x88" + encode(TIMELINE_TAG)
+_V4_TAG = "comity.crossing.v4"
+_V4_START = b"\x88" + encode(_V4_TAG)
 MEDIA_TYPE = "application/vnd.comity.crossing+cbor"
 SUFFIX = ".crossing"
 MAX_CERTIFICATE_BYTES = 4 * 1024 * 1024
@@ -97,6 +105,7 @@ class Certificate:
     entries: tuple[tuple[int, Entry], ...]
     abridgement: Abridgement | None = None
     states: tuple[ProvenState, ...] | None = None  # None before format 3
+    is_format_4: bool = False
 
     @property
     def genesis(self) -> Genesis:
@@ -123,7 +132,7 @@ class Certificate:
         abridged = self.abridgement
         omissions = None if abridged is None else (abridged.omitted, abridged.listed, abridged.is_partial)
         if self.states is not None:
-            return encode((TIMELINE_TAG, *fields, omissions, self.states))
+            return encode((_V4_TAG if self.is_format_4 else TIMELINE_TAG, *fields, omissions, self.states))
         return encode((TAG, *fields) if omissions is None else (ABRIDGED_TAG, *fields, omissions))
 
 
@@ -151,16 +160,40 @@ def make_certificate(
     raw_entries = tuple((index, entries[index]) for index in indexes)
     raw = Certificate(mrn, checkpoint_note, tuple(hashes), raw_entries, record, (), abridgement, states).encode()
     try:
-        parse_certificate(raw)
+        parsed = parse_certificate(raw)
     except Malformed as error:
         raise Misuse(f"cannot build a valid certificate: {error}") from error
-    return raw
+    return replace(parsed, is_format_4=True).encode() if _needs_format_4(parsed) else raw
+
+
+def _needs_format_4(certificate: Certificate) -> bool:
+    """Return whether a seal was added or restated under `escort` 5.
+
+    Release 0.3.0 does not read `add_seals`, and takes the last statement that names a seal for the one that put it on.
+    """
+    if certificate.states is None or certificate.record is None:
+        return False
+    named: set[str] = set()
+    restated_by: dict[str, str] = {}
+    for _, statement in certificate.statements:
+        payload: Any = statement.payload
+        if "add_seals" in payload:
+            return True
+        ids = {each["id"] for name in ("seals", "new_seals") for each in payload.get(name, ()) if "class" in each}
+        restated_by |= dict.fromkeys(ids & named, statement.iss)
+        named |= ids
+    if not restated_by:
+        return False
+    record = decode_movement(certificate.record[0])
+    # A movement that began under version 4 may have no supplement. Version 4 records the last signer.
+    has_supplement = record.timeline is not None and record.timeline.supplement != NO_SUPPLEMENT
+    return has_supplement or any(restated_by.get(seal.id, seal.by) != seal.by for seal in record.seals)
 
 
 def parse_certificate(raw: bytes) -> Certificate:
     """Parse a crossing certificate, without verifying it. Raises Malformed unless it is canonical."""
     value = decode(raw, max_bytes=MAX_CERTIFICATE_BYTES)
-    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, TIMELINE_START)):
+    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, TIMELINE_START, _V4_START)):
         raise Malformed(_CODE, f"expected [{TAG}, mrn, checkpoint, hashes, entries, record]")
     _, mrn, note, hashes, entries, record, *abridgement = value
     if not isinstance(mrn, str):
@@ -175,10 +208,10 @@ def parse_certificate(raw: bytes) -> Certificate:
         raise Malformed(_CODE, f"expected the hashes as bytes, {HASH_BYTES} each")
     raw_entries = _raw_entries(entries)
     parsed = _parsed(raw_entries)
-    if raw.startswith(TIMELINE_START):
+    if raw.startswith((TIMELINE_START, _V4_START)):
         omissions = None if abridgement[0] is None else _abridgement(abridgement[0], parsed)
         if record is None or (omissions is not None and (omissions.listed or omissions.is_partial)):
-            raise Malformed(_CODE, f"{TIMELINE_TAG} must have the movement's record, and no replay")
+            raise Malformed(_CODE, "a certificate with states must have the movement's record, and no replay")
         proven, states = _record(record, MAX_STATE_VALUE_BYTES), _states(abridgement[1])
     else:
         omissions = _abridgement(abridgement[0], parsed) if abridgement else None
@@ -192,6 +225,7 @@ def parse_certificate(raw: bytes) -> Certificate:
         parsed,
         omissions,
         states,
+        raw.startswith(_V4_START),
     )
 
 

@@ -187,7 +187,7 @@ def _check_evidence(data: bytes, context: Context) -> Verification:
 # A test keeps these equal to `contracts.proofs.certificate.START` and `MAX_CERTIFICATE_BYTES`.
 _CROSSING = b"\x86\x72comity.crossing.v1"
 _ABRIDGED_CROSSING = b"\x87\x72comity.crossing.v2"
-_TIMELINE_CROSSING = b"\x88\x72comity.crossing.v3"
+_TIMELINE_CROSSINGS = (b"\x88\x72comity.crossing.v3", b"\x88\x72comity.crossing.v4")
 _MAX_CROSSING_BYTES = 4 * 1024 * 1024
 
 
@@ -257,7 +257,7 @@ KINDS: tuple[FileKind, ...] = (
         "a crossing certificate",
         ".crossing",
         _MAX_CROSSING_BYTES,
-        lambda data: data.startswith((_CROSSING, _ABRIDGED_CROSSING, _TIMELINE_CROSSING)),
+        lambda data: data.startswith((_CROSSING, _ABRIDGED_CROSSING, *_TIMELINE_CROSSINGS)),
         _check_crossing,
     ),
 )

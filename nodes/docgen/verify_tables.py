@@ -66,7 +66,7 @@ def tables_js() -> str:
         "BESIDE": list(REPORT_EVENTS),
         "FOR_GOOD": list(IRREVERSIBLE_EVENTS),
         "MOVEMENT_PROGRESS": list(progress_names()),
-        "TIMELINE": [each.name for each in fields(Timeline)],
+        "TIMELINE": [each.name for each in fields(Timeline) if each.compare and each.name != "supplement"],
         "TIMELINE_ENTRIES": {
             name: list(kind._fields)
             for name, kind in (

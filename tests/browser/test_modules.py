@@ -102,6 +102,7 @@ def test_the_page_says_what_escort_5_adds_to_a_certificate(node: str, tmp_path: 
         "destroyed": ("5000 kg, destroyed", "25000 kg, under way", "Goods taken out on the way: 0 kg → 5000 kg"),
         "signed on": ("statements are withheld",),
         "listed": ("statements are withheld",),
+        "seal added": (),
         "lifted": ("earlier breaches lifted", "crossed, in breach of the rules"),
     }
     cases = tuple(Case("a.crossing", certificates()[name]) for name in shown)

@@ -7,7 +7,7 @@ from pathlib import Path
 from comity.api.certificates.builder import certificate_of_archive
 from tests.api import tales
 from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN_REGISTRAR, CN_SYSTEM, FAR, GATE, KZ, WHY, T, box, grams
+from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, CN_SYSTEM, FAR, GATE, KZ, WHY, T, bolt, box, grams
 from tests.contracts.timelines_support import ChainedPost
 
 
@@ -39,6 +39,12 @@ def _partly_destroyed(post):
     return mrn
 
 
+def _seals_amended(post, first, **terms):
+    mrn = post.trip(post.declare(), "handed_over", seals=[bolt(first)])
+    post.do("amend", CN, mrn, {**terms, **WHY})
+    return mrn
+
+
 @cache
 def certificates():
     """Return certificates by what happened to their movements."""
@@ -49,6 +55,8 @@ def certificates():
     post.rule(movements["signed on"], "handed_over", also=also)
     post.rule(movements["lifted"], "delivered", goods_g=40 * T, breach="uncontrolled")
     post.rule(movements["lifted"], "delivered", lift_breaches=True)
+    movements["seal added"] = _seals_amended(post, "KZ1", add_seals=[bolt("CN1")])
+    movements["seal restated"] = _seals_amended(post, "KZ2", seals=[bolt("KZ2"), bolt("CN2")])
     with tempfile.TemporaryDirectory() as folder:
         post.book.export(archive := Path(folder) / "archive")
         return {name: certificate_of_archive(archive, POLICY, mrn) for name, mrn in movements.items()}

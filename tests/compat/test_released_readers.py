@@ -1,0 +1,104 @@
+"""Lanes and verifiers of release 0.3.0 on a ledger with `escort` 5, `declaration` 4 and `document` 2."""
+
+import pytest
+
+from comity.contracts.proofs.file_verifier import verify_file
+from comity.contracts.proofs.verifier_types import Context
+from tests.api.bridge.lane.lane_support import FAR_GATE, GATE, Link
+from tests.compat.released_reader_support import contradictions, released_reader
+from tests.contracts import corridor as c
+from tests.contracts import crossings
+from tests.contracts.escort.v4.post_support import CN, KZ, WHY, T, bolt
+from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Border, crossing_certificate
+from tests.contracts.escort.v5.certificate_support import certificates
+from tests.contracts.proving import AT_S, POLICY, Proven, signed
+from tests.contracts.timelines_support import ChainedPost, eventful_day
+from tests.nodes.releases_support import sources
+
+LANES = {"offer": ("at_border", GATE), "accept": ("offered", FAR_GATE)}
+LIGHT_G = c.MASS - 5 * T
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory):
+    with released_reader(sources("215a4bf7", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
+        yield call
+
+
+def waiting_for(event, began=5):
+    ledger = c.at(LANES[event][0], began)
+    return ledger.under("escort", 5).under("declaration", 4).under("document", 2)
+
+
+def openings(released, folder, ledger, event, mass_g=c.MASS, crossing_pass=None):
+    link = Link(ledger, who=LANES[event][1], away=crossing_pass is not None)
+    return released("lane", str(folder), event, link.who, mass_g, ledger.now_ms, crossing_pass, link=link)
+
+
+def compared(released, data, policy):
+    """Return where 0.3.0 contradicts this release about a valid file, or None if it refuses the file."""
+    found = verify_file(data, "", Context(policy, AT_S))
+    assert found.holds
+    holds, facts = released("verify", data, policy, AT_S)
+    return set(contradictions(facts, found.facts)) if holds else None
+
+
+@pytest.mark.parametrize("began", [3, 4, 5])
+@pytest.mark.parametrize("event", LANES)
+def test_a_lane_opens_for_goods_that_may_cross(released, tmp_path, event, began):
+    assert openings(released, tmp_path, waiting_for(event, began), event) == 1
+
+
+@pytest.mark.parametrize("event", LANES)
+def test_a_lane_stays_shut_for_a_light_truck(released, tmp_path, event):
+    ledger = waiting_for(event)
+    assert openings(released, tmp_path, ledger, event, LIGHT_G) == 0
+    assert [each.kind for each in ledger.movement(c.MRN).timeline.open_findings()] == ["mass"]
+
+
+@pytest.mark.parametrize("event", LANES)
+def test_a_lane_stays_shut_until_a_finding_of_a_new_kind_is_answered(released, tmp_path, event):
+    ledger = waiting_for(event)
+    ledger.must("escort.control", KZ, c.MRN, {"control": "scan", "result": "findings"})
+    assert [each.kind for each in ledger.movement(c.MRN).timeline.open_findings()] == ["inspection"]
+    assert openings(released, tmp_path, ledger, event) == 0
+    ledger.must("escort.answer", KZ, c.MRN, {"findings": [1], "verdict": "misread", **WHY})
+    assert openings(released, tmp_path, ledger, event) == 1
+
+
+def test_a_lane_without_a_link_opens_on_a_pass(released, tmp_path):
+    ledger = waiting_for("accept")
+    crossing_pass = signed(Proven(ledger.state.records).facts(at_s=ledger.now_ms // 1000)).encode()
+    assert openings(released, tmp_path, ledger, "accept", crossing_pass=crossing_pass) == 1
+
+
+def test_status_proofs_say_the_same(released):
+    p = Border(phytosanitary="10")
+    certificate, ucr = p.certificate(90), p.wheat(90)
+    destroyed, inspected, left = (p.trip(ucr, state) for state in ("at_border", "arrived", "handed_over"))
+    p.do("amend", KZ, destroyed, {"removed": [{"ucr": ucr, "mass_g": 5 * T, "fate": "destroyed"}], **WHY})
+    p.inspect(inspected, "A", "scan", "differs", load=p.view(inspected)["load_number"])
+    p.do("seen", GATE, left, {"vehicle_left": True})
+    p.amend_declaration(ucr, p.content(90, hs=WHEAT, item={"mass_g": T}, **CITES))
+    p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
+    assert (p.open(inspected), p.open(left)) == (["inspection"], ["left"])
+    proven = Proven(p.state.records)
+    for key in p.state.records:
+        if key.startswith(("escort/", "declaration/", "document/")):
+            assert compared(released, proven.status(key).encode(), POLICY) == set(), key
+
+
+def test_certificates_say_the_same_or_are_refused(released):
+    post, movements = eventful_day(5)
+    day = {name: getattr(movements, name) for name in ("plain", "light", "waived", "breached", "undone")}
+    files = certificates() | {name: crossing_certificate(post, mrn) for name, mrn in day.items()}
+    found = {name: compared(released, data, crossings.POLICY) for name, data in files.items()}
+    refused = ("signed on", "listed", "seal added", "seal restated")
+    assert found == {name: None if name in refused else set() for name in files}
+
+
+def test_a_seal_that_was_restated_under_escort_4_is_still_verified(released):
+    post = ChainedPost(4)
+    mrn = post.trip(post.declare(), "handed_over", seals=[bolt("KZ1")])
+    post.do("amend", CN, mrn, {"seals": [bolt("KZ1"), bolt("CN1")], **WHY})
+    assert compared(released, crossing_certificate(post, mrn), crossings.POLICY) == set()
