@@ -5,6 +5,7 @@ import pytest
 from comity.contracts.escort._v5.queries import crossing_obstacles, required_documents
 from comity.contracts.kernel.parameters import read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.ids import document_id
 from comity.contracts.official_documents.record import load_document
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, T1, WHY, T, bolt, box, grams
@@ -211,3 +212,143 @@ def test_a_new_version_that_lacks_documents_does_not_release_a_released_declarat
     released = p.declaration(u).since_statement
     p.amend_declaration(u, p.content(30, hs=WHEAT, **CITES))
     assert p.declaration(u).since_statement == released
+
+
+def test_a_declaration_with_a_shorter_code_keeps_to_the_mass_of_its_line(p):
+    p.certificate(60, goods=[{"hs": "10019900", "mass_g": 40 * T}, {"hs": "1206", "mass_g": 20 * T}])
+    first, second = p.wheat(30), p.wheat(30)
+    assert [p.goes_as_far_as("started", u) for u in (first, second)] == [True, False]
+
+
+def test_a_road_permit_that_is_withdrawn_after_the_trip_needs_no_acknowledgement():
+    p = Border(road_permit="all")
+    permit = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
+    p.trip(p.declare(), "discharged")
+    p.do("document.withdraw", ROADS, permit, {"reason": "fraud"})
+    assert p.tasks("document", load_document(WorkingSet(p.state), permit)) == ()
+
+
+def test_an_empty_truck_uses_its_permit_from_the_start():
+    p = Border(road_permit="all")
+    permit = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
+    m, plan = p.plan([], tare_g=15 * T, **EMPTY)
+    p.do("plan", KZ, m, plan)
+    p.do("start", KZ, m)
+    assert p.used(permit) * T == 1
+
+
+@pytest.mark.parametrize(("later", "outcome"), [(-1, "accepted"), (1, "inspected_load_differs")])
+def test_an_adverse_inspection_may_name_an_earlier_load_but_no_later_one(p, later, outcome):
+    m = p.trip(p.declare(), "at_border")
+    scan = {"method": "scan", "result": "differs", "load": p.view(m)["load_number"] + later}
+    issue = {"number": "A", "partner": "cn-gacc", "mrn": m, "inspection": scan}
+    assert p.say("document.issue", KZ, document_id("inspection", "KZ", "A"), issue) == outcome
+
+
+def test_an_adverse_inspection_from_before_the_changeover_does_not_count_once_it_is_withdrawn():
+    p = Border(4)
+    p.under("document", 2)
+    m = p.trip(p.declare(), "at_border")
+    scan = p.inspect(m, "A", "scan", "differs")
+    assert p.open(m) == []
+    p.do("document.withdraw", KZ, scan, {"reason": "wrong truck"})
+    p.under("escort", 5)
+    assert p.offer_and_accept(m)
+
+
+def test_a_control_that_found_nothing_opens_no_finding(p):
+    m = p.trip(p.declare(), "at_border")
+    p.do("control", GATE, m, {"control": "scan", "not_done": "scanner out of order"})
+    assert p.open(m) == []
+
+
+# Containers.
+
+
+def test_a_share_is_in_a_container_of_the_movement(p):
+    u = p.declare()
+    shares = [{"ucr": u, "container": box(9), "mass_g": 30 * T}]
+    assert p.say("amend", KZ, p.trip(u, "started"), {"shares": shares, **WHY}) == "goods_not_aboard"
+
+
+def test_goods_that_were_taken_off_cannot_be_removed(p):
+    m, second = stowed(p, "started")
+    p.do("amend", KZ, m, {"declarations": [p.view(m)["lots"][0]["ucr"]], **WHY})
+    removed = [{"ucr": second, "mass_g": T, "fate": "destroyed"}]
+    assert p.say("amend", KZ, m, {"removed": removed, **WHY}) == "goods_not_aboard"
+
+
+def test_a_container_that_was_not_seen_leaving_stays_reserved(p):
+    m, _ = stowed(p, "handed_over")
+    p.do("seen", GATE, m, {"containers": [box(1)]})
+    p.answer(CN, m)
+    assert p.view(m)["containers_left"] == [box(1)]
+
+
+def test_a_vehicle_that_has_left_the_load_may_come_home(p):
+    m = p.trip(p.declare(), "handed_over")
+    p.do("seen", FAR, m, {"vehicle_left": True})
+    p.do("seen", KZ, m)
+    assert p.open(m) == []
+
+
+def test_a_loss_that_a_ruling_denies_is_no_loss(p):
+    m = p.trip(p.declare(), "started")
+    p.rule(m, "lost")
+    p.rule(m, "returned")
+    assert p.account(m) == [("returned", None, 30)]
+
+
+# Acceptances and rulings.
+
+
+@pytest.mark.parametrize("state", ["at_border", "handed_over"])
+def test_a_timely_acceptance_is_recorded_only_if_a_decision_has_overtaken_its_offer(p, state):
+    m = p.trip(p.declare(), state)
+    assert p.say("accept", FAR, m, p.weighed(m, 45), age_s=30) == "movement_transition_not_allowed"
+
+
+def test_an_acceptance_does_not_answer_an_offer_that_was_made_later(p):
+    m = p.trip(p.declare(), "at_border")
+    p.wait(HOUR)
+    p.on(m, "offered")
+    p.wait(HOUR)
+    assert (p.say("accept", FAR, m, p.weighed(m, 45), age_s=HOUR * 3 // 2), p.open(m)) == ("held", ["out_of_place"])
+
+
+def test_two_weighings_that_differ_from_each_other_complete_no_handover(p):
+    m = p.trip(p.declare(60), "at_border")
+    p.wait(HOUR)
+    p.do("accept", FAR, m, p.weighed(m, 44.85), age_s=HOUR // 2)
+    assert (p.say("offer", GATE, m, p.weighed(m, 45.15), age_s=HOUR // 2), p.open(m)) == ("held", ["out_of_place"])
+
+
+def test_a_late_acceptance_with_differences_has_opened_no_barrier(p):
+    m = p.trip(p.declare(), "offered")
+    p.wait(HOUR // 3)
+    p.do("accept_with_differences", CN, m, p.weighed(m, 45, note="wet"), age_s=HOUR // 6)
+    assert p.open(m) == ["reported"]
+
+
+def test_a_ruling_denies_only_the_reports_that_it_names(p):
+    m = p.trip(p.declare(), "at_border")
+    p.do("read", FAR, m, {"seals": []})
+    denied = p.last_statement.id
+    p.do("read", FAR, m, {"mass_g": 40 * T})
+    p.wait(HOUR)
+    p.rule(m, "handed_over", denies=[denied])
+    verdicts = [each["verdict"] for each in p.view(m)["finding_details"]]
+    assert (verdicts, p.story(m).count("found")) == (["misread", "confirmed"], 2)
+
+
+def test_a_weighing_at_the_line_counts_for_the_side_that_made_it(p):
+    m = p.trip(p.declare(), "offered")
+    p.do("read", FAR, m, {"mass_g": 40 * T})
+    assert (p.answer(CN, m), p.view(m)["goods_g"]) == ("offered", 25 * T)
+
+
+def test_a_scale_from_afar_outvotes_no_scale_of_the_side_with_custody(p):
+    m = p.trip(p.declare(), "started")
+    p.do("read", GATE, m, {"mass_g": 40 * T})
+    p.do("read", FAR, m, {"mass_g": 45 * T})
+    assert p.open(m) == ["mass"]
