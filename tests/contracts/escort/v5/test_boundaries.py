@@ -176,9 +176,9 @@ def test_lifting_breaches_judges_the_crossing_again_and_is_a_step_only_if_there_
 # Documents.
 
 
-@pytest.mark.parametrize(("escort", "obstacles"), [(4, 0), (5, 1)])
-def test_queries_answer_as_the_version_in_force_decides(escort, obstacles):
-    p = Border(escort, phytosanitary="10")
+@pytest.mark.parametrize(("version", "obstacles"), [(4, 0), (5, 1)])
+def test_queries_answer_as_the_version_in_force_decides(version, obstacles):
+    p = Border(version, phytosanitary="10")
     certificate, u = p.certificate(30), p.wheat(30)
     m = p.trip(u, "at_border")
     p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
@@ -352,3 +352,45 @@ def test_a_scale_from_afar_outvotes_no_scale_of_the_side_with_custody(p):
     p.do("read", GATE, m, {"mass_g": 40 * T})
     p.do("read", FAR, m, {"mass_g": 45 * T})
     assert p.open(m) == ["mass"]
+
+
+def test_a_ruling_that_goods_came_back_states_the_mass_that_came_back(p):
+    u = p.declare()
+    m = p.trip(u, "handed_over")
+    p.do("amend", CN, m, {"removed": [{"ucr": u, "mass_g": 10 * T, "fate": "delivered"}], **WHY})
+    p.wait(HOUR)
+    p.rule(m, "returned", goods_g=20 * T)
+    assert p.account(m) == [("crossed", None, 10), ("returned", None, 20)]
+
+
+def test_a_truck_counts_its_own_goods_once_as_room_on_a_line():
+    p = Border(phytosanitary="10 12")
+    p.certificate(90, goods=[{"hs": "1001", "mass_g": 60 * T}, {"hs": "1206", "mass_g": 30 * T}])
+    first, second = p.wheat(30, hs="120600"), p.wheat(30, hs="120600")
+    p.trip(first, "started", mass=30)
+    m = p.trip(second, "at_border", mass=30)
+    p.do("amend", KZ, m, {"mass_g": 40 * T, **WHY})
+    assert not p.offer_and_accept(m, 40)
+
+
+def test_a_certificate_that_is_issued_on_the_road_is_written_off_at_a_handover_without_a_weighing(p):
+    first, u = p.certificate(30), p.wheat(30)
+    m = p.trip(u, "offered")
+    p.do("document.withdraw", PLANTS, first, {"reason": "typing error"})
+    second = p.certificate(30, "2", ucr=u)
+    p.do("accept", FAR, m, p.weighed(m, 45, mass_g=None, not_weighed="no scale"))
+    assert (p.used(first), p.used(second)) == (0, 30)
+
+
+def test_a_start_that_was_undone_does_not_hold_a_truck_against_an_earlier_crossing(p):
+    u = p.declare(60)
+    other = p.trip(u, "started", **AGV)
+    p.do("undo", KZ, other, {"statement": p.last_statement.id, **WHY})
+    p.wait(HOUR)
+    then_ms = p.now_ms
+    p.wait(HOUR)
+    p.do("start", KZ, other)
+    m, plan = p.plan(u, on_paper=True, **AGV)
+    p.do("plan", KZ, m, plan)
+    p.rule(m, "handed_over", happened_ms=then_ms, goods_g=30 * T)
+    assert p.breaches(m) == []
