@@ -229,7 +229,7 @@ def test_a_seal_outdates_an_inspection_only_if_it_was_found_broken_by_the_ruled_
 
 @pytest.mark.parametrize("then", ["unload", "amend"])
 def test_goods_that_were_delivered_on_the_way_are_counted_once(p, then):
-    first, second = p.declare(20), p.declare(20)
+    first, second = p.declare(40), p.declare(40)
     m = p.trip([first, second], "handed_over", mass=55)
     p.do("amend", CN, m, {"removed": [{"ucr": first, "mass_g": 10 * T, "fate": "delivered"}], **WHY})
     if then == "unload":
