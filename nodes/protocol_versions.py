@@ -80,6 +80,7 @@ class ProtocolFeature(Enum):
     ATTESTATIONS = "receipts and crossing passes"
     RECOVERY = "recoveries of an authority that lost all its validators"
     SLOW_LINKS = "flow control, relayed entries and early commits"
+    SLOW_LINES = SLOW_LINKS  # its released name
     SIGNER_CHANGES = "membership changes that only trust or distrust keys"
     PERIOD_ENDS = "ends of periods that are dated by the Raft log"
 

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from functools import cache, partial
+from functools import cache
 from importlib.resources import files
-from typing import Any
+from typing import Any, TypeVar, cast
 
 LANGUAGES = ("en", "ru", "kk", "zh")
+_Data = TypeVar("_Data")
 
 
 @cache
@@ -64,7 +65,20 @@ class Message(str):
         return message
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return partial(Message, self.code, **self.params), ()
+        return _restore, (self.code, self.params)
+
+
+def _restore(code: str, params: dict[str, object]) -> Message:
+    return Message(code, **params)
+
+
+def plain(data: _Data) -> _Data:
+    """Copy lists and maps with each message as a `str`. Serialisers such as YAML's refuse a subclass."""
+    if isinstance(data, dict):
+        return cast(_Data, {key: plain(value) for key, value in data.items()})
+    if isinstance(data, list):
+        return cast(_Data, [plain(each) for each in data])
+    return cast(_Data, str(data)) if isinstance(data, Message) else data
 
 
 def message_json(text: str) -> dict[str, Any]:

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any, Protocol
 
-from comity.api._messages import Message, message_json, message_of
+from comity.api._messages import Message, message_json, message_of, plain
 from comity.api.formats import registry
 from comity.api.formats._combining import combine
 from comity.api.formats._control_totals import ControlTotal, control_totals, stated_totals
@@ -111,26 +111,28 @@ class ImportResult:
             warnings.append(Message("import.more_findings", n=sum(omitted.values())))
         if len(values) < len(self.values):
             omitted["elements"] = len(self.values) - len(values)
-        return {
-            "ready": self.ready,
-            "format": self.format,
-            "warnings": warnings,
-            "warning_messages": [message_json(warning) for warning in warnings],
-            "kind": self.kind,
-            "subject": self.subject or None,
-            "payload": wco.as_json(self.payload),
-            "commercial": list(self.sealed_by_default),
-            "escort": dict(self.escort),
-            "problems": [problem.as_dict() for problem in self.problems[:limit]],
-            "notes": list(self.notes[:limit]),
-            "questions": [question.as_dict() for question in self.questions[:limit]],
-            "totals": [asdict(total) for total in self.totals],
-            "sheets": list(self.sheets),
-            "layouts": [{"id": layout_id(each), "answers": answers_of(each)} for each in self.mappings_to_save],
-            "fates": dict(self.counts),
-            "elements": [value.as_dict() for value in values],
-            "omitted": omitted,
-        }
+        return plain(
+            {
+                "ready": self.ready,
+                "format": self.format,
+                "warnings": warnings,
+                "warning_messages": [message_json(warning) for warning in warnings],
+                "kind": self.kind,
+                "subject": self.subject or None,
+                "payload": wco.as_json(self.payload),
+                "commercial": list(self.sealed_by_default),
+                "escort": dict(self.escort),
+                "problems": [problem.as_dict() for problem in self.problems[:limit]],
+                "notes": list(self.notes[:limit]),
+                "questions": [question.as_dict() for question in self.questions[:limit]],
+                "totals": [asdict(total) for total in self.totals],
+                "sheets": list(self.sheets),
+                "layouts": [{"id": layout_id(each), "answers": answers_of(each)} for each in self.mappings_to_save],
+                "fates": dict(self.counts),
+                "elements": [value.as_dict() for value in values],
+                "omitted": omitted,
+            }
+        )
 
 
 def _most_important(values: Sequence[Entry], limit: int) -> Sequence[Entry]:

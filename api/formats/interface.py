@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from comity.api._messages import Message, message_json
+from comity.api._messages import Message, message_json, plain
 from comity.api.formats._profiles.completion import FilledField
 from comity.api.formats._profiles.profile import Profile, ProfileForm
 from comity.api.formats.codes import CodeTables
@@ -78,19 +78,21 @@ class DeclarationDraft:
     filled: tuple[FilledField, ...] = ()  # from the importer's profile
 
     def as_dict(self) -> dict[str, Any]:
-        return {
-            "media_type": self.media_type,
-            "draft": self.content.decode(),
-            "missing": [
-                {"element": each.element, "what": each.what} | message_json(each.what) for each in self.missing
-            ],
-            "filled": [
-                {"element": each.element, "value": each.value, "source": each.source} | message_json(each.source)
-                for each in self.filled
-            ],
-            "notes": list(self.notes),
-            "note_messages": [message_json(note) for note in self.notes],
-        }
+        return plain(
+            {
+                "media_type": self.media_type,
+                "draft": self.content.decode(),
+                "missing": [
+                    {"element": each.element, "what": each.what} | message_json(each.what) for each in self.missing
+                ],
+                "filled": [
+                    {"element": each.element, "value": each.value, "source": each.source} | message_json(each.source)
+                    for each in self.filled
+                ],
+                "notes": list(self.notes),
+                "note_messages": [message_json(note) for note in self.notes],
+            }
+        )
 
 
 @dataclass(frozen=True, slots=True)

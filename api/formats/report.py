@@ -18,7 +18,7 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import Any
 
-from comity.api._messages import Message, message_json
+from comity.api._messages import Message, message_json, plain
 from comity.api.formats._questions import Question
 from comity.api.formats.codes import CodeTable
 
@@ -52,8 +52,9 @@ class Problem:
         return ": ".join(filter(None, (self.path, self.field, self.message)))
 
     def as_dict(self) -> dict[str, Any]:
-        return {"field": self.field, "path": self.path, "line": self.line, "message": self.message} | message_json(
-            self.message
+        return plain(
+            {"field": self.field, "path": self.path, "line": self.line, "message": self.message}
+            | message_json(self.message)
         )
 
 

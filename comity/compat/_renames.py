@@ -2133,11 +2133,6 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
             "not_believed": "ignored_leader_reason",
         },
     },
-    "nodes.protocol_versions": {
-        "ProtocolFeature": {
-            "SLOW_LINES": "SLOW_LINKS",
-        },
-    },
     "nodes.transport.certificates": {
         "PeerDirectory": {
             "believe": "set_trusted_cas",

@@ -5,10 +5,14 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 import importlib
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+import yaml
 
+from comity.api.formats.importing import ImportOptions, import_file
+from comity.api.formats.interface import InputFile
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.chain.chain import Chain
 from comity.ledger.store.interface import MemoryStore
@@ -138,3 +142,12 @@ def test_a_movement_accepts_and_shows_its_timeline_under_the_released_name():
         assert record.course is record.timeline is timeline
         assert record.more is record.extension
         assert dataclasses.replace(record, course=None) == dataclasses.replace(plain, course=None)
+
+
+@pytest.mark.parametrize("name", ["wheat.xml", "cn-export.xml"])
+def test_an_import_report_has_only_plain_values(name):
+    data = (Path(__file__).parents[2] / "docs" / "examples" / name).read_bytes()
+    result = import_file(InputFile(data, name), ImportOptions())
+    assert result.problems
+    assert yaml.safe_load(yaml.safe_dump(result.as_dict())) == result.as_dict()
+    assert yaml.unsafe_load(yaml.dump(result.problems[0].message)) == result.problems[0].message

@@ -10,7 +10,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
-from comity.api._messages import Message, message_json
+from comity.api._messages import Message, message_json, plain
 from comity.api.formats.wco.field_locations import REPEATABLE_ELEMENTS
 from comity.api.formats.wco.mapping import UNNAMED, ValueDisposition, row_of
 from comity.api.formats.wco.xml_reader import Element
@@ -32,8 +32,9 @@ class Problem:
         return f"{where}{self.field}: {self.message}" if self.field else f"{where}{self.message}"
 
     def as_dict(self) -> dict[str, Any]:
-        return {"field": self.field, "path": self.path, "line": self.line, "message": self.message} | message_json(
-            self.message
+        return plain(
+            {"field": self.field, "path": self.path, "line": self.line, "message": self.message}
+            | message_json(self.message)
         )
 
 

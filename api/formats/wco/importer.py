@@ -15,7 +15,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity.api._messages import Message, message_of
+from comity.api._messages import Message, message_of, plain
 from comity.api.formats.wco import field_locations
 from comity.api.formats.wco.content import ContentReader, Payload, checked_identifier
 from comity.api.formats.wco.import_report import Leaf, Problem, ValueTracker
@@ -100,19 +100,21 @@ class WcoImportResult:
         return not self.problems
 
     def as_dict(self) -> dict[str, Any]:
-        return {
-            "ready": self.ready,
-            "warnings": list(self.warnings),
-            "kind": self.kind,
-            "subject": self.subject or None,
-            "payload": as_json(self.payload),
-            "commercial": list(self.commercial),
-            "escort": dict(self.escort),
-            "problems": [problem.as_dict() for problem in self.problems],
-            "notes": list(self.notes),
-            "fates": dict(self.counts),
-            "elements": [leaf.as_dict() for leaf in self.leaves],
-        }
+        return plain(
+            {
+                "ready": self.ready,
+                "warnings": list(self.warnings),
+                "kind": self.kind,
+                "subject": self.subject or None,
+                "payload": as_json(self.payload),
+                "commercial": list(self.commercial),
+                "escort": dict(self.escort),
+                "problems": [problem.as_dict() for problem in self.problems],
+                "notes": list(self.notes),
+                "fates": dict(self.counts),
+                "elements": [leaf.as_dict() for leaf in self.leaves],
+            }
+        )
 
 
 def as_json(value: Any) -> Any:
