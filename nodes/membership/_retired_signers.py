@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from comity.contracts.governance._replaced_keys import waiting_replacement
 from comity.contracts.governance.key_decisions import read_key_decisions
 from comity.contracts.kernel.machine import REGISTRAR
 from comity.contracts.kernel.working_set import UnreadableRecord, WorkingSet
@@ -36,6 +37,10 @@ class _Retirement:
     reason: str
 
 
+def _waiting_reasons(working: WorkingSet, authorities: Sequence[str]) -> dict[bytes, str]:
+    return {each.kid: each.reason for name in authorities if (each := waiting_replacement(working, name)) is not None}
+
+
 class _LedgerKeys:
     """What the state says about signing keys, as of a block time. Raises LedgerError, UnreadableRecord."""
 
@@ -44,14 +49,21 @@ class _LedgerKeys:
         self._at_ms = at_ms if at_ms is not None else genesis.time_ms if last is None else last.time_ms
         self._working = WorkingSet(chain.state)
         self._registrars = {each.registrar_id for each in genesis.authorities}
+        self._authorities = [each.name for each in genesis.authorities]
+        self._waiting: dict[bytes, str] = {}
         self._replaced: dict[bytes, _Retirement] = {}
         current = {f"{REGISTRAR_KEY}/{each.name}": each.registrar_key for each in genesis.authorities}
         # An overlap does not count: the key history does not state it, so to a trust file the key is replaced at once.
-        for each in read_key_decisions(chain.state, [authority.name for authority in genesis.authorities]):
+        for each in read_key_decisions(chain.state, self._authorities):
             if each.topic in current:
                 retirement = _Retirement(chain.block(each.height).time_ms, f"was replaced by proposal {each.proposal}")
                 self._replaced[PublicKey.from_cose_key(current[each.topic]).material] = retirement
                 current[each.topic] = each.value
+
+    def refuse_waiting(self) -> _LedgerKeys:
+        """Also count as retired the keys whose replacement without overlap is approved and waits for its height."""
+        self._waiting = _waiting_reasons(self._working, self._authorities)
+        return self
 
     def retired(self, key: VerifierKey) -> str | None:
         """Return why a key is retired, or None. A key that was never enrolled is the membership's own affair."""
@@ -70,6 +82,8 @@ class _LedgerKeys:
         if enrolled is None:
             # Only retired keys leave a record. A registrar's next key is reserved before it enters it.
             return found if owner.id in self._registrars else [_Retirement(0, f"is no longer a key of {owner.id}")]
+        if enrolled.kid in self._waiting:
+            found.append(_Retirement(0, self._waiting[enrolled.kid]))
         if enrolled.state != ACTIVE:
             found.append(_Retirement(enrolled.since_ms, f"is {enrolled.state} on the ledger"))
         if enrolled.valid_until_ms is not None:
@@ -109,6 +123,7 @@ class RetiredSigners:
         self._roster = roster
         # The `distrust` steps that are due, each with the reason, as of the last `refresh`.
         self.pending: dict[Step, str] = {}
+        self._waiting: list[str] = []
 
     def refresh(self) -> None:
         """Find the retired keys that the membership still lists."""
@@ -120,12 +135,19 @@ class RetiredSigners:
                 for key in signers
                 if (reason := keys.retired(key)) is not None
             }
+            names = [each.name for each in self._chain.genesis.authorities]
+            self._waiting = list(_waiting_reasons(WorkingSet(self._chain.state), names).values())
         except (LedgerError, UnreadableRecord):
             return  # a block was being written; the next call reads again
 
     def to_do(self) -> list[str]:
-        """Return the second steps that the registrars still have to take."""
-        return [
+        """Return what the registrars still have to do to end the power of retired keys."""
+        waiting = [
+            f"a registrar's key {reason}: until then it can sign statements, and the new key cannot. Only statements "
+            "make blocks, so submit some if the network is idle"
+            for reason in self._waiting
+        ]
+        return waiting + [
             f"a key of {step.signer.name} {reason}, but the membership still trusts it: run {HANDOVER_COMMAND}"
             for step, reason in self.pending.items()
             if step.signer is not None
@@ -137,7 +159,7 @@ class RetiredSigners:
         if split_change(note)[0].recovery:
             return
         try:
-            keys = _LedgerKeys(self._chain)
+            keys = _LedgerKeys(self._chain).refuse_waiting()
             objections = [keys.objection(before, note, authority) for authority in before.authorities]
         except (LedgerError, UnreadableRecord) as error:
             raise Untrue("overloaded", "the ledger cannot be read at the moment: submit it again") from error

@@ -43,8 +43,11 @@ from comity.api.tokens import UnverifiedToken, audience_of, parse_token, verify_
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.record import Movement, active_terminal_authorities, movement_authors, movement_members
+from comity.contracts.governance._replaced_keys import registrar_topic, replacement_in
+from comity.contracts.governance.record import decode_proposal, pending_key, proposal_key
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
-from comity.contracts.kernel.machine import AGENCY
+from comity.contracts.kernel.machine import AGENCY, REGISTRAR
+from comity.contracts.kernel.working_set import row_of
 from comity.contracts.official_documents.record import agency_group
 from comity.contracts.registry.record import Participant
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
@@ -204,14 +207,32 @@ class AccessControl:
             raise Problem("token_untrusted", "no such key of such a participant")
         public = PublicKey.from_cose_key(key.cose_key)
         ends_s, audience = verify_token(token, public, audiences=self._audiences, now_s=now_s)
-        refusal = key_refusal(key, int(now_s * 1000))
+        refusal = await self._key_refusal(participant, token.kid)
         if refusal is not None:
-            raise Problem("token_untrusted", refusal.fact.replace("_", " "))
+            raise Problem("token_untrusted", refusal)
         self._check_ledger(token, participant.roles, required_roles(records.get))
         principal = principal_of(participant, token.kid)
         self.unbound_taken += audience != self._audiences[0]
         self._principals.put(text, principal, until=float(ends_s))
         return principal
+
+    async def _key_refusal(self, participant: Participant, kid: bytes) -> str | None:
+        """Return why a key opens nothing now, or None."""
+        if REGISTRAR in participant.roles:
+            pending = pending_key(registrar_topic(participant.authority))
+            # Both come from one state: the replacement may have taken effect since the participant was read.
+            newer, records = await self._participant_with(participant.id, [pending])
+            participant = newer or participant
+            if pending in records:
+                name = proposal_key(str(row_of(pending, records[pending])[0]))
+                raw = (await self._records([name])).get(name)
+                if raw is None:
+                    raise Problem("validators_unreachable", "a validator is behind the others", retry_after_ms=200)
+                replacement = replacement_in(decode_proposal(raw), participant.authority)
+                if replacement is not None and replacement.kid == kid:
+                    return f"the key {replacement.reason}; the new key is valid from then on"
+        refusal = key_refusal(participant.key(kid), int(self._clock() * 1000))
+        return None if refusal is None else refusal.fact.replace("_", " ")
 
     def _check_ledger(self, token: UnverifiedToken, roles: Sequence[str], bound_roles: str) -> None:
         """Raise if a verified token is bound to another ledger, or is unbound although it must be bound."""
@@ -231,8 +252,7 @@ class AccessControl:
     async def refresh_principal(self, principal: Principal) -> Principal:
         """Return the caller with its current rights, for long-lived streams. Raises a Problem if its key is invalid."""
         participant = await self._participant(principal.id)
-        key = None if participant is None else participant.key(principal.kid)
-        if participant is None or key_refusal(key, int(self._clock() * 1000)) is not None:
+        if participant is None or await self._key_refusal(participant, principal.kid) is not None:
             raise Problem("token_untrusted", "the key that opened this stream is not valid any more")
         return principal_of(participant, principal.kid)
 

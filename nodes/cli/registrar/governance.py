@@ -208,6 +208,8 @@ def approve(
             stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_FAILED)
         payload = named | membership_signature(key, record["changes"])
         signed = signed_statement(key, "governance.approve", registrar, proposal_id, payload, client=client)
+    # Without a token: gateways refuse this key as soon as it has approved its own replacement.
+    with open_client(gateway) as client:
         show_receipt(client.submit(signed.raw, wait="final"), as_json)
         record = client.proposal(proposal_id)["record"]
     if not as_json:
@@ -358,7 +360,13 @@ def _summary_line(record: dict[str, Any]) -> str:
         "in_force": f"in force since height {record['effect_height']}",
     }
     reason = f" ({record['reason']})" if record["reason"] else ""
-    return f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}"
+    line = f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}"
+    if record["state"] == "approved" and any("registrar_key" in change for change in record["changes"]):
+        line += (
+            "\n  Until then the old key can sign statements, and the new key cannot. Only statements make blocks, so "
+            "submit some if the network is idle."
+        )
+    return line
 
 
 def _query(gateway: str, question: Callable[[Client], Any], as_json: bool) -> Any:

@@ -7,6 +7,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity.api.gateway._access.access import AccessControl
+from comity.api.problems import Problem
+from comity.api.tokens import sign_token
+from comity.contracts.governance.record import decode_proposal
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.membership import Step, StepAction, appoint_step
 from comity.ledger.tlog.signed_changes import sign_change
@@ -59,6 +63,44 @@ def proposed_handover(net):
     shown = {"pending_steps": [step.line().strip() for step in signers(net).pending]}
     client = SimpleNamespace(membership=lambda: shown, trust_file=net.settle().encode)
     return handover_steps(client, net.ledger.first_day, net.ledger.register, [])
+
+
+def approve_replacement(net, overlap_s):
+    fields = {"authority": CN, "from": net.enrolled[CN].public.kid, "key": DEPUTY.public.cose_key}
+    changes = [{"registrar_key": fields | {"overlap_s": overlap_s}}]
+    net.send(KZ, "governance.propose", f"{KZ}/key", {"title": "a new key", "changes": changes, "height": 500})
+    proposal = decode_proposal(net.chain.state.get(f"governance/{KZ}/key"))
+    net.send(CN, "governance.approve", f"{KZ}/key", {"proposal": proposal.statement})
+
+
+@pytest.mark.parametrize("overlap_s", [0, 3600])
+def test_an_approved_replacement_without_overlap_does_not_wait_for_its_height(net, overlap_s):
+    now_s = net.chain.last_block.time_ms // 1000 + 60
+
+    async def records(keys):
+        return {key: raw for key in keys if (raw := net.chain.state.get(key)) is not None}
+
+    def authenticate(side):
+        token = sign_token(net.enrolled[side], issuer=f"{side}/registrar", origin="log", now_s=now_s)
+        return asyncio.run(AccessControl("log", records, lambda: now_s).authenticate(f"Bearer {token}"))
+
+    streaming = authenticate(CN)
+    approve_replacement(net, overlap_s)
+    assert authenticate(KZ).sees_all
+    if overlap_s:
+        assert (authenticate(CN), refusal(net, DEMOTE), signers(net).to_do()) == (streaming, None, [])
+        return
+    with pytest.raises(Problem) as refused:
+        authenticate(CN)
+    assert (refused.value.code, "height 500" in refused.value.detail) == ("token_untrusted", True)
+    with pytest.raises(Problem):
+        asyncio.run(AccessControl("log", records, lambda: now_s).refresh_principal(streaming))
+    assert refusal(net, DEMOTE) == "signer_retired"
+    assert "Only statements make blocks" in signers(net).to_do()[0]
+    for side in (KZ, CN):
+        proposal = decode_proposal(net.chain.state.get(f"governance/{KZ}/key"))
+        net.send(side, "governance.withdraw", f"{KZ}/key", {"proposal": proposal.statement, "reason": "found again"})
+    assert (authenticate(CN), refusal(net, DEMOTE), signers(net).to_do()) == (streaming, None, [])
 
 
 @pytest.mark.parametrize("overlap_s", [0, 3600])
