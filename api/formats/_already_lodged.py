@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from comity.api.formats.importing import ImportResult
@@ -32,6 +32,40 @@ class Candidate:
     number: str = ""  # under which customs accepted it
     is_own: bool = True  # false if somebody else lodged it
     is_amended: bool = False
+    # The hashes of the readable files, by those of their sealed attachments, for the files that could be opened.
+    opened_files: Mapping[bytes, bytes] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True)
+class FileComparison:
+    """The numbers of the documents whose files differ from the lodged ones, and of those that cannot be compared."""
+
+    different: list[str]
+    unchecked: list[str]
+
+    @property
+    def fields(self) -> list[str]:
+        return [f"the file of document {number}" for number in self.different]
+
+
+def lodged_files(ours: Mapping[str, Any], lodged: Mapping[str, Any]) -> Iterator[tuple[Mapping[str, Any], list[Any]]]:
+    """Yield each of our documents that has a file, with the hashes (or None) of its lodged counterparts."""
+    for document in ours.get("documents", ()):
+        if "sha256" in document:
+            name = document["kind"], document["number"]
+            same = (each for each in lodged.get("documents", ()) if (each["kind"], each["number"]) == name)
+            yield document, [each.get("sha256") for each in same]
+
+
+def compare_files(ours: Mapping[str, Any], lodged: Candidate) -> FileComparison:
+    """Compare the files of documents. A sealed file has a new hash each time, so it must have been opened."""
+    found = FileComparison([], [])
+    closed = set(lodged.content.get("attachments", ())) - lodged.opened_files.keys()
+    for document, hashes in lodged_files(ours, lodged.content):
+        if document["sha256"] not in (lodged.opened_files.get(each, each) for each in hashes):
+            is_known = hashes and closed.isdisjoint(hashes)
+            (found.different if is_known else found.unchecked).append(document["number"])
+    return found
 
 
 def derived_subjects(result: ImportResult) -> tuple[str, ...]:

@@ -17,7 +17,13 @@ from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.records import Intent, Records
 from comity.api.connect._inputs.documents import read_options, references_in
 from comity.api.connect._links import DeclarationLink, Links
-from comity.api.formats._already_lodged import Candidate, candidate_subjects, derived_subjects, is_same_declaration
+from comity.api.formats._already_lodged import (
+    Candidate,
+    candidate_subjects,
+    compare_files,
+    derived_subjects,
+    is_same_declaration,
+)
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.importing import ImportOptions, ImportResult, import_file
@@ -137,7 +143,8 @@ class ExportPlanner:
             raise BadMessageError(
                 f"{lodged.ucr} is already lodged, and cannot be compared with this file: {opened.note}"
             )
-        return differences(result.payload["content"], opened.content)
+        files = compare_files(result.payload["content"], Candidate(lodged.ucr, opened.content))
+        return [*files.fields, *differences(result.payload["content"], opened.content)]
 
 
 def _trader(source: Input, payload: Mapping[str, Any]) -> str:

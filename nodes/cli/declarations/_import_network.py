@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from comity.api.formats._already_lodged import Candidate, candidate_subjects, is_same_declaration
+from comity.api.formats._already_lodged import Candidate, candidate_subjects, is_same_declaration, lodged_files
 from comity.api.formats.importing import ImportResult
+from comity.api.formats.wco.importer import LODGE
 from comity.contracts.declaration.commitments import parse_openings
 from comity.contracts.declaration.private_fields import COMMITMENTS, reveal
 from comity.ledger.errors import LedgerError
@@ -77,7 +79,7 @@ class Gateway:
                 number = result.number if result.number in numbers else next(iter(numbers), "")
                 candidate = Candidate(ucr, content, number, is_amended=record["version"] > 1)
                 if is_same_declaration(result, candidate, secret):
-                    return candidate
+                    return replace(candidate, opened_files=_opened_files(client, result, candidate))
         return None
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
@@ -118,6 +120,18 @@ def _lacking_documents(client: Client, ucr: str) -> list[str]:
     except ClientError:
         return []
     return [problem["message"] for kind in coverage["kinds"] for problem in kind["problems"]]
+
+
+def _opened_files(client: Client, result: ImportResult, lodged: Candidate) -> dict[bytes, bytes]:
+    """Have the gateway open the lodged files of the documents that were given again, as far as it will."""
+    from comity.api.client.exchange import ProblemError
+
+    named = {each for _, hashes in lodged_files(result.payload.get("content", {}), lodged.content) for each in hashes}
+    opened = {}
+    for sealed in named.intersection(lodged.content.get("attachments", ())) if result.kind == LODGE else ():
+        with suppress(ProblemError):
+            opened[sealed] = hashlib.sha256(client.open_document(lodged.ucr, sealed.hex()).data).digest()
+    return opened
 
 
 def _opened(client: Client, ucr: str, content: dict[str, Any], openings: bytes) -> Mapping[str, Any]:

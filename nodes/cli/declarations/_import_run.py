@@ -10,7 +10,7 @@ from typing import Any
 
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, read_document
-from comity.api.formats._already_lodged import Candidate, derived_subjects, is_same_declaration
+from comity.api.formats._already_lodged import Candidate, compare_files, derived_subjects, is_same_declaration
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
@@ -123,7 +123,8 @@ def skip_if_lodged(
         earlier.update(dict.fromkeys(subjects, Candidate(result.subject, result.payload["content"])))
         return False
     job.report["subject"] = lodged.ucr
-    if different := differences(result.payload["content"], lodged.content):
+    files = compare_files(result.payload["content"], lodged)
+    if different := [*files.fields, *differences(result.payload["content"], lodged.content)]:
         detail = (
             f"not sent: {lodged.ucr} is already lodged, and differs in {_some(different)}. To change it, add "
             f"--amend REASON --ucr {lodged.ucr}; for another consignment, give a new --ucr"
@@ -133,6 +134,11 @@ def skip_if_lodged(
         detail = f"already lodged as {lodged.ucr}, so nothing was sent"
         unchecked = "; sealed values were not compared" if "commitments" in lodged.content else ""
         job.report.update(state=ALREADY_LODGED, detail=detail + unchecked)
+        job.report["warnings"] += [
+            f"the file of document {number} was neither sent nor compared: the lodged one cannot be opened here. "
+            f"If it has changed, add --amend REASON --ucr {lodged.ucr}"
+            for number in files.unchecked
+        ]
     return True
 
 

@@ -368,6 +368,8 @@ def _sign(
     for job in ready:
         if not _import_run.skip_if_lodged(job, earlier, reachable, arguments.out, options.ucr_secret):
             _import_run.sign(job, signing, options, arguments.goods)
+        elif signing.attachments:
+            job.report["warnings"].append("the files of --attach were neither sent nor compared with the lodged ones")
 
 
 def _write(folder: Path, jobs: list[ImportJob]) -> None:

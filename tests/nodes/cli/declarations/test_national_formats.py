@@ -1,7 +1,9 @@
 """`comity import` and `comity export` with national formats, offline."""
 
+import hashlib
 import json
 from contextlib import nullcontext
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -140,3 +142,34 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
     else:
         assert (status, "differs in value" in detail) == (1, True), detail
         assert again(wheat()) == (0, same)
+
+
+@pytest.mark.parametrize("lodged", ["opened", "closed", "hash only", "without a file"])
+def test_another_file_for_a_lodged_document_is_never_dropped_silently(folder, monkeypatch, lodged):
+    invoice = ("--document", "INV-412=invoice.pdf")
+    protection = ("--open",) if lodged == "hash only" else SEAL
+    assert (
+        run("import", "wheat.xml", *SIGN, *protection, *(() if lodged == "without a file" else invoice)).exit_code == 0
+    )
+    client = LodgedWheat(folder, None)
+    sealed = {hashlib.sha256(raw).hexdigest(): raw for raw in map(Path.read_bytes, folder.glob("out/*.document"))}
+
+    def open_at_gateway(ucr, sha256):
+        if lodged == "closed":
+            raise ProblemError("envelope_key_not_held", {"status": 409})
+        return open_document(sealed[sha256], [KEYS["kz"]])
+
+    client.open_document = open_at_gateway
+    network = _import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
+    monkeypatch.setattr(_import_network.Gateway, "network", lambda self: network)
+    monkeypatch.setattr(_import_network, "open_client", lambda *_: nullcontext(client))
+
+    def again():
+        result = run("import", "wheat.xml", *SIGN, *protection, *invoice, "--submit", "http://gateway.invalid")
+        said = " ".join(result.output.split())
+        return result.exit_code, "differs in the file of document INV-412" in said, "nor compared" in said
+
+    same, different, unchecked = (0, False, False), (1, True, False), (0, False, True)
+    assert again() == {"closed": unchecked, "without a file": different}.get(lodged, same)
+    (folder / "invoice.pdf").write_bytes(b"%PDF-1.7 another invoice")
+    assert again() == (unchecked if lodged == "closed" else different)
