@@ -112,7 +112,8 @@ class Gateway:
         self.feed = EntryFeed(pool)
         self.given_proofs: ProofCache[wire.ProofReply] = ProofCache()
         self.given_receipts: ProofCache[wire.ReceiptsReply] = ProofCache()
-        self._known_signers = self._log_keys = b""
+        self._known_signers = b""
+        self._checkpoint_signers = _signers_of(pool.finality.checkpoint)
         self._parsed_checkpoint = pool.finality.checkpoint
         self.given_tiles = TileCache()
         self.counts = StateCountCache(pool)
@@ -245,7 +246,8 @@ class Gateway:
         reply = None if further else self.given_proofs.get(cache_key)
         if reply is None:
             reply = await self.pool.proof(statement_id, further=further)
-            if not further:
+            # A validator that is behind may still answer with a checkpoint of the former signers.
+            if not further and _signers_of(reply.proof.partition(b"\n\n")[2]) <= self._checkpoint_signers:
                 self.given_proofs.keep(cache_key, reply)
         if not reply.found or not await self.may_see(principal, reply.statement):
             raise Problem("not_found")
@@ -256,8 +258,9 @@ class Gateway:
         return reply
 
     def _signers(self) -> bytes:
-        """Return a cache key prefix that identifies the current voters and log keys, as last reported by a
-        validator.
+        """Return a cache key prefix that identifies the current voters and the signers of the newest checkpoint.
+
+        The voters alone are not enough: until the next block, proofs still have the checkpoint of the former ones.
         """
         statuses = [lane.status for lane in self.pool.lanes if lane.status is not None]
         if statuses:
@@ -267,10 +270,8 @@ class Gateway:
         checkpoint = self.pool.finality.checkpoint
         if checkpoint is not self._parsed_checkpoint:
             self._parsed_checkpoint = checkpoint
-            note = parse_note(checkpoint)
-            origin = note.text.partition("\n")[0]
-            self._log_keys = b"".join(sorted(line.key_id for line in note.signatures if line.name == origin))
-        return self._known_signers + self._log_keys
+            self._checkpoint_signers = _signers_of(checkpoint)
+        return self._known_signers + b"".join(sorted(self._checkpoint_signers))
 
     async def visible_receipt(self, principal: Principal, statement_id: bytes, authority: str) -> bytes:
         """Return a final statement with its receipts, or only the receipt of `authority`, if the caller may see it."""
@@ -449,3 +450,11 @@ class Gateway:
             self.copier.close()
         self.notices.close()
         self.attaching.close()
+
+
+def _signers_of(checkpoint: bytes) -> frozenset[bytes]:
+    """Return the ids of the keys that signed a checkpoint, unverified; none if there is no readable checkpoint."""
+    try:
+        return frozenset(line.key_id for line in parse_note(checkpoint).signatures)
+    except Malformed:
+        return frozenset()

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+from types import SimpleNamespace
 
 import pytest
 
 from comity.api.gateway.cache.proofs import OVERHEAD_BYTES, ProofCache
 from comity.api.proto import validator_pb2 as wire
-from comity.ledger.tlog.note import NoteSigner
+from comity.ledger.tlog.note import Note, NoteSignature, NoteSigner, format_note
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
 from tests.api.gateway.routes.log.log_http_support import grow
@@ -103,3 +104,27 @@ async def test_a_proof_is_fetched_again_after_the_signers_change(running: Runnin
     await changed(running, known)
     assert (await running.http.get(path, headers=officer)).status_code == 200
     assert len(running.gateway.given_proofs) == 2
+
+
+async def test_no_proof_by_a_former_cosigner_outlives_the_next_checkpoint(running: Running, monkeypatch) -> None:
+    statement = signed_statement()
+    running.ledger.append(statement.raw)
+    gateway, officer = running.gateway, running.auth("kz-kgd/officer")
+    old, new = (
+        format_note(Note("log\n1\n", (NoteSignature(f"validator-{n}", bytes([n]) * 4, bytes(72)),))) for n in (1, 2)
+    )
+
+    async def served(newest: bytes, at_validator: bytes) -> bytes:
+        async def proof(*_, **__):
+            return wire.ProofReply(found=True, final=True, proof=b"head\n\n" + at_validator, statement=statement.raw)
+
+        pool = SimpleNamespace(lanes=[], finality=SimpleNamespace(checkpoint=newest), proof=proof)
+        with monkeypatch.context() as patch:
+            patch.setattr(gateway, "pool", pool)
+            return (await gateway.visible_proof(principal, statement.id)).proof.partition(b"\n\n")[2]
+
+    principal = await gateway.access.authenticate(officer["authorization"])
+    assert await served(old, old) == old
+    assert await served(new, old) == old  # from a validator that is behind
+    assert await served(new, new) == new
+    assert await served(new, old) == new  # from the cache
