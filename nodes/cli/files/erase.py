@@ -37,6 +37,8 @@ What remains, and why:
 - On the ledger, permanently, at both authorities and in all archives: UCR, national numbers and participant ids; tariff
   codes, masses, containers, seals, vehicles; fields that were not sealed, texts of reasons and notes, single positions.
   Both authorities signed them as one record: if one part were removed, every later proof would fail.
+- A UCR that release 0.3.0 derived, or an import without a key: it reveals the customs number, or confirms a correct
+  guess of the parties and plates.
 - The hash of each deleted file: 32 bytes that no longer identify anybody.
 - The unsealed fields of a rejected declaration: temporarily, in the Raft logs of both authorities' validators.
 - The other authority's copies: only it can delete them, at its own gateway. --ask sends it a signed request.
@@ -132,23 +134,26 @@ def erase(
                 each["state"] = "deleted"
             left = []
         signed = [] if only_list else _record(client, signer, participant_id, subject, list(found))
-    asked = None if ask is None else _send_request(ask, participant_id, key, signer, subject)
-    if as_json:
-        report = {"subject": subject, "attachments": list(found.values()), "signed": signed, "asked": asked}
-        click.echo(json.dumps(report | {"related": related}, indent=2))
-    elif not only_list:
+    if not as_json and not only_list:
         record = (
             f"; it keeps a record, signed by {participant_id}"
             if signed
             else "; its release is too old to keep a record"
         )
         click.echo(f"{subject}: this gateway has no file about it any more{record}\n\n{RETENTION_NOTICE}")
-        if asked:
-            click.echo(
-                f"\n{asked} was asked to do the same: `comity erase {subject} --requests --gateway {ask}` shows it."
-            )
     if related and not as_json:
         _show_related(related)
+    asked = None
+    try:
+        asked = None if ask is None else _send_request(ask, participant_id, key, signer, subject)
+    finally:  # the deletion is reported even if the request fails
+        if as_json:
+            report = {"subject": subject, "attachments": list(found.values()), "signed": signed, "asked": asked}
+            click.echo(json.dumps(report | {"related": related}, indent=2))
+        if ask and not asked:
+            click.echo("the files here are deleted, but the other authority was not asked: run this again", err=True)
+    if asked and not as_json:
+        click.echo(f"\n{asked} was asked to do the same: `comity erase {subject} --requests --gateway {ask}` shows it.")
     if left:
         raise SystemExit(EXIT_FAILED)
 

@@ -253,3 +253,15 @@ def test_related_files_are_named_with_their_command_and_not_deleted(client: Fake
     for subject in (UCR, DECLARANT):
         assert "`comity erase phytosanitary/KZ/PH-1` deletes it" in run(subject, "--yes").output
     assert attachment(7)["sha256"] not in client.deleted
+
+
+@pytest.mark.parametrize("form", [(), ("--json",)])
+def test_a_deletion_is_reported_even_if_the_other_authority_cannot_be_asked(client, monkeypatch, form) -> None:
+    monkeypatch.setattr(erase, "_send_request", lambda *_: erase.stop("cannot be reached", 3))
+    result = run(UCR, "--yes", "--ask", "http://other.invalid", *form)
+    assert (result.exit_code, "the other authority was not asked" in result.stderr) == (3, True)
+    if form:
+        assert {each["state"] for each in json.loads(result.stdout)["attachments"]} == {"deleted"}
+    else:
+        assert "has no file about it any more" in result.stdout
+        assert "A UCR that release 0.3.0 derived" in result.stdout
