@@ -41,6 +41,36 @@ def pending_lines(membership: dict[str, Any]) -> list[str]:
     return lines
 
 
+def check_signers(client: Any, register: MembershipRegister, note: bytes) -> None:
+    """Raise Untrue if, by the gateway's word, a retired key has signed a complete change that is no handover.
+
+    Whether a key to trust is an enrolled registrar's is left to the validators.
+    """
+    from comity.ledger.algorithms import EDDSA, PublicKey
+    from comity.ledger.tlog.membership import StepAction, parse_step
+    from comity.ledger.tlog.signed_changes import split_change
+
+    change, lines = split_change(note)
+    if change.recovery:  # validators accept it from a retired key too
+        return
+    retired = {step.signer for step in map(parse_step, client.membership().get("pending_steps", ()))}
+    waiting = (each.get("registrar_key") for record in client.governance()["approved"] for each in record["changes"])
+    replaced = {bytes.fromhex(each["from"]) for each in waiting if each and not each.get("overlap_s")}
+    listed = [key for keys in register.signers.values() for key in keys]
+    retired |= {key for key in listed if replaced.intersection(PublicKey.from_material(EDDSA, key.public_key).kids)}
+    is_handover = all(
+        step.verb in (StepAction.ADD, StepAction.TRUST) or (step.signer is not None and step.signer in retired)
+        for step in change.steps
+    )
+    signed = {(line.name, line.key_id) for line in lines}
+    for key in () if is_handover else listed:
+        if key in retired and (key.name, key.key_id) in signed:
+            handover = command("membership", "propose", "--retire-keys")
+            raise Untrue(
+                "signer_retired", f"the key of {key.name} is retired: sign with a valid key, or first run {handover}"
+            )
+
+
 def handover_steps(client: Any, held: TrustFile, register: MembershipRegister, given: list[Step]) -> list[Step]:
     """Return `given` with the steps that retire keys. Raises Malformed, Untrue.
 

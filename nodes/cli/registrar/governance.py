@@ -361,7 +361,7 @@ def _summary_line(record: dict[str, Any]) -> str:
     }
     reason = f" ({record['reason']})" if record["reason"] else ""
     line = f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}"
-    if record["state"] == "approved" and any("registrar_key" in change for change in record["changes"]):
+    if record["state"] == "approved" and any("registrar_key" in change for change in record.get("changes", ())):
         line += (
             "\n  Until then the old key can sign statements, and the new key cannot. Only statements make blocks, so "
             "submit some if the network is idle."

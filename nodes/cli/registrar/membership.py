@@ -44,7 +44,7 @@ from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
-from comity.nodes.cli.registrar._handover import handover_steps, pending_lines
+from comity.nodes.cli.registrar._handover import check_signers, handover_steps, pending_lines
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
@@ -274,7 +274,9 @@ def sign(file: Path, genesis_path: Path, key_path: KeyLocation, gateway: str | N
         signed = sign_change(data, private_key(key_path), register)
         signatures = check_signatures(register, *split_change(signed))
     except (Malformed, Untrue) as error:
-        _stop(f"{file}: {error}", EXIT_FAILED)
+        is_first_membership = error.code == "not_a_registrar" and gateway is None and changes is None
+        hint = ". If a membership change has trusted this key, add --gateway or --changes" * is_first_membership
+        _stop(f"{file}: {error}{hint}", EXIT_FAILED)
     _write(file, signed, replace=True)
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
@@ -310,7 +312,7 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
     """
     genesis = _genesis(genesis_path)
     register, _ = _register(genesis, gateway, changes)
-    change, lines, _ = _change(file)
+    change, lines, data = _change(file)
     problem, members = "", list[str]()
     signed: tuple[str, ...] = ()
     missing = tuple(authority.name for authority in genesis.authorities)
@@ -319,6 +321,9 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
         signed, missing = signatures.signed, signatures.missing
         members = [member.line().strip() for member in register.after_new(change).members.values()]
         signatures.check()
+        if gateway is not None:
+            with open_client(gateway) as client:
+                check_signers(client, register, data)
     except Untrue as error:
         problem = str(error)
     if as_json:

@@ -11,10 +11,11 @@ from comity.api.gateway._access.access import AccessControl
 from comity.api.problems import Problem
 from comity.api.tokens import sign_token
 from comity.contracts.governance.record import decode_proposal
+from comity.contracts.governance.views import change_view
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.membership import Step, StepAction, appoint_step
 from comity.ledger.tlog.signed_changes import sign_change
-from comity.nodes.cli.registrar._handover import handover_steps
+from comity.nodes.cli.registrar._handover import check_signers, handover_steps
 from comity.nodes.membership._retired_signers import RetiredSigners
 from comity.nodes.membership.changes import MembershipCoordinator
 from comity.nodes.proto import peer_pb2
@@ -63,6 +64,25 @@ def proposed_handover(net):
     shown = {"pending_steps": [step.line().strip() for step in signers(net).pending]}
     client = SimpleNamespace(membership=lambda: shown, trust_file=net.settle().encode)
     return handover_steps(client, net.ledger.first_day, net.ledger.register, [])
+
+
+@pytest.mark.parametrize("in_force", [False, True])
+def test_the_check_of_a_change_refuses_a_replaced_key_as_validators_do(net, in_force):
+    approved = []
+    if in_force:
+        net.replace_registrar_key()
+    else:
+        approve_replacement(net, 0)
+        changes = decode_proposal(net.chain.state.get(f"governance/{KZ}/key")).changes
+        approved.append({"changes": [change_view(each) for each in changes]})
+    shown = {"pending_steps": [step.line().strip() for step in signers(net).pending]}
+    client = SimpleNamespace(membership=lambda: shown, governance=lambda: {"approved": approved})
+    check_signers(
+        client, net.ledger.register, signed(net, *(net.handover() if in_force else [net.ledger.newcomer(CN)]))
+    )
+    with pytest.raises(Untrue) as refused:
+        check_signers(client, net.ledger.register, signed(net, DEMOTE))
+    assert refused.value.code == refusal(net, DEMOTE) == "signer_retired"
 
 
 def approve_replacement(net, overlap_s):

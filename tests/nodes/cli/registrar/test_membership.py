@@ -337,3 +337,11 @@ def test_a_file_that_is_not_a_change_is_not_submitted(office: Office, gateway: G
 def test_every_reason_for_which_raft_drops_a_change_is_retried() -> None:
     of_others = {"uncommitted_limit", "too_many_reads", "leader_changed", "no_answer"}  # of statements and of reads
     assert {reason.value for reason in DropReason} - of_others <= set(command.RETRYABLE_REFUSALS)
+
+
+def test_signing_with_a_later_key_suggests_the_current_membership(office: Office) -> None:
+    file = office.file("later.change", office.note(office.register.change([office.add])))
+    key = office.file("later.key", PrivateKey.generate().to_pem())
+    key.chmod(0o600)
+    result = run("sign", file, "--genesis", office.genesis_path, "--key", key)
+    assert (result.exit_code, "add --gateway or --changes" in result.output) == (EXIT_FAILED, True)
