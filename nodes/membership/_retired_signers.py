@@ -143,8 +143,8 @@ class RetiredSigners:
     def to_do(self) -> list[str]:
         """Return what the registrars still have to do to end the power of retired keys."""
         waiting = [
-            f"a registrar's key {reason}: until then it can sign statements, and the new key cannot. Only statements "
-            "make blocks, so submit some if the network is idle"
+            f"a registrar's key {reason}: until then it can sign statements, and the new key cannot. An idle network "
+            "makes no blocks: submit statements to reach that height"
             for reason in self._waiting
         ]
         return waiting + [

@@ -361,10 +361,11 @@ def _summary_line(record: dict[str, Any]) -> str:
     }
     reason = f" ({record['reason']})" if record["reason"] else ""
     line = f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}"
-    if record["state"] == "approved" and any("registrar_key" in change for change in record.get("changes", ())):
+    kinds = {kind for change in record.get("changes", ()) for kind in change}
+    if record["state"] == "approved" and kinds & {"registrar_key", "log_key", "ca"}:
         line += (
-            "\n  Until then the old key can sign statements, and the new key cannot. Only statements make blocks, so "
-            "submit some if the network is idle."
+            "\n  Until then the ledger accepts the old key, and not the new one. An idle network makes no blocks: "
+            "submit statements to reach that height."
         )
     return line
 

@@ -116,7 +116,7 @@ def test_an_approved_replacement_without_overlap_does_not_wait_for_its_height(ne
     with pytest.raises(Problem):
         asyncio.run(AccessControl("log", records, lambda: now_s).refresh_principal(streaming))
     assert refusal(net, DEMOTE) == "signer_retired"
-    assert "Only statements make blocks" in signers(net).to_do()[0]
+    assert "An idle network makes no blocks" in signers(net).to_do()[0]
     for side in (KZ, CN):
         proposal = decode_proposal(net.chain.state.get(f"governance/{KZ}/key"))
         net.send(side, "governance.withdraw", f"{KZ}/key", {"proposal": proposal.statement, "reason": "found again"})

@@ -378,3 +378,10 @@ def test_the_deadline_of_an_open_proposal_is_shown_as_a_date(monkeypatch: pytest
 def test_a_closed_proposal_is_shown_without_a_deadline() -> None:
     record = {"id": "kz/1", "title": "a road", "state": "approved", "effect_height": 9, "reason": "", "lapses_ms": None}
     assert _summary_line(record) == "kz/1: a road: approved: takes effect at height 9"
+
+
+@pytest.mark.parametrize("kind", ["registrar_key", "log_key", "ca", "parameter"])
+def test_an_approved_change_of_keys_says_that_it_waits_for_blocks(kind) -> None:
+    record = {"id": "kz/1", "title": "stolen", "state": "approved", "effect_height": 9, "reason": "", "lapses_ms": None}
+    line = _summary_line(record | {"changes": [{kind: {}}]})
+    assert ("An idle network makes no blocks" in line) == (kind != "parameter")
