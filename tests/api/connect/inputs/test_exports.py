@@ -16,7 +16,7 @@ def test_a_refusal_lists_the_place_and_english_text_of_each_problem_without_its_
     planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=()), CodeTables(), None, b"secret")
     file = InputFile(b"Description,HS code,Origin\nTea,090210,Atlantis\n")
     with pytest.raises(BadMessageError) as refused:
-        next(planner.intents(SimpleNamespace(carrier=""), file, b""))
+        next(planner.intents(SimpleNamespace(carrier="", sheet_fields={}, mappings=None), file, b""))
     assert str(refused.value).startswith(
         "items[0].origin: C2: 2: expected a country, got 'Atlantis': write its two-letter code, or add it to "
         "[countries] in the mapping; "
