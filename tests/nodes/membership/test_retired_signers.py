@@ -7,10 +7,15 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity.api.gateway._access.access import AccessControl
+from comity.api.problems import Problem
+from comity.api.tokens import sign_token
+from comity.contracts.governance.record import decode_proposal
+from comity.contracts.governance.views import change_view
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.membership import Step, StepAction, appoint_step
 from comity.ledger.tlog.signed_changes import sign_change
-from comity.nodes.cli.registrar._handover import handover_steps
+from comity.nodes.cli.registrar._handover import check_signers, handover_steps
 from comity.nodes.membership._retired_signers import RetiredSigners
 from comity.nodes.membership.changes import MembershipCoordinator
 from comity.nodes.proto import peer_pb2
@@ -59,6 +64,63 @@ def proposed_handover(net):
     shown = {"pending_steps": [step.line().strip() for step in signers(net).pending]}
     client = SimpleNamespace(membership=lambda: shown, trust_file=net.settle().encode)
     return handover_steps(client, net.ledger.first_day, net.ledger.register, [])
+
+
+@pytest.mark.parametrize("in_force", [False, True])
+def test_the_check_of_a_change_refuses_a_replaced_key_as_validators_do(net, in_force):
+    approved = []
+    if in_force:
+        net.replace_registrar_key()
+    else:
+        approve_replacement(net, 0)
+        changes = decode_proposal(net.chain.state.get(f"governance/{KZ}/key")).changes
+        approved.append({"changes": [change_view(each) for each in changes]})
+    shown = {"pending_steps": [step.line().strip() for step in signers(net).pending]}
+    client = SimpleNamespace(membership=lambda: shown, governance=lambda: {"approved": approved})
+    check_signers(
+        client, net.ledger.register, signed(net, *(net.handover() if in_force else [net.ledger.newcomer(CN)]))
+    )
+    with pytest.raises(Untrue) as refused:
+        check_signers(client, net.ledger.register, signed(net, DEMOTE))
+    assert refused.value.code == refusal(net, DEMOTE) == "signer_retired"
+
+
+def approve_replacement(net, overlap_s):
+    fields = {"authority": CN, "from": net.enrolled[CN].public.kid, "key": DEPUTY.public.cose_key}
+    changes = [{"registrar_key": fields | {"overlap_s": overlap_s}}]
+    net.send(KZ, "governance.propose", f"{KZ}/key", {"title": "a new key", "changes": changes, "height": 500})
+    proposal = decode_proposal(net.chain.state.get(f"governance/{KZ}/key"))
+    net.send(CN, "governance.approve", f"{KZ}/key", {"proposal": proposal.statement})
+
+
+@pytest.mark.parametrize("overlap_s", [0, 3600])
+def test_an_approved_replacement_without_overlap_does_not_wait_for_its_height(net, overlap_s):
+    now_s = net.chain.last_block.time_ms // 1000 + 60
+
+    async def records(keys):
+        return {key: raw for key in keys if (raw := net.chain.state.get(key)) is not None}
+
+    def authenticate(side):
+        token = sign_token(net.enrolled[side], issuer=f"{side}/registrar", origin="log", now_s=now_s)
+        return asyncio.run(AccessControl("log", records, lambda: now_s).authenticate(f"Bearer {token}"))
+
+    streaming = authenticate(CN)
+    approve_replacement(net, overlap_s)
+    assert authenticate(KZ).sees_all
+    if overlap_s:
+        assert (authenticate(CN), refusal(net, DEMOTE), signers(net).to_do()) == (streaming, None, [])
+        return
+    with pytest.raises(Problem) as refused:
+        authenticate(CN)
+    assert (refused.value.code, "height 500" in refused.value.detail) == ("token_untrusted", True)
+    with pytest.raises(Problem):
+        asyncio.run(AccessControl("log", records, lambda: now_s).refresh_principal(streaming))
+    assert refusal(net, DEMOTE) == "signer_retired"
+    assert "An idle network makes no blocks" in signers(net).to_do()[0]
+    for side in (KZ, CN):
+        proposal = decode_proposal(net.chain.state.get(f"governance/{KZ}/key"))
+        net.send(side, "governance.withdraw", f"{KZ}/key", {"proposal": proposal.statement, "reason": "found again"})
+    assert (authenticate(CN), refusal(net, DEMOTE), signers(net).to_do()) == (streaming, None, [])
 
 
 @pytest.mark.parametrize("overlap_s", [0, 3600])
