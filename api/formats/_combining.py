@@ -63,7 +63,15 @@ def _matched(first: Declaration, report: Report, listed: Declaration, list_repor
     )
     answers = list_report.mapping
     # The user gave the two files together, so a single item needs no name to be found.
-    pairs = match_items(ours, theirs, answers.get("same", {}), same_order=bool(answers.get("order")) or len(ours) == 1)
+    same, same_order = answers.get("same", {}), bool(answers.get("order")) or len(ours) == 1
+    pairs = match_items(ours, theirs, same, same_order=same_order)
+    # A saved answer applies only to an item that is not found without it.
+    saved = answers.get("saved", {})
+    names = [each.item.description for at, each in enumerate(theirs) if at not in pairs]
+    if recalled := {name: saved[f"same.{name}"] for name in names if f"same.{name}" in saved}:
+        shown = "; ".join(f"same.{name} = {our}" for name, our in recalled.items())
+        list_report.warn(Message("sheet.saved_applied", answers=f"{shown:.600}"))
+        pairs = match_items(ours, theirs, recalled | same, same_order=same_order)
     for question in questions_about(ours, theirs, pairs, ""):
         list_report.ask(question)
     list_report.discard([f"items[{at}]" for at in range(len(theirs)) if at not in pairs], "not found in the first file")

@@ -157,6 +157,8 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         report.stated_totals = stated_totals(declaration)
     for goods in options.goods:
         _add_goods(declaration, report, goods, replace(options.read, sheet=options.goods_sheet or options.read.sheet))
+    if unused := [key for key, used in report.answers_used.items() if not used]:
+        report.warn(Message("sheet.unused_answers", answers=f"{'; '.join(unused):.600}"))
     apply_overrides(declaration, options.overrides, report)
     used = _add_document_hashes(declaration, options, report)
     subject, *earlier = _subjects(declaration, options, report)

@@ -151,6 +151,7 @@ class Report:
         self.articles: list[str] = []  # of the items
         self.sheets: list[dict[str, Any]] = []  # the tables as they were read
         self.mapping: dict[str, Any] = {}  # that was applied
+        self.answers_used: dict[str, bool] = {}  # for each answer about a row or column, whether there is one
         self.mappings_to_save: list[dict[str, Any]] = []  # one for each file
         # Dicts serve as ordered sets: the same finding is reported once.
         self._problems: dict[Problem, None] = {}
@@ -237,6 +238,9 @@ class Report:
             self.problem(problem.message, problem.field, prefix + problem.path, problem.line)
         self.questions += [replace(each, path=prefix + each.path) for each in other.questions]
         self.sheets += other.sheets
+        self.answers_used |= {
+            key: used or self.answers_used.get(key, False) for key, used in other.answers_used.items()
+        }
         self.mappings_to_save += other.mappings_to_save
         self.stated_totals = other.stated_totals | self.stated_totals
         self._warnings |= other._warnings

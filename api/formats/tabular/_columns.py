@@ -18,6 +18,7 @@ from comity.api.formats.tabular._grid import Kind, column_letters, column_number
 from comity.api.formats.tabular._headings import MAX_COLUMNS, Table
 from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping, lookup_key
 from comity.api.formats.tabular._numbers import decimal_mark, is_placeholder, split_number
+from comity.api.formats.tabular._packages import could_be_mass_of_one, could_be_quantity_of_one, package_counts
 from comity.api.formats.tabular._units import Names
 
 _LETTERS = re.compile(r"[A-Z]{1,2}")
@@ -71,8 +72,11 @@ class _Assignment:
                 self._take_figure(name)
         self._take_price(prices)
         self._take_units_beside()
-        self._ask_about_masses_per_package()
+        table.packages = package_counts(table)
+        self._ask_about_figures_per_package()
         self._ask_about_unread()
+        has_price = any(each.is_rate and "value" in each.figures for each in self._proposals.values())
+        table.has_price_only = has_price and "value" not in table.columns.keys() | table.undecided.keys()
 
     def _move_headings_to_figures(self) -> None:
         """One heading may stand above a currency and its amount, in this order."""
@@ -87,8 +91,7 @@ class _Assignment:
     def _take_stated(self) -> set[int]:
         table, decided = self._table, set()
         for column in sorted(table.cells.keys() | table.headings.keys())[:MAX_COLUMNS]:
-            keys = (table.position(column), table.heading(column))
-            if name := next(filter(None, (self._mapping.headings.get(lookup_key(key)) for key in keys)), ""):
+            if name := table.look_up("headings", self._mapping.headings, table.position(column), table.heading(column)):
                 decided.add(column)
                 if name != NOT_READ:
                     table.columns.setdefault(name, []).append(column)
@@ -197,26 +200,73 @@ class _Assignment:
                     del self._proposals[column]
                     break
 
-    def _ask_about_masses_per_package(self) -> None:
-        """In a table that counts by the carton, a bare `G.W.` may be that of one carton."""
+    def _ask_about_figures_per_package(self) -> None:
+        """Where a line has several packages, a bare `G.W.` or `Qty` may be that of one."""
         table = self._table
-        if "packages" not in table.columns or set(table.numbers(table.columns["packages"][0]).values()) <= {1}:
-            return
+        has_several = any(count > 1 for row, count in table.packages.items() if row not in self._total_rows)
         rates = {at: each for at, each in self._proposals.items() if each.is_per_package and self._has_figures(at)}
-        for name in (each for each in MASSES if each not in self._stated and each not in self._mapping.multiply):
-            per_package = {f"multiply.{name}": "packages"}
-            if name in table.columns:
-                column = table.columns[name][0]
-                is_sure = column in table.rates or words.says_total(table.heading(column)) or self._is_summed(column)
-                if (rates or self._counts_per_package) and not is_sure:
-                    readings = [
-                        Reading(Message("sheet.per_line"), {f"multiply.{name}": NOT_READ}),
-                        Reading(Message("sheet.per_package"), per_package),
-                    ]
-                    table.ask(Message("sheet.ask_per_package", column=table.label(column)), column, readings)
-            elif column := next((at for at, each in rates.items() if each.figures == {name}), 0):
-                readings = [Reading(Message("sheet.per_package"), table.answer(column, name) | per_package)]
-                self._ask_what(column, [name], readings)
+        has_others = bool(rates) or self._counts_per_package
+        for name in (each for each in (*MASSES, "quantity") if each not in self._mapping.multiply):
+            key = f"multiply.{name}"
+            if name not in table.columns:
+                column = next((at for at, each in rates.items() if each.figures == {name}), 0)
+                if column and has_several and name in MASSES and name not in self._stated:
+                    answers = table.answer(column, name) | {key: "packages"}
+                    self._ask_what(column, [name], [Reading(Message("sheet.per_package"), answers)])
+                continue
+            column, earlier = table.columns[name][0], self._mapping.saved.get(key, "")
+            if column in table.rates or not (has_several or earlier == "quantity"):
+                continue
+            if name in MASSES:
+                is_doubt = self._is_mass_in_doubt(name, has_others=bool(rates) or self._counts_per_package)
+            else:
+                has_own = any(not each.figures & {*MASSES, "value"} for each in rates.values())
+                is_doubt = not has_own and self._is_quantity_in_doubt(has_others=has_others)
+            if is_doubt or earlier in ("packages", "quantity"):
+                has_others = True
+                readings = [
+                    Reading(Message("sheet.per_line"), {key: NOT_READ}),
+                    Reading(Message("sheet.per_package"), {key: "packages"}),
+                    *([Reading(Message("sheet.per_piece"), {key: earlier})] if earlier == "quantity" else []),
+                ]
+                table.ask(Message("sheet.ask_per_package", column=table.label(column)), column, readings)
+
+    def _lines_of_several(self, column: int) -> list[tuple[Decimal, Decimal]]:
+        """Return the figure and the number of packages of each line that has several, unless a total decides."""
+        table = self._table
+        if words.says_total(table.heading(column)) or self._is_summed(column):
+            return []
+        numbers = ((row, each) for row, each in table.numbers(column).items() if row not in self._total_rows)
+        return [(each, table.packages[row]) for row, each in numbers if each > 0 and table.packages.get(row, 0) > 1]
+
+    def _is_mass_in_doubt(self, name: str, *, has_others: bool) -> bool:
+        table = self._table
+        column = table.columns[name][0]
+        beside = [text for at in table.columns.get(f"{name}_unit", ()) for text in self._texts(at)]
+        units = words.mass_units_in(" ; ".join((table.heading(column), *self._texts(column)[:1], *beside[:1])))
+        kilograms = words.KILOGRAMS[min(units, default=self._mapping.mass_unit or "kg")]
+        lines = [(mass * kilograms, count) for mass, count in self._lines_of_several(column)]
+        is_rate = words.propose((table.heading(column),)).is_per_package
+        return bool(lines) and (is_rate or (has_others and name not in self._stated) or could_be_mass_of_one(lines))
+
+    def _is_quantity_in_doubt(self, *, has_others: bool) -> bool:
+        table = self._table
+        column = table.columns["quantity"][0]
+        if {"unit_price", "value"} <= table.columns.keys():
+            prices, values = (table.numbers(table.columns[name][0]) for name in ("unit_price", "value"))
+            rows = [
+                (values[row], prices[row], quantity, table.packages[row])
+                for row, quantity in table.numbers(column).items()
+                if values.get(row) and row in prices and table.packages.get(row, 0) > 1
+            ]
+            if any(_is_close(value, price, quantity * count) for value, price, quantity, count in rows):
+                return True
+            if any(_is_close(value, price, quantity) for value, price, quantity, _ in rows):
+                return False
+        # Twenty tonnes in 400 bags are no quantity for one bag.
+        units = [table.heading(column), *(text for at in table.columns.get("unit", ()) for text in self._texts(at)[:1])]
+        lines = [] if "t" in words.mass_units_in(" ; ".join(units)) else self._lines_of_several(column)
+        return bool(lines) and could_be_quantity_of_one(lines, has_others=has_others)
 
     def _ask_about_unread(self) -> None:
         table = self._table

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from comity.api.formats._questions import overlaid
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report
 from comity.api.formats.tabular._grid import column_letters
@@ -12,7 +13,7 @@ from comity.api.formats.tabular._listing import Line
 from comity.api.formats.tabular._mapping import COLUMNS, ColumnMapping, lookup_key, parse_mapping
 from comity.api.formats.tabular._reader import find_tables, open_sheets
 from comity.api.formats.tabular._rows import Role, sort_rows
-from comity.api.formats.tabular._saved import as_toml, quoted
+from comity.api.formats.tabular._saved import as_toml, meanings_of, quoted
 
 _DRAFT_START = """\
 # How to read this kind of spreadsheet. Edit it, then run: comity import FILE --mapping THIS_FILE
@@ -31,7 +32,9 @@ _EXAMPLES = {
 
 def draft_mapping(file: InputFile, options: ReadOptions) -> str:
     """Return a mapping in TOML for the user to edit: the columns found, and a line for each missing tariff code."""
-    sheets, settings = open_sheets(file, options, Report())
+    sheets, given, saved = open_sheets(file, options, Report())
+    # Saved answers to questions stay out of the draft, in which they would hold for any file.
+    settings = overlaid({key: value for key, value in meanings_of(saved).items() if key != "saved"}, given)
     mapping = parse_mapping(settings)
     tables = find_tables(sheets, mapping, options.tables)
     lines = [_DRAFT_START]

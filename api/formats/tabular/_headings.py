@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from decimal import Decimal
@@ -34,6 +34,11 @@ class Table:
     mark: str = ""  # the decimal mark, if it is known
     roles: dict[int, str] = field(default_factory=dict)  # by row
     repeated_rows: list[int] = field(default_factory=list)  # items that have the name of the one above
+    has_price_only: bool = False  # and no amounts
+    is_only: bool = True  # no other sheet of the file is read
+    packages: dict[int, Decimal] = field(default_factory=dict)  # how many each row has
+    evidence: dict[str, str] = field(default_factory=dict)  # by the key of an answer, what the sheet says about it
+    keys: set[str] = field(default_factory=set)  # of the answers that name one of its rows or columns
     questions: list[Question] = field(default_factory=list)
     body: list[int] = field(init=False)  # the numbers of the rows below the headings that are not empty
     cells: dict[int, dict[int, Cell]] = field(init=False)  # of the body, by column and row
@@ -64,6 +69,16 @@ class Table:
 
     def row_position(self, row: int) -> str:
         return POSITION + self.sheet.place(row, 0)
+
+    def look_up(self, name: str, answers: Mapping[str, str], position: str, label: str) -> str:
+        """Return the answer for a row or column. A place needs the name of its sheet only if several are read."""
+        bare = POSITION + position.rpartition("!")[2].removeprefix(POSITION) if self.is_only else ""
+        keys = [key for key in map(lookup_key, (position, bare, label) if answers else ()) if key in answers]
+        self.keys.update(f"{name}.{key}" for key in keys)
+        return answers[keys[0]] if keys else ""
+
+    def stated_role(self, row: int, mapping: ColumnMapping, label: str = "") -> str:
+        return self.look_up("rows", mapping.rows, self.row_position(row), label)
 
     def answer_key(self, column: int) -> str:
         """Name a column by its heading, which stays right when columns move, if it has one of its own."""
@@ -141,6 +156,8 @@ def _continues_headings(sheet: Sheet, row: int, mapping: ColumnMapping, *, above
     score = _score(sheet, row, mapping)
     if above:
         return any(map(words.is_group_heading, texts)) or (score >= 2 and not any(":" in text for text in texts))
+    if len(texts) > 1 and all(map(words.is_subdivision, texts)):
+        return True
     units = [text.strip("()（） ") for text in texts]
     if any(re.search(r"\d\d|^\W*\d", text) for text in texts):
         return False

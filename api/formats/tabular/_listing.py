@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Any
@@ -17,6 +17,7 @@ from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell, Kind
 from comity.api.formats.tabular._headings import Table
 from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping
+from comity.api.formats.tabular._notes import Notes
 from comity.api.formats.tabular._numbers import read_code, read_number, read_signed, require_value
 from comity.api.formats.tabular._rows import ROLE_NAMES, Role, Row, row_answer, signed_charge, sort_rows
 from comity.api.formats.tabular._totals import ColumnSum
@@ -48,11 +49,12 @@ _FORMAT_LITERAL = re.compile(r'"([^"]*)"|\[\$([^\]-]*)[^\]]*\]|([$¥￥€₸₽
 
 
 class _MissingUnit(UnparsableInput):
-    """A figure has no unit. This is reported once for its column."""
+    """A figure has no unit, or the file names several. This is reported once for its column."""
 
-    def __init__(self, what: Message, setting: str) -> None:
-        super().__init__(Message("sheet.no_unit", what=what, setting=f'{setting} = "{_CHOICES[setting][0]}"'))
-        self.what, self.setting = what, setting
+    def __init__(self, what: Message, setting: str, found: Sequence[str] = ()) -> None:
+        missing = Message("sheet.no_unit", what=what, setting=f'{setting} = "{_CHOICES[setting][0]}"')
+        super().__init__(Message("sheet.several_units", what=what, got=list(found)) if found else missing)
+        self.what, self.setting, self.found = what, setting, found
 
 
 @dataclass(slots=True)
@@ -81,6 +83,8 @@ class Listing:
     totals: dict[str, Any]
     sums: dict[str, str]  # of the columns as far as they could be read, to show
     stated: dict[str, str]  # what the total rows say, to show
+    figures: dict[str, Decimal] = field(default_factory=dict)  # the sums of the items alone
+    notes: list[Notes] = field(default_factory=list)  # of each table
 
 
 def read_listing(table: Table, mapping: ColumnMapping, names: Names) -> Listing:
@@ -102,7 +106,7 @@ class _TableReader:
         self._currencies: set[str] = set()
         self._stated_units: dict[tuple[int, str, object], set[str]] = {}
         self._without_unit: set[str] = set()
-        self._labelled_currency = self._find_currency_label()
+        self._notes = Notes(table, mapping)
         self._findings: dict[Message, list[str]] = {}  # a warning, and the cells that it is about
 
     def read(self) -> Listing:
@@ -110,6 +114,7 @@ class _TableReader:
         if items > MAX_ITEMS:
             message = Message("sheet.too_many_items", limit=MAX_ITEMS, got=items)
             raise FormatError("too_many", message, where=self._table.sheet.name)
+        self._notes.ask_about_scale()
         lines: list[Line] = []
         for row in self._rows:
             if row.role is Role.ITEM:
@@ -131,9 +136,12 @@ class _TableReader:
             self._report.warn(
                 located(Message("import.and_more", first=shown, count=more) if more > 0 else shown, message)
             )
+        if self._table.has_price_only and self._table.is_only:
+            self._report.warn(Message("sheet.price_without_value"))
         sums = {name: self._shown(name, self._whole(name)) for name, each in self._sums.items() if each.count}
         stated = {name: self._shown(name, each.stated) for name, each in self._sums.items() if each.stated is not None}
-        return Listing(lines, totals, {"items": str(len(lines))} | sums, stated)
+        figures = {name: each.sum for name, each in self._sums.items() if each.count}
+        return Listing(lines, totals, {"items": str(len(lines))} | sums, stated, figures, [self._notes])
 
     def _whole(self, name: str) -> Decimal:
         """Tare is part of the gross mass, but charges are not part of the value."""
@@ -188,18 +196,20 @@ class _TableReader:
         if isinstance(error, _MissingUnit):
             self._without_unit.add(name)
             question = Message("sheet.ask_unit", column=self._table.label(cell.column), what=error.what)
-            self._offer(error.setting, cell, question)
+            self._offer(error.setting, cell, message_of(error.message) if error.found else question, error.found)
             self._sums[name].add_item(self._table.numbers(cell.column).get(cell.row, Decimal(0)))
         elif message_of(error.message).code == "sheet.ambiguous_number":
             self._offer("decimal", cell, message_of(error.message))
         if name in self._sums:
             self._sums[name].is_readable = False
 
-    def _offer(self, setting: str, cell: Cell, question: Message) -> None:
+    def _offer(self, setting: str, cell: Cell, question: Message, choices: Sequence[str] = ()) -> None:
         """Offer the usual answers to a problem that one setting of the mapping solves."""
         if setting not in self._asked:
             self._asked.add(setting)
-            readings = [Reading(Message("text.plain", text=each), {setting: each}) for each in _CHOICES[setting]]
+            readings = [
+                Reading(Message("text.plain", text=each), {setting: each}) for each in choices or _CHOICES[setting]
+            ]
             self._report.offer(Question(question, cell.value.path, readings))
 
     def _check_width(self, row: Row) -> None:
@@ -242,7 +252,8 @@ class _TableReader:
             return None
         number, unit = self._number(line.row, name, to)
         if (factor := self._mapping.multiply.get(name, NOT_READ)) != NOT_READ:
-            count = line.row.figures.get(factor)
+            counts = line.row.figures | {"packages": self._table.packages.get(cell.row)}
+            count = Decimal(factor) if factor.isdigit() else counts.get(factor)
             if not count or count < 0:
                 raise UnparsableInput(Message("sheet.no_factor", name=words.MEANINGS[factor]))
             number *= count
@@ -294,6 +305,8 @@ class _TableReader:
         if written and not words.as_mass_unit(written):
             raise UnparsableInput(Message("sheet.mass", got=f"{cell.text!r:.40}"))
         units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
+        if not written and not units & self._notes.mass_units:
+            units = units | self._notes.mass_units
         return _only(units, self._mapping.mass_unit, Message("sheet.mass_unit"), "mass_unit")
 
     def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
@@ -308,23 +321,10 @@ class _TableReader:
             found.add(code)
         if not found and (price := row.cell("unit_price")):
             found = self._stated(price, words.currencies_in)
-        return _only(found or self._labelled_currency, self._mapping.currency, words.MEANINGS["currency"], "currency")
-
-    def _find_currency_label(self) -> set[str]:
-        """Return the currencies named above the table, as `Currency: USD` in one cell or in two."""
-        found = set()
-        for number, cells in self._table.sheet.rows.items():
-            if number >= min(self._table.heading_rows, default=0):
-                continue
-            row = list(cells.values())
-            for cell, following in zip(row, [*row[1:], None], strict=True):
-                label, _, rest = cell.text.replace("：", ":").partition(":")
-                source = cell if rest or following is None else following
-                currency = words.as_currency(rest or source.text)
-                if currency and (words.column_of((label,)) or ("",))[0] == "currency":
-                    source.value.derive("value", "the currency")
-                    found.add(currency)
-        return found
+        beside = (each.text for each in (own, row.cell("unit_price")) if each)
+        spelling = " ".join((written, cell.number_format, self._table.heading(cell.column), *beside))
+        found = self._notes.currency_candidates(found, spelling)
+        return _only(found, self._mapping.currency, words.MEANINGS["currency"], "currency")
 
     def _unit(self, row: Row, cell: Cell, written: str, to: str) -> str:
         own = row.cell("unit")
@@ -370,6 +370,8 @@ class _TableReader:
                 elif column.is_readable:
                     self._warn(cell.value.path, Message("sheet.total_unchecked", why=error.message))
                 continue
+            if (scale := self._mapping.multiply.get(name, "")).isdigit():
+                number *= int(scale)
             with_tare = row.role is Role.TOTAL_WITH_TARE
             if is_total and self._has_doubts:
                 column.stated = number  # it can be checked once the items are known
@@ -390,7 +392,13 @@ class _TableReader:
         if wrong == ["gross_mass"]:
             role = Role.TOTAL_WITH_TARE
             readings.append(Reading(ROLE_NAMES[role], row_answer(self._table, row, role)))
-        if set(wrong) <= set(MASSES) and "packages" in self._table.columns and not self._mapping.multiply:
+        hidden = [
+            each for each in self._rows if each.role is Role.ITEM and each.number in self._table.sheet.hidden_rows
+        ]
+        if hidden:
+            answers = {f"rows.{self._table.row_position(each.number)}": Role.SKIP.value for each in hidden}
+            readings.append(Reading(Message("sheet.without_hidden"), answers))
+        if set(wrong) <= {*MASSES, "quantity"} and self._table.packages and not self._mapping.multiply:
             readings.append(Reading(Message("sheet.per_package"), {f"multiply.{name}": "packages" for name in wrong}))
         # By its position, so that the next file's total is checked again.
         key = f"rows.{self._table.row_position(row.number)}"
@@ -430,6 +438,4 @@ def _only(found: set[str], default: str, what: Message, setting: str) -> str:
         return next(iter(found))
     if default and (not found or default in found):
         return default
-    if found:
-        raise UnparsableInput(Message("sheet.several_units", what=what, got=sorted(found)))
-    raise _MissingUnit(what, setting)
+    raise _MissingUnit(what, setting, sorted(found))

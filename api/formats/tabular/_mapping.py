@@ -24,7 +24,8 @@ NOT_READ = "none"
 # Begins a key that names a column or row by its place, as `#F` and `#Invoice!7` do.
 POSITION = "#"
 _ROLES = ("item", "total", "charge", "tare", "total_with_tare", "skip")
-MASS_UNITS = ("kg", "t", "g", "lb")
+MASS_UNITS = ("kg", "t", "g", "lb", "jin")
+_SCALES = ("1000", "10000", "1000000")
 _ENCODINGS = tuple(page.lower() for page in (*CODE_PAGES, "KZ1048"))
 _ROW = "a row number, or 0 for none"
 _ROWS = "a list of row numbers, such as [27, 28]"
@@ -51,6 +52,11 @@ class ColumnMapping:
     multiply: Mapping[str, str] = field(default_factory=dict)  # figures that are given for one package or piece
     same: Mapping[str, str] = field(default_factory=dict)  # names in a second list, and theirs in the first
     order: str = ""  # `same`: items that cannot be matched are in the same order in both lists
+    sheets: str = ""  # whether sheets that look alike list the `same` goods or `more`
+    # Of a saved mapping: what the sheet said and added up to when the answers were given.
+    basis: Mapping[str, str] = field(default_factory=dict)
+    # Saved answers, by their keys. They raise and settle questions, and decide nothing else.
+    saved: Mapping[str, str] = field(default_factory=dict)
     match: tuple[str, ...] = ()  # of a saved mapping: the heading rows by which it is found
 
 
@@ -72,9 +78,10 @@ def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
     table.expect(heading_row is None or heading_row >= 0, "heading_row", _ROW, heading_row)
     skip_rows = table.take_list("skip_rows", int, _ROWS) if "skip_rows" in table else []
     table.expect(all(row >= 0 for row in skip_rows), "skip_rows", _ROWS, skip_rows)
-    multiply = table.choices("multiply", ("packages", "quantity", NOT_READ))
+    multiply = table.choices("multiply", ("packages", "quantity", *_SCALES, NOT_READ))
     for name in multiply:
-        table.expect(name in MASSES, f"multiply.{name}", " or ".join(MASSES), name)
+        allowed = (*MASSES, "quantity", "value")
+        table.expect(name in allowed, f"multiply.{name}", " or ".join(allowed), name)
     return ColumnMapping(
         sheet=table.text("sheet", ""),
         encoding=table.matching("encoding", "|".join(_ENCODINGS), " or ".join(_ENCODINGS)).lower(),
@@ -93,6 +100,9 @@ def parse_mapping(values: Mapping[str, Any]) -> ColumnMapping:
         multiply=multiply,
         same=table.strings("same"),
         order=table.matching("order", "same", '"same"').lower(),
+        sheets=table.matching("sheets", "same|more", '"same" or "more"').lower(),
+        basis=table.strings("basis"),
+        saved=table.lookup("saved"),
         match=tuple(table.take_list("match", str, "a list of heading rows") if "match" in table else ()),
     )
 

@@ -29,7 +29,7 @@ _SPELLINGS = {
 _PLAIN = re.compile(r"\d{1,15}(\.(\d\d?|\d{4,20}))?", re.ASCII)
 _SCIENTIFIC = re.compile(r"\d(?:[.,]\d{1,14})?[Ee][+-]?\d\d?", re.ASCII)
 _NEGATIVE = re.compile(r"([^\d(−–-]{0,4})[−–-] ?(.+)|\((.+)\)")
-_PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无"))
+_PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无", "foc", "f.o.c.", "free of charge"))
 
 
 def is_placeholder(text: str) -> bool:
@@ -50,6 +50,12 @@ def _readings(digits: str) -> dict[str, Decimal]:
         for mark, pattern in _SPELLINGS.items()
         if (found := pattern.fullmatch(digits))
     }
+
+
+def possible_numbers(text: str) -> set[Decimal]:
+    """Return what a figure may mean, whatever the decimal mark. The set is empty if the text is no figure."""
+    parts = split_number(text)
+    return set(_readings(parts[0]).values()) if parts and len(parts[1]) <= 4 and len(parts[0]) <= 20 else set()
 
 
 def decimal_mark(cells: Iterable[Cell]) -> str:

@@ -7,12 +7,13 @@ from contextlib import suppress
 from typing import Any
 
 from comity.api._messages import Message, message_of
+from comity.api.formats._control_totals import figure_text
 from comity.api.formats._matching import ListedItem, match_items, questions_about
-from comity.api.formats._questions import FIGURE_NAMES, overlaid, with_answers
+from comity.api.formats._questions import FIGURE_NAMES, Question, Reading, overlaid, with_answers
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.interface import InputFile, ReadOptions
-from comity.api.formats.model import Declaration, Item
+from comity.api.formats.model import MAX_ITEMS, Declaration, Item, Money
 from comity.api.formats.report import Report
 from comity.api.formats.tabular import _csv
 from comity.api.formats.tabular._columns import assign_columns
@@ -21,7 +22,17 @@ from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table, fin
 from comity.api.formats.tabular._listing import FIELDS, Line, Listing, read_listing
 from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_key, parse_mapping
 from comity.api.formats.tabular._numbers import CODE_LENGTHS
-from comity.api.formats.tabular._saved import answers_of, find_saved, to_save
+from comity.api.formats.tabular._saved import (
+    Values,
+    answers_of,
+    basis_of,
+    find_saved,
+    meanings_of,
+    out_of_scale,
+    renewed_basis,
+    settled,
+    to_save,
+)
 from comity.api.formats.tabular._units import Names
 from comity.api.formats.tabular._view import sheet_view
 from comity.api.formats.tabular._vocabulary import multiplier_in
@@ -48,7 +59,13 @@ def detect(file: InputFile) -> bool:
 
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
-    sheets, values = open_sheets(file, options, report)
+    sheets, given, saved = open_sheets(file, options, report)
+    values = _with_saved(sheets, given, saved, options.tables)
+    stated = answers_of(given)
+    applied = {key: text for key, text in answers_of(values).items() if key not in stated}
+    # Another supplier may use the same headings, so the answers that decide figures are always shown.
+    if shown := [f"{key} = {text}" for key, text in applied.items() if not key.startswith(("codes.", "saved."))]:
+        report.warn(Message("sheet.saved_applied", answers=f"{'; '.join(shown):.600}"))
     tables, whole = _read_tables(sheets, values, options.tables, report)
     _try_readings(sheets, values, options.tables, report)
     report.is_goods_list = True
@@ -56,26 +73,49 @@ def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     report.articles = [line.text("article") for line in whole.lines]
     report.sheets += map(sheet_view, tables)
     report.mapping = values
-    report.mappings_to_save.append(to_save(values, tables))
+    used = {key for table in tables for key in table.keys}
+    report.answers_used = {key: lookup_key(key) in used for key in stated if key.startswith(("rows.", "headings."))}
+    basis = renewed_basis(saved, answers_of(values), basis_of(tables, whole) | {"sheet": _names(sheets)})
+    report.mappings_to_save.append(to_save(overlaid(saved, given), tables, basis))
     totals = {FIELDS[name]: total for name, total in whole.totals.items()}
     return Declaration(items=[_item(line) for line in whole.lines], **totals)
 
 
-def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[list[Sheet], dict[str, Any]]:
-    """Return the sheets of a file, and the values of its mapping: those given, over those saved for its headings."""
+def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[list[Sheet], Values, Values]:
+    """Return the sheets of a file, the mapping that is given for it, and the one that is saved for its headings."""
     given = {**options.columns, **({"sheet": options.sheet} if options.sheet else {})}
+    parse_mapping(given)
+    # The console keeps its answers itself, and sends them under `saved`.
+    sent = with_answers({}, given.pop("saved", {}))
+    parse_mapping(sent)
     try:
-        sheets = read_sheets(file, parse_mapping(given), report)
-        saved = find_saved(options.saved, sheets)
+        sheets = read_sheets(file, parse_mapping(overlaid(meanings_of(sent), given)), report)
+        saved = sent or find_saved(options.saved, sheets)
     except FormatError as error:
         saved = _saved_with_encoding(file, options) if error.code == "encoding" else {}
         if not saved:
             raise
         sheets = read_sheets(file, parse_mapping(saved), report)
-    # Another supplier may use the same headings, so the answers that decide figures are always shown.
-    if answers := [f"{key} = {text}" for key, text in answers_of(saved).items() if not key.startswith("codes.")]:
-        report.warn(Message("sheet.saved_applied", answers=f"{'; '.join(answers):.600}"))
-    return sheets, overlaid(saved, given)
+    return sheets, given, saved
+
+
+def _with_saved(sheets: list[Sheet], given: Values, saved: Values, codes: CodeTables) -> dict[str, Any]:
+    """Return the given mapping, with the saved answers to those questions that the file raises again."""
+    values, earlier = overlaid(meanings_of(saved), given), saved.get("basis", {})
+    if saved.get("sheet") and earlier.get("sheet") in (None, _names(sheets)):
+        values.setdefault("sheet", saved["sheet"])
+    answers: dict[str, str] = {}
+    basis: dict[str, str] = {}
+    while "saved" in values:  # an answer may bring up the next question
+        trial = Report()
+        tables, whole = _read_tables([each.copy(trial) for each in sheets], with_answers(values, answers), codes, trial)
+        basis = basis_of(tables, whole)
+        found = settled(trial.questions, saved, basis)
+        if not (new := found.keys() - answers.keys() - answers_of(given).keys()):
+            break
+        answers |= {key: found[key] for key in sorted(new)}
+    doubtful = out_of_scale(answers, earlier, basis)
+    return with_answers(values, {key: text for key, text in answers.items() if key not in doubtful})
 
 
 def _saved_with_encoding(file: InputFile, options: ReadOptions) -> Mapping[str, Any]:
@@ -121,6 +161,10 @@ def _read_tables(
         if sheet.rows and all(table.sheet is not sheet for table in tables):
             report.warn(Message("sheet.hidden_unread" if sheet.hidden else "sheet.unread", name=repr(sheet.name)))
     whole = _combined(listings, mapping, report) if listings else Listing([], {}, {}, {})
+    for notes in whole.notes if not report.questions else ():
+        notes.check_totals(whole.totals, whole.figures)
+    if "gross_mass" in whole.totals:
+        whole.sums["gross_mass"] = figure_text(whole.totals["gross_mass"], "kg")
     _supply_codes(whole.lines, mapping, report)
     return tables, whole
 
@@ -153,6 +197,7 @@ def _names(sheets: Iterable[Sheet]) -> str:
 def find_tables(sheets: list[Sheet], mapping: ColumnMapping, codes: CodeTables) -> list[Table]:
     found = [table for sheet in _chosen(sheets, mapping.sheet) if (table := find_table(sheet, mapping))]
     for table in found:
+        table.is_only = len(found) == 1
         assign_columns(table, mapping, Names(mapping, codes))
     return [table for table in found if "description" in table.columns] or found[:1]
 
@@ -198,8 +243,18 @@ def _account_for_columns(table: Table) -> None:
 
 def _combined(listings: list[Listing], mapping: ColumnMapping, report: Report) -> Listing:
     """Combine sheets that list the same items, as an invoice and its packing list do."""
-    first, *others = listings
     names = _names(each.lines[0].table.sheet for each in listings)
+    alike: dict[frozenset[str], list[Listing]] = {}
+    for each in listings:
+        alike.setdefault(frozenset(each.lines[0].table.columns.keys() & SUMMED), []).append(each)
+    numbers = [found for each in listings if (found := each.notes[0].invoice_numbers)]
+    if not mapping.sheets and (len(alike) < len(listings) or (numbers and not set.intersection(*numbers))):
+        readings = [Reading(Message("sheet.same_goods"), {"sheets": "same"})]
+        if len(alike) < len(listings):
+            readings.append(Reading(Message("sheet.more_goods"), {"sheets": "more"}))
+        report.ask(Question(Message("sheet.ask_sheets", names=names), listings[1].lines[0].table.sheet.name, readings))
+        return listings[0]
+    first, *others = [_added(each, report) for each in alike.values()] if mapping.sheets == "more" else listings
     for other in others:
         ours, theirs = (
             [ListedItem(_item(line), line.text("article")) for line in each.lines] for each in (first, other)
@@ -211,7 +266,9 @@ def _combined(listings: list[Listing], mapping: ColumnMapping, report: Report) -
         report.note(f"the sheets {names} are combined")
         pairs = match_items(ours, theirs, mapping.same, same_order=bool(mapping.order))
         sheet = other.lines[0].table.sheet
-        report.renumber_items(pairs, f"{sheet.name}!")
+        for name in {line.table.sheet.name for line in other.lines}:
+            report.renumber_items(pairs, f"{name}!")
+        first.figures, first.notes = other.figures | first.figures, first.notes + other.notes
         for question in questions_about(ours, theirs, pairs, sheet.name):
             report.ask(question)
         for their, index in pairs.items():
@@ -221,6 +278,30 @@ def _combined(listings: list[Listing], mapping: ColumnMapping, report: Report) -
             if first.totals.setdefault(name, total) != total:
                 report.problem(Message("sheet.totals_differ", names=names), FIELDS[name])
     return first
+
+
+def _added(listings: list[Listing], report: Report) -> Listing:
+    """Return one list of the goods of several sheets, such as one for each container."""
+    whole = Listing([], {}, {}, {})
+    for each in listings:
+        for notes in each.notes if not report.questions else ():
+            notes.check_totals(each.totals, each.figures)
+        moved = {at: at + len(whole.lines) for at in range(len(each.lines))}
+        report.renumber_items(moved, f"{each.lines[0].table.sheet.name}!")
+        whole.lines += each.lines
+    if len(whole.lines) > MAX_ITEMS:
+        raise FormatError("too_many", Message("sheet.too_many_items", limit=MAX_ITEMS, got=len(whole.lines)))
+    whole.sums["items"] = str(len(whole.lines))
+    for name in (name for name in SUMMED if all(name in each.totals for each in listings)):
+        parts = [each.totals[name] for each in listings]
+        if name != "value":
+            whole.totals[name] = sum(parts)
+        elif len({part.currency for part in parts}) == 1:
+            whole.totals[name] = Money(sum(part.amount for part in parts), parts[0].currency)
+        else:
+            continue
+        whole.sums[name] = figure_text(whole.totals[name], "kg" if name.endswith("mass") else "")
+    return whole
 
 
 def _complete(line: Line, same: Line, index: int) -> None:

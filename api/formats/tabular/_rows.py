@@ -97,6 +97,7 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
     if confirmed := _confirmed_by_last_total(rows):
         _Sorter(decided | confirmed).sort(rows)
     _doubt_total_above(rows, stated)
+    _recall_answers(table, rows, stated, mapping)
     kept: list[Row] = []
     item: Row | None = None
     for row in rows:
@@ -124,8 +125,21 @@ def row_answer(table: Table, row: Row, role: Role) -> dict[str, str]:
 
 
 def _stated_role(table: Table, row: Row, mapping: ColumnMapping) -> Role | None:
-    keys = (table.row_position(row.number), row.label if row.figures else "") if mapping.rows else ()
-    return next((Role(role) for key in keys if (role := mapping.rows.get(lookup_key(key)))), None)
+    role = table.stated_role(row.number, mapping, row.label if row.figures else "") if mapping.rows else ""
+    return Role(role) if role else None
+
+
+def _recall_answers(table: Table, rows: list[Row], stated: set[int], mapping: ColumnMapping) -> None:
+    """Record what each answered row has, and doubt a row that was read differently in an earlier file."""
+    for row in rows if mapping.rows or mapping.saved else ():
+        key = f"rows.{lookup_key(row.label)}"
+        if row.figures and (key in mapping.saved or lookup_key(row.label) in mapping.rows):
+            filled = {*table.evidence.get(key, "").split(), *row.figures, *row.marks}
+            table.evidence[key] = " ".join(sorted(filled))
+            earlier = Role(mapping.saved.get(key, row.role))
+            is_open = row.number not in stated and "tariff_code" not in row.marks and row.role is not Role.DOUBT
+            if is_open and (earlier is Role.ITEM) != (row.role is Role.ITEM):
+                row.role = _doubt(row, row.role if earlier is Role.ITEM else earlier)
 
 
 def _rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
@@ -390,12 +404,17 @@ def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
     for row in rows:
         if row.role is Role.DOUBT:
             groups.setdefault((row.label, row.alternative), []).append(row)
+    gross = sum(row.figures.get("gross_mass") or 0 for row in rows if row.role is Role.ITEM)
     for (label, alternative), group in groups.items():
         numbers = ", ".join(str(row.number) for row in group[:20]) + ("…" if len(group) > 20 else "")
         shown = f"{numbers} ({label:.40})" if label else numbers
+        roles = [Role.ITEM, alternative]
+        mass = group[0].figures.get("gross_mass")
+        if mass and mass > gross > 0 and "value" not in group[0].figures:
+            roles.append(Role.TOTAL_WITH_TARE)
         readings = [
             Reading(ROLE_NAMES[role], {k: v for row in group for k, v in row_answer(table, row, role).items()})
-            for role in (Role.ITEM, alternative, Role.SKIP)
+            for role in dict.fromkeys((*roles, Role.SKIP))
         ]
         place = table.sheet.place(group[0].number, min(table.sheet.rows[group[0].number]))
         yield Question(Message("sheet.ask_row", rows=shown, other=ROLE_NAMES[alternative]), place, readings)

@@ -6,20 +6,29 @@ import hashlib
 import json
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
 from comity.api._messages import Message, message_of
+from comity.api.formats._questions import Question
 from comity.api.formats.errors import FormatError
+from comity.api.formats.model import plain
 from comity.api.formats.tabular._grid import Sheet, column_letters
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table
-from comity.api.formats.tabular._mapping import POSITION, lookup_key, parse_mapping
+from comity.api.formats.tabular._listing import Listing
+from comity.api.formats.tabular._mapping import MASSES, POSITION, SUMMED, lookup_key, parse_mapping
 from comity.ledger.parsing.text import UnparsableInput
 from comity.ledger.parsing.toml_text import TomlText
 
 MAX_MAPPING_BYTES = 1024 * 1024
 # What is true of one file only. A row number that is remembered would drop an item of the next.
-_FOR_ONE_FILE = ("skip_rows", "heading_row", "order")
+_FOR_ONE_FILE = ("skip_rows", "heading_row", "order", "sheets", "saved")
+# These say what words mean, and hold wherever the words are. Any other saved answer only settles a question.
+_MEANINGS = ("encoding", "columns", "headings", "codes", "units", "countries")
+_SETTINGS = ("currency", "mass_unit", "unit", "decimal")
+# Nearer to the earlier figures than to a thousand times more or less.
+_SAME_MAGNITUDE = 30
 
 Values = Mapping[str, Any]
 
@@ -28,10 +37,80 @@ def _row_text(sheet: Sheet, row: int) -> str:
     return " | ".join(f"{column_letters(at)}: {cell.text:.200}" for at, cell in sorted(sheet.rows[row].items()))
 
 
-def to_save(values: Values, tables: Iterable[Table]) -> dict[str, Any]:
+def meanings_of(saved: Values) -> dict[str, Any]:
+    """Return what applies of a saved mapping before any question. The other answers are kept under `saved`."""
+    answers = {
+        key: text for key, text in answers_of(saved).items() if key.partition(".")[0] not in (*_MEANINGS, "basis")
+    }
+    return {key: saved[key] for key in _MEANINGS if key in saved} | ({"saved": answers} if answers else {})
+
+
+def basis_of(tables: Iterable[Table], listing: Listing) -> dict[str, str]:
+    """Return what answers about these tables rest on: what the text and the rows say, and the size of the figures."""
+    tables, basis = list(tables), {"items": str(len(listing.lines))}
+    for key in dict.fromkeys(key for table in tables for key in table.evidence):
+        basis[key] = " ".join(filter(None, (table.evidence.get(key) for table in tables)))
+    figures = {"packages": sum((sum(each.packages.values()) for each in tables), Decimal(0))} | listing.figures
+    return {key: text for key, text in basis.items() if text} | {name: plain(n) for name, n in figures.items() if n}
+
+
+def settled(questions: Iterable[Question], saved: Values, basis: Mapping[str, str]) -> dict[str, str]:
+    """Return the saved answers that are a reading of one of these questions, and were given on the same evidence."""
+    answers = {lookup_key(key): text for key, text in answers_of(saved).items()}
+    earlier, found = saved.get("basis", {}), {}
+
+    def holds(key: str, text: str) -> bool:
+        topic = "scale" if text.isdigit() else lookup_key(key)
+        return answers.get(lookup_key(key)) == text and earlier.get(topic, "") == basis.get(topic, "")
+
+    for reading in (reading for question in questions for reading in question.readings):
+        # The readings of a unit or currency are only the usual ones.
+        own = {key: answers.get(key, "") if key in _SETTINGS else text for key, text in reading.answers.items()}
+        if all(holds(key, text) for key, text in own.items()):
+            found |= own
+    return found
+
+
+def out_of_scale(answers: Iterable[str], earlier: Mapping[str, str], basis: Mapping[str, str]) -> set[str]:
+    """Return the answers with which the figures are far from those of the file for which they were given."""
+
+    def change(name: str, per: str) -> Decimal:
+        try:
+            ratio = Decimal(basis[name]) / Decimal(basis[per]) / Decimal(earlier[name]) * Decimal(earlier[per])
+            return max(ratio, 1 / ratio)
+        except (KeyError, ArithmeticError):
+            return Decimal(1)
+
+    def is_far(key: str) -> bool:
+        if key.startswith("multiply."):
+            # The other reading differs by the packages of a line, so the middle between the two is the root of that.
+            per_line = Decimal(basis.get("packages", 0)) / max(int(basis["items"]), 1)
+            return change(key.removeprefix("multiply."), "packages") > max(per_line, Decimal(2)).sqrt()
+        names = {"mass_unit": MASSES, "decimal": SUMMED}.get(key, ())
+        return any(change(name, "items") > _SAME_MAGNITUDE for name in names)
+
+    return set(filter(is_far, answers))
+
+
+def renewed_basis(saved: Values, used: Iterable[str], basis: Mapping[str, str]) -> dict[str, str]:
+    """Return this file's evidence, except that a saved answer which it did not use keeps its own."""
+    earlier, keys = saved.get("basis", {}), set(map(lookup_key, used))
+    unused = set(map(lookup_key, meanings_of(saved).get("saved", {}))) - keys
+    if any(key.startswith("multiply.") for key in unused):
+        unused.add("scale")
+    return {key: text for key, text in basis.items() if key not in unused} | {
+        key: text for key, text in earlier.items() if key in unused
+    }
+
+
+def to_save(values: Values, tables: Sequence[Table], basis: Mapping[str, str]) -> dict[str, Any]:
     """Return the part of a mapping that holds for the supplier's next file, with the headings to find it by."""
     kept = {key: value for key, value in values.items() if key not in _FOR_ONE_FILE}
     kept["rows"] = {label: role for label, role in values.get("rows", {}).items() if not label.startswith(POSITION)}
+    if len(tables) == 1:  # its sheet may have another name next time
+        kept["headings"] = {re.sub("^#.*!", POSITION, key): text for key, text in values.get("headings", {}).items()}
+    if any(value for key, value in kept.items() if key not in (*_MEANINGS, "match")):
+        kept["basis"] = dict(basis)
     kept["match"] = [_row_text(table.sheet, row) for table in tables for row in table.heading_rows]
     return {key: value for key, value in kept.items() if value}
 

@@ -36,6 +36,7 @@ KILOGRAMS = {
     "t": Decimal(1000),
     "q": Decimal(100),
     "g": Decimal("0.001"),
+    "jin": Decimal("0.5"),
     "lb": Decimal("0.45359237"),
     "mg": Decimal("0.000001"),
     "short_ton": Decimal("907.18474"),
@@ -48,6 +49,7 @@ _MASS_UNITS = {
     "q": r"quintals?|ц|центнер\w*",
     "g": r"g|grams?|г|гр|грамм\w*|克",
     "lb": r"lbs?|磅",
+    "jin": r"市?斤",
     "mg": r"mg|milligrams?|мг|миллиграмм\w*|毫克",
     "short_ton": r"(short|us) tons?|коротк\w+ тонн\w*|[短美]吨",
     "long_ton": r"(long|imperial|uk) tons?|длинн\w+ тонн\w*|[长英]吨",
@@ -211,6 +213,10 @@ _PER_PACKAGE = re.compile(r"per (ctn|carton|box|package|мест|кор|箱)|[�
 _INITIAL = re.compile(r"\b(?:[a-z](?=[. ]+[a-z])|[а-я](?=[. ]+[а-я]))")
 _MASSES = frozenset({"net_mass", "gross_mass"})
 _MULTIPLIER = re.compile(r"\b(thousands?|millions?|mln|mio|k|000s?|100(?! ?%)|1000|тыс\w*|млн)\b|[百万亿]|千(?!克)")
+_SUBDIVISION = re.compile(r"total|per \w+|each|unit|всего|итого|общий|1 мест[оа]|[每单][箱件]|总计?|合计")
+_PACKAGE_NUMBERS = re.compile(
+    r"\b(c|ctns?|cartons?|box|case|pkg|package|pallet|bag) (nos?|numbers?|range)\b|[箱件]号|(номера?|no) (мест|короб)"
+)
 _GROUP = re.compile(r"weight|mass|вес|масса|重量")
 
 
@@ -331,6 +337,19 @@ def is_group_heading(text: str) -> bool:
     """Whether this can stand above `net` and `gross`."""
     phrases = _phrases(text)
     return bool(phrases) and all(_GROUP.fullmatch(phrase) for phrase in phrases)
+
+
+def is_subdivision(text: str) -> bool:
+    """Whether this can stand below a heading to tell one package's figure from the line's, as `/CTN` and `TTL` do."""
+    return _is_only(_SUBDIVISION, text)
+
+
+def numbers_packages(heading: str) -> bool:
+    return _PACKAGE_NUMBERS.search(" ".join(_phrases(heading))) is not None
+
+
+def mentions_tare(text: str) -> bool:
+    return re.search(_PALLETS, _folded(text)) is not None
 
 
 def mentions_total(text: str) -> bool:

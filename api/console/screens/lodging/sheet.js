@@ -5,10 +5,11 @@ import { Button, Card, html, messageSentence, messageText, Notice } from "../../
 
 const storageKey = (layout) => `comity.sheet.${layout}`;
 
-/** Return the answers that this browser has for sheets with these headings. */
+/** Return the answers that this browser has for these headings, marked so that they only settle the same questions. */
 export function savedAnswers(layout) {
   try {
-    return (layout && JSON.parse(localStorage.getItem(storageKey(layout)) ?? "null")) || {};
+    const stored = (layout && JSON.parse(localStorage.getItem(storageKey(layout)) ?? "null")) || {};
+    return Object.fromEntries(Object.entries(stored).map(([key, text]) => [`saved.${key}`, text]));
   } catch {
     return {};
   }
@@ -97,7 +98,9 @@ function ControlTotals({ totals }) {
 export function FileReading({ reading: { report, answers, isRemembered }, answer, reset, busy }) {
   const { questions, sheets, totals } = report;
   if (!sheets.length && !totals.length) return null;
-  const given = Object.entries(answers).map(([key, text]) => `${key} = ${text}`);
+  const given = Object.entries(answers)
+    .filter(([key]) => !key.startsWith("saved.basis."))
+    .map(([key, text]) => `${key.replace(/^saved\./, "")} = ${text}`);
   const forget = html`<${Button} small id="forget-answers" disabled=${busy} onClick=${reset}>${t("lodge.sheet.forget")}<//>`;
   return html`
     <${Card} title=${t("lodge.sheet")} class="file-reading" actions=${given.length > 0 && forget}>

@@ -58,7 +58,7 @@ LAYOUTS = {
         WHEAT,
         BEEF,
     ],
-    "titles": [["INVOICE No. 77, in EUR"], [], ["Seller:", "Dala"], ["Country of origin:", "KZ"], [], *GOODS],
+    "titles": [["INVOICE No. 77, in USD"], [], ["Seller:", "Dala"], ["Country of origin:", "KZ"], [], *GOODS],
     "currency above": [["Currency:", "USD"], [*HEADINGS[:7], "Amount"], WHEAT, BEEF],
     "numbered columns": [RUSSIAN, list(range(1, 9)), WHEAT, BEEF],
     "empty rows and columns": [[None, None, *row] for row in ([], HEADINGS, [], WHEAT, [], BEEF)],
@@ -202,13 +202,15 @@ def test_an_invoice_and_its_packing_list_are_combined():
 
 def test_sheets_that_contradict_each_other_are_refused():
     data = as_xlsx(GOODS, Packing=[HEADINGS, changed(WHEAT, "Qty", 491), BEEF])
-    assert only_problem(data).startswith("Packing!D2: items[0].quantities: expected the same as in Goods!D2")
+    assert only_problem(data, sheets="same").startswith(
+        "Packing!D2: items[0].quantities: expected the same as in Goods!D2"
+    )
 
 
 def test_of_sheets_with_different_items_one_must_be_chosen():
     data = as_xlsx([HEADINGS, WHEAT], March=GOODS)
     with pytest.raises(FormatError, match="'Goods', 'March' list different items: choose one with --sheet"):
-        read(data)
+        read(data, sheets="same")
     assert read_cleanly(data, sheet="march") == EXPECTED
     with pytest.raises(FormatError, match="expected the sheet 'April', got 'Goods', 'March'"):
         read(data, sheet="April")

@@ -43,7 +43,7 @@ def test_a_question_is_answered_once_for_the_same_headings(tmp_path):
     answered = CliRunner().invoke(comity, [*ASK, "--answer", "mass_unit=kg", "--answer", "rows.#4=item"])
     assert (answered.exit_code, totals in answered.stdout) == (0, True), answered.output
     (saved,) = (tmp_path / "suppliers").iterdir()
-    assert tomllib.loads(saved.read_text(encoding="utf-8")).keys() == {"mass_unit", "match"}
+    assert tomllib.loads(saved.read_text(encoding="utf-8")).keys() == {"mass_unit", "match", "basis"}
 
     text = Path(ASK[1]).read_text(encoding="utf-8")
     for changed, exit_code in ((f"April,,,,,\n{text}", 0), (text.replace("CTNS", "Boxes"), 1)):

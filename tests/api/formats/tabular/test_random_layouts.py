@@ -5,6 +5,7 @@ know, and leave out units and names. Both are model-written.
 """
 
 import random
+import re
 from dataclasses import dataclass
 from decimal import Decimal
 
@@ -42,6 +43,8 @@ SUBTOTALS, CHARGES, PALLETS = (
     ("Freight", "Доставка", "运费"),
     ("Pallets", "Поддоны", "托盘"),
 )
+FOOTERS = ("Total gross weight", "Общий вес брутто", "总毛重")
+CURRENCY_NOTES = ("All amounts in US dollars", "Валюта: USD", "币种：美元")
 NAMES = ["Kettle", "Toaster", "Total station", "Freight lift", "Чайник", "Мука", "电水壶", "涤纶布", "Pallet jack"]
 SUMMED = ("cartons", "quantity", "value", "net", "gross")
 
@@ -97,6 +100,19 @@ def table(rng, items, columns, language, awkward, tare):
         rows.append(summed(label(spelled(TOTALS), "Gesamt", "Toplam", None), items + extras))
     above = rng.choice([[], [["PACKING LIST"], []], [["Seller:", "Sample Trade"], ["Invoice No. 77"]]])
     below = rng.choice([[], [[], ["Signature"]]])
+    if "gross" in columns and rng.random() < 0.3:
+        gross = sum(item["gross"] for item in items) + tare
+        below = [*below, [], [f"{FOOTERS[language]}: {gross} kg"]]
+        if awkward and rng.random() < 0.5:  # only the footer has the pallets
+            rows = [row for row in rows if row.get("gross") not in (tare, gross) or row in items]
+    if "value" in columns and rng.random() < 0.2:
+        above = [*above, [CURRENCY_NOTES[language]]]
+        if rng.random() < 0.5:
+            headings = {name: re.sub(r",? ?\(?(USD|美元)\)?", "", text) for name, text in headings.items()}
+    if awkward and "cartons" in columns and "per_carton" not in columns and not tare and rng.random() < 0.2:
+        # The masses are those of one carton, and nothing says so.
+        if not any(re.search(r"T\.|TTL|Общ|总", headings[name]) for name in ("net", "gross")):
+            rows = [row | {"net": row["carton_net"], "gross": row["carton_gross"]} for row in items]
     return [*above, list(headings.values()), *([row.get(name) for name in columns] for row in rows), *below], len(above)
 
 

@@ -1,0 +1,225 @@
+"""Reads the text around a table: the currency, unit, scale and totals that titles and footers state.
+
+Such a statement is used, agrees with the table, or becomes a question. The patterns are model-written.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any
+
+from comity.api._messages import Message
+from comity.api.formats._control_totals import figure_text
+from comity.api.formats._questions import FIGURE_NAMES, Question, Reading
+from comity.api.formats.tabular import _vocabulary as words
+from comity.api.formats.tabular._grid import Cell, Kind
+from comity.api.formats.tabular._headings import Table
+from comity.api.formats.tabular._mapping import MASSES, SUMMED, ColumnMapping
+from comity.api.formats.tabular._numbers import possible_numbers
+from comity.api.formats.tabular._rows import ROLE_NAMES, Role
+
+_MAX_NOTE_CHARS = 1000
+_WEIGHT = re.compile(r"\b(weights?|wt|mass|gross|net|[gn]\.? ?w|вес[аы]?|масс[аы]|брутто|нетто)\b|[毛净总]重|重量")
+_NET, _GROSS = re.compile(r"\b(net|n\.? ?w|нетто)\b|净"), re.compile(r"\b(gross|g\.? ?w|брутто)\b|毛")
+_MONEY = re.compile(
+    r"currenc|amount|price|value|total|валют|сумм|цен[аы]|стоимост|итого|всего|币|金额|价|单位|[合总]计"
+)
+_IN = re.compile(r"\b(?:in|в) (\S+(?: \S+)?)")
+_OTHER_MONEY = re.compile(r"\b(rate|bank|account|a/c|iban|курс\w*|банк\w*|р/с|иик)\b|汇率|银行|账[号户]")
+_UNIT = re.compile(r"\b(units?|uom|qty|quantit\w+|ед|единиц\w+|кол-во|количеств\w+)\b|单位|数量")
+_EACH = re.compile(
+    r"\b(per|each|max\w*|кажд\w+|одно\w+)\b|[每单][箱件袋包]|\bпо \d|/ ?(ctn|bag|box|pc|меш|кор|[箱件袋])"
+)
+_PACKAGES = re.compile(r" ?(?:(?:cartons?|ctns?|packages?|pkgs?|мест[оа]?|короб\w+)\b|箱)")
+_PACKAGES_LABEL = re.compile(r"(cartons|ctns|packages|pkgs|мест|[件箱]数)\W*$")
+_NUMBER = re.compile(r"(?<![\d.,/-])\d+(?:[.,]\d+| \d{3}(?!\d))*(?![\d/%-])")
+_SCALE = re.compile(
+    r"\b(?:in|в) (?:thousands?|millions?|тыс|млн|миллион)|(?<![\d ]) ?\b(?:тыс|млн)\b|[(:] ?(?:thousand|million)"
+    r"|(?<!\d)['’(]000\b|\b000['’]?s\b|(?<![\d ]) ?\b[x×] ?1,?000\b"
+    r"|(?:单位|[(:]) ?(?:人民币)?(?:百万|万|千)(?=[美欧港]?元|坚戈|卢布|[吨个件只])"
+)
+_INVOICE_NUMBER = re.compile(r"(?:invoice|инвойс\w*|сч[её]т\w*|发票)\W*(?:no|nr|number|号码?)?\W*([a-z/-]*\d[\w/-]*)")
+_DOLLARS = frozenset({"AUD", "CAD", "HKD", "NZD", "SGD", "TWD"})
+# For the usual meaning of a sign: the words that spell it out, and the other currencies that have the sign.
+_SIGNS = {
+    "USD": (re.compile(r"\bu\.?s|сша|美", re.IGNORECASE), _DOLLARS),
+    "CNY": (re.compile(r"cny|rmb|юан|yuan|人民", re.IGNORECASE), frozenset({"JPY"})),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Note:
+    """The text of a row outside the items, in lower case."""
+
+    cells: list[Cell]
+    text: str
+
+    @property
+    def row(self) -> int:
+        return self.cells[0].row
+
+    def find(self, what: Callable[[str], set[str]]) -> set[str]:
+        """Look for units or currencies in a text that may be longer than a heading."""
+        return {found for part in re.split(r"[|;,]", self.text) for found in what(part)}
+
+
+class Notes:
+    """What the rows above the headings, the rows of text and the labels of totals say about a table."""
+
+    def __init__(self, table: Table, mapping: ColumnMapping) -> None:
+        self._table = table
+        self._mapping = mapping
+        self._notes = list(self._collect())
+        self.currencies: set[str] = set()  # that are said to be those of the amounts
+        self.mass_units: set[str] = set()
+        self._mentioned: set[str] = set()
+        units: set[str] = set()
+        for note in self._notes:
+            found = note.find(words.currencies_in)
+            self._mentioned |= found
+            if found and _states_currency(note):
+                self.currencies |= found
+                note.cells[-1].value.derive("value", "names the currency")
+            # The unit of `1470 kg` is that figure's own.
+            bare = Note(note.cells, re.sub(r"\d[\d.,]*[ |]*\w*", " ", note.text))
+            units |= bare.find(words.mass_units_in)
+            if _WEIGHT.search(note.text) and not _NUMBER.search(note.text):
+                self.mass_units |= bare.find(words.mass_units_in)
+        table.evidence["currency"] = " ".join(sorted(self._mentioned))
+        table.evidence["mass_unit"] = " ".join(sorted(units))
+        about_units = (note.text for note in self._notes if _UNIT.search(note.text) and not _NUMBER.search(note.text))
+        table.evidence["unit"] = " ".join(about_units)[:200]
+        table.evidence["scale"] = " ".join(found[0] for note in self._notes if (found := _SCALE.search(note.text)))
+
+    def _collect(self) -> Iterator[Note]:
+        table = self._table
+        figures = {table.columns[name][0] for name in (*SUMMED, "unit_price") if name in table.columns}
+        for row, cells in sorted(table.sheet.rows.items()):
+            role = table.roles.get(row, Role.TEXT if row < min(table.heading_rows, default=0) else "")
+            if role not in (Role.TEXT, Role.TOTAL, Role.TOTAL_WITH_TARE) or row in self._mapping.skip_rows:
+                continue
+            own = [cell for _, cell in sorted(cells.items()) if cell.kind is not Kind.DATE]
+            if role != Role.TEXT and any(cell.column in figures for cell in own):
+                # The figures of a total row are checked in their columns.
+                own = [cell for cell in own if not possible_numbers(cell.text)]
+            if own and table.stated_role(row, self._mapping) != Role.SKIP:
+                text = " | ".join(cell.text[:_MAX_NOTE_CHARS] for cell in own)[:_MAX_NOTE_CHARS]
+                yield Note(own, unicodedata.normalize("NFKC", text).casefold())
+
+    @property
+    def invoice_numbers(self) -> set[str]:
+        return {number for note in self._notes for number in _INVOICE_NUMBER.findall(note.text)}
+
+    def currency_candidates(self, found: set[str], spelling: str) -> set[str]:
+        """Return what a figure's currency may be, given what its cell and heading say, and how they spell it."""
+        if len(found) != 1:
+            return found or self.currencies
+        (code,) = found
+        if code in _SIGNS and not _SIGNS[code][0].search(spelling):
+            # `$` and `¥` are the signs of several currencies.
+            others = self._mentioned & _SIGNS[code][1]
+            if others:
+                return others if others == self.currencies else others | found
+        return found if code in self.currencies else found | self.currencies
+
+    def ask_about_scale(self) -> None:
+        table = self._table
+        if any(factor.isdigit() for factor in self._mapping.multiply.values()):
+            return
+        for note in self._notes:
+            if found := _SCALE.search(note.text):
+                factor = (
+                    "1000000" if re.search("mill|млн|милл|百万", found[0]) else "10000" if "万" in found[0] else "1000"
+                )
+                is_money = note.find(words.currencies_in) or (_MONEY.search(note.text) and "单位" not in note.text)
+                readings = [
+                    Reading(
+                        Message("sheet.times", names=tuple(FIGURE_NAMES[name] for name in names), factor=factor),
+                        {f"multiply.{name}": factor for name in names},
+                    )
+                    for group in ([("value",)] if is_money else [("value",), MASSES, ("quantity",)])
+                    if (names := [name for name in group if name in table.columns])
+                ]
+                if readings:
+                    self._ask(note, Message("sheet.ask_scale", text=_shown(note)), readings)
+
+    def check_totals(self, totals: dict[str, Any], sums: Mapping[str, Decimal]) -> None:
+        """Compare the figures in the text with `totals`, or add the tare that the user says one of them gives."""
+        table = self._table
+        stated = [(note, *each) for note in self._notes for each in _figures(note)]
+        stated.sort(key=lambda each: not table.stated_role(each[0].row, self._mapping))
+        for note, names, numbers in stated:
+            known = {name: getattr(totals[name], "amount", totals[name]) for name in names if name in totals}
+            expected = {*known.values(), *(sums[name] for name in known if name in sums)}
+            expected |= {n for name in known for at in table.columns.get(name, ()) for n in table.numbers(at).values()}
+            if gross := known.get("gross_mass"):
+                expected.add(gross - sums.get("gross_mass", gross))
+            if not known or any(abs(number - each) <= Decimal("0.5") for number in numbers for each in expected):
+                continue
+            with_tare = _with_tare(gross, numbers) if gross else {}
+            if (role := table.stated_role(note.row, self._mapping)) in with_tare:
+                totals["gross_mass"] = with_tare[role]
+                note.cells[-1].value.take("gross_mass_kg")
+                table.sheet.report.warn(Message("sheet.tare_included", mass=figure_text(with_tare[role] - gross, "kg")))
+                continue
+            name = list(known)[-1]
+            message = Message(
+                "sheet.ask_note", text=_shown(note), name=FIGURE_NAMES[name], sum=figure_text(known[name], "")
+            )
+            key = f"rows.{table.row_position(note.row)}"
+            self._ask(note, message, [Reading(ROLE_NAMES[Role(each)], {key: each}) for each in with_tare])
+
+    def _ask(self, note: Note, message: Message, readings: list[Reading]) -> None:
+        skip = Reading(ROLE_NAMES[Role.SKIP], {f"rows.{self._table.row_position(note.row)}": Role.SKIP.value})
+        question = Question(message, note.cells[0].value.path, [*readings, skip])
+        if all(each.path != question.path for each in self._table.sheet.report.questions):
+            self._table.sheet.report.ask(question)
+
+
+def _shown(note: Note) -> str:
+    return f"{' '.join(cell.text for cell in note.cells)!r:.100}"
+
+
+def _states_currency(note: Note) -> bool:
+    if _OTHER_MONEY.search(note.text):
+        return False
+    after_in = (text for found in _IN.findall(note.text) for text in (found, found.split()[0]))
+    named = any(words.as_currency(text.strip("()")) for text in (note.text, *after_in))
+    return named or bool(_MONEY.search(note.text))
+
+
+def _with_tare(gross: Decimal, numbers: set[Decimal]) -> dict[str, Decimal]:
+    """Return the gross mass of the whole under each role that a mass in a note could have."""
+    larger = [number for number in numbers if number > gross]
+    if len(larger) == 1:
+        return {Role.TOTAL_WITH_TARE.value: larger[0]}
+    return {Role.TARE.value: gross + max(numbers)} if not larger else {}
+
+
+def _figures(note: Note) -> Iterator[tuple[tuple[str, ...], set[Decimal]]]:
+    """For each mass, amount or number of packages of the whole, yield which figure it may be, and its values."""
+    text, start = note.text, 0
+    says_total = any(map(words.mentions_total, text.split("|")))
+    for found in _NUMBER.finditer(text):
+        label, rest, start = text[start : found.start()][-80:], text[found.end() :], found.end()
+        after = "".join(re.findall(r"^[ |]*([^\W\d]+|[$¥€₸₽])", rest))
+        numbers = possible_numbers(found[0])
+        if not numbers or _EACH.search(f"{label}{found[0]}{rest[:12]}"):
+            continue
+        unit, is_labelled = words.as_mass_unit(after), bool(_WEIGHT.search(label))
+        if _PACKAGES.match(rest) or (not after and _PACKAGES_LABEL.search(label)):
+            if says_total or not after:
+                yield ("packages",), numbers
+        elif (unit and (is_labelled or says_total or words.mentions_tare(label))) or (is_labelled and not after):
+            units = {unit} if unit else words.mass_units_in(label) or {"kg", "t"}
+            is_net, is_gross = bool(_NET.search(label)), bool(_GROSS.search(label))
+            names = MASSES if is_net == is_gross else ("net_mass",) if is_net else ("gross_mass",)
+            yield names, {number * words.KILOGRAMS[each] for number in numbers for each in units}
+        elif says_total and not _OTHER_MONEY.search(text) and not words.mentions_charge(text):
+            is_amount = not after and re.search(r"(amount|value|сумм[ау]|стоимость|金额)\W*$", label)
+            if is_amount or words.as_currency(after) or words.currencies_in(label[-12:]):
+                yield ("value",), numbers
