@@ -93,14 +93,14 @@ class Notes:
         table.evidence["mass_unit"] = " ".join(sorted(units))
         about_units = (note.text for note in self._notes if _UNIT.search(note.text) and not _NUMBER.search(note.text))
         table.evidence["unit"] = " ".join(about_units)[:200]
-        table.evidence["scale"] = " ".join(found[0] for note in self._notes if (found := _SCALE.search(note.text)))
+        table.evidence["scale"] = " ".join(scale[0] for note in self._notes if (scale := _SCALE.search(note.text)))
 
     def _collect(self) -> Iterator[Note]:
         table = self._table
         figures = {table.columns[name][0] for name in (*SUMMED, "unit_price") if name in table.columns}
         for row, cells in sorted(table.sheet.rows.items()):
             role = table.roles.get(row, Role.TEXT if row < min(table.heading_rows, default=0) else "")
-            if role not in (Role.TEXT, Role.TOTAL, Role.TOTAL_WITH_TARE) or row in self._mapping.skip_rows:
+            if role not in (Role.TEXT, Role.TOTAL, Role.TOTAL_WITH_TARE, Role.TARE) or row in self._mapping.skip_rows:
                 continue
             own = [cell for _, cell in sorted(cells.items()) if cell.kind is not Kind.DATE]
             if role != Role.TEXT and any(cell.column in figures for cell in own):
@@ -155,9 +155,10 @@ class Notes:
         for note, names, numbers in stated:
             known = {name: getattr(totals[name], "amount", totals[name]) for name in names if name in totals}
             expected = {*known.values(), *(sums[name] for name in known if name in sums)}
-            expected |= {n for name in known for at in table.columns.get(name, ()) for n in table.numbers(at).values()}
-            if gross := known.get("gross_mass"):
-                expected.add(gross - sums.get("gross_mass", gross))
+            columns = (table.numbers(at) for name in known for at in table.columns.get(name, ()))
+            expected |= {n for column in columns for row, n in column.items() if table.roles.get(row) != Role.ITEM}
+            if gross := known.get("gross_mass", Decimal(0)):
+                expected.add(gross - sums.get("gross_mass", gross))  # the tare
             if not known or any(abs(number - each) <= Decimal("0.5") for number in numbers for each in expected):
                 continue
             with_tare = _with_tare(gross, numbers) if gross else {}

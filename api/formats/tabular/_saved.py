@@ -57,7 +57,8 @@ def basis_of(tables: Iterable[Table], listing: Listing) -> dict[str, str]:
 def settled(questions: Iterable[Question], saved: Values, basis: Mapping[str, str]) -> dict[str, str]:
     """Return the saved answers that are a reading of one of these questions, and were given on the same evidence."""
     answers = {lookup_key(key): text for key, text in answers_of(saved).items()}
-    earlier, found = saved.get("basis", {}), {}
+    earlier = saved.get("basis", {})
+    found: dict[str, str] = {}
 
     def holds(key: str, text: str) -> bool:
         topic = "scale" if text.isdigit() else lookup_key(key)

@@ -1,4 +1,4 @@
-"""Text around a table, figures for one carton, similar sheets and saved answers never decide on a guess. Model-written."""
+"""Text around a table, figures for one carton, similar sheets and saved answers are not guessed at. Model-written."""
 
 import pytest
 

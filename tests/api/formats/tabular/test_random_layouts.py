@@ -109,10 +109,12 @@ def table(rng, items, columns, language, awkward, tare):
         above = [*above, [CURRENCY_NOTES[language]]]
         if rng.random() < 0.5:
             headings = {name: re.sub(r",? ?\(?(USD|美元)\)?", "", text) for name, text in headings.items()}
-    if awkward and "cartons" in columns and "per_carton" not in columns and not tare and rng.random() < 0.2:
+    is_bare = "cartons" in columns and not any(
+        re.search(r"T\.|TTL|Общ|总", headings[name]) for name in ("net", "gross")
+    )
+    if awkward and is_bare and "per_carton" not in columns and not tare and rng.random() < 0.4:
         # The masses are those of one carton, and nothing says so.
-        if not any(re.search(r"T\.|TTL|Общ|总", headings[name]) for name in ("net", "gross")):
-            rows = [row | {"net": row["carton_net"], "gross": row["carton_gross"]} for row in items]
+        rows = [row | {"net": row["carton_net"], "gross": row["carton_gross"]} for row in items]
     return [*above, list(headings.values()), *([row.get(name) for name in columns] for row in rows), *below], len(above)
 
 
