@@ -58,7 +58,7 @@ def test_the_connector_lodges_a_sheet_only_once_its_question_is_answered(tmp_pat
     source = Input("tacheng", None, frozenset(), mappings=Path(stated["mappings"]), sheet_fields=stated["sheet_fields"])
     records = SimpleNamespace(authority="cn-gacc", contract_version=lambda name: None)
     sides = [SimpleNamespace(name="cn-gacc", country="CN"), SimpleNamespace(name="kz-kgd", country="KZ")]
-    planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=sides), CodeTables())
+    planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=sides), CodeTables(), None, b"secret")
     (export,) = read_documents(source, "list.csv", Path(ASK[1]).read_bytes(), CodeTables())
     with pytest.raises(BadMessageError, match="expected a unit of mass"):
         planner._read(source, export.file)
