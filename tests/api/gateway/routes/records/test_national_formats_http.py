@@ -40,7 +40,11 @@ async def test_a_question_about_a_sheet_is_answered_by_the_query(running):
     assert [each["meaning"] for each in asked.sheets[0]["columns"]] == ["description", "tariff_code", "gross_mass"]
     answered = ImportReport.model_validate((await post(running, sheet, "text/csv", answer="mass_unit=kg")).json())
     assert (answered.questions, answered.totals[3].declared) == ([], "610 kg")
-    assert (answered.layouts[0].id, answered.layouts[0].answers) == (asked.layouts[0].id, {"mass_unit": "kg"})
+    (layout,) = answered.layouts
+    assert (layout.id, layout.answers["mass_unit"]) == (asked.layouts[0].id, "kg")
+    saved = [f"saved.{key}={text}" for key, text in layout.answers.items()]
+    again = ImportReport.model_validate((await post(running, sheet, "text/csv", answer=saved)).json())
+    assert (again.questions, again.totals[3].declared) == ([], "610 kg")
 
 
 @pytest.mark.parametrize(
