@@ -12,9 +12,9 @@ import multiprocessing
 import os
 from collections import deque
 from collections.abc import Callable, Generator, Iterator, Sequence
-from concurrent.futures import Future, ProcessPoolExecutor
+from concurrent.futures import Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from comity.ledger.audit.chunks import BundleTask, CheckedBundle, KnownKeys, check_bundle, pack_chunk, unpack_chunk
 from comity.ledger.audit.replay import Replay
@@ -28,6 +28,7 @@ MAX_PENDING_SEGMENTS_PER_JOB = 2
 # The garbage collection threshold of a worker. Its records are long-lived, and with Python's default of 700 it spends
 # 4% of its time collecting.
 WORKER_YOUNG_OBJECTS = 20_000
+_WORKER_CHECK_INTERVAL_S = 1.0
 
 _worker_keys: list[KnownKeys] = []
 
@@ -99,11 +100,26 @@ def _in_pool(
         try:
             for each in given:
                 if len(pending) >= most:
-                    yield pending.popleft().result()
+                    yield _result(pending.popleft(), pool)
                 pending.append(pool.submit(function, each))
             while pending:
-                yield pending.popleft().result()
+                yield _result(pending.popleft(), pool)
         except BrokenProcessPool:
             return
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
+
+
+def _result(future: Future[Result], pool: Any) -> Result:
+    """Wait for a result. Raises BrokenProcessPool if a worker has died.
+
+    A pool whose worker dies while it writes a result waits for the rest for ever, and has no public means to stop.
+    """
+    while not wait([future], _WORKER_CHECK_INTERVAL_S).done:
+        workers = list((pool._processes or {}).values())
+        if not all(each.is_alive() for each in workers):
+            for each in workers:
+                each.kill()
+            pool._result_queue._writer.close()  # the last open end, so the pool's reader gets an end of file
+            raise BrokenProcessPool("a worker has died")
+    return future.result()

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import multiprocessing
+import multiprocessing.connection
+import os
 from pathlib import Path
 
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.processes import MAX_PENDING_BUNDLES_PER_JOB
+from comity.ledger.audit.processes import MAX_PENDING_BUNDLES_PER_JOB, _in_pool
 from comity.ledger.audit.run import audit_archive
 from comity.ledger.merkle import TILE_WIDTH
 from tests.ledger.toy import World
@@ -29,3 +30,16 @@ def test_the_work_of_a_killed_process_is_still_done(tmp_path: Path) -> None:
     assert killed
     assert report.holds
     assert report == audit_archive(archive, world.policy(), world.replay, 1)
+
+
+def die_in_the_middle_of_the_result(_):
+    def send_half(connection, data):
+        os.write(connection.fileno(), data[: len(data) // 2])
+        os._exit(1)
+
+    multiprocessing.connection.Connection._send = send_half
+    return bytes(1000)
+
+
+def test_a_process_that_is_killed_while_it_writes_a_result_does_not_hang_the_audit():
+    assert list(_in_pool(die_in_the_middle_of_the_result, [0], {}, 1, 1)) == []
