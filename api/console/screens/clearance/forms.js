@@ -1,6 +1,6 @@
 // Forms for the frequent decisions on a declaration.
 
-import { cached, useData } from "../../core/data.js";
+import { cached, recall, useData } from "../../core/data.js";
 import { date, ownCountry } from "../../core/format.js";
 import { get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
@@ -22,7 +22,11 @@ async function fetchBasis(partner) {
   return declarations[0]?.recognition.legal_basis ?? null;
 }
 
-export const loadBasis = (partner) => cached(`${BASIS_KEY}/once`, () => fetchBasis(partner), 60_000);
+export function loadBasis(partner) {
+  const key = `${BASIS_KEY}/${partner}/once`;
+  // The absence of a basis is not kept: the first recognition may come at any moment.
+  return cached(key, () => fetchBasis(partner), recall(key) === null ? 0 : 60_000);
+}
 
 function KnownBasis({ form, onChange }) {
   const { agreement, article, effective } = form.get("legal_basis");
@@ -40,7 +44,7 @@ function KnownBasis({ form, onChange }) {
 
 /** The basis rarely changes, so a known one is shown as a sentence instead of three fields. */
 function LegalBasis({ form, schema, record }) {
-  const { data: known } = useData(BASIS_KEY, { load: () => loadBasis(record.partner) });
+  const { data: known } = useData(`${BASIS_KEY}/${record.partner}`, { load: () => loadBasis(record.partner) });
   const [isEditing, setEditing] = useState(false);
   useLayoutEffect(() => {
     if (known && !form.get("legal_basis")) form.fill("legal_basis", known);
