@@ -16,6 +16,7 @@ from pathlib import Path
 from comity.contracts.declaration.record import declaration_key
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.official_documents.write_offs import DocumentUse
 from comity.contracts.proofs._recorded_history import document_row_keys, documents_of
 from comity.contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
 from comity.contracts.proofs.certificate_check import check_certificate
@@ -59,6 +60,24 @@ def related_keys(movement: Movement, rows: Mapping[str, bytes | None]) -> list[s
     keys = [*document_row_keys(mrn), *map(declaration_key, movement.came_with())]
     keys += [OfficialDocument.key(use.document) for use in documents_of(mrn, rows)]
     return list(dict.fromkeys(keys))[:MAX_CERTIFICATE_STATES]
+
+
+def without_lists_of_others(mrn: str, states: Iterable[ProvenState]) -> list[ProvenState]:
+    """Leave out each list of documents that names a document or a declaration which is not among the states.
+
+    A list is proven only as a whole, and would show that part to a reader who may not see it.
+    """
+    states, lists = list(states), document_row_keys(mrn)
+    shown = {key for key, _, _ in states}
+
+    def is_shown(use: DocumentUse) -> bool:
+        return OfficialDocument.key(use.document) in shown and (not use.ucr or declaration_key(use.ucr) in shown)
+
+    return [
+        state
+        for state in states
+        if state[0] not in lists or all(map(is_shown, documents_of(mrn, {state[0]: state[1]})))
+    ]
 
 
 def states_that_fit(states: Iterable[ProvenState]) -> tuple[ProvenState, ...]:

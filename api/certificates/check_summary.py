@@ -91,7 +91,7 @@ def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
         lines += [translate(language, "check.not.last"), translate(language, "check.not.version")]
     if not isinstance(report.story, RecordedHistory):
         lines.append(translate(language, "check.not.record"))
-    elif report.story.documents is None:
+    elif not report.story.lists_documents:
         lines.append(translate(language, "check.not.documents"))
     if report.story is not None and any(told.is_withheld for told in report.story.told):
         lines.append(translate(language, "check.not.withheld"))

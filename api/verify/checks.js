@@ -43,6 +43,7 @@ import {
   checkStatements,
   describe,
   eventsOfRecord,
+  listsDocuments,
   readTimeline,
   supportingDocuments,
   withheldRulings,
@@ -969,7 +970,7 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   });
   const states = new Map(certificate.states);
   report.documents = supportingDocuments(certificate.mrn, states);
-  if (report.documents === null) report.notChecked.push(said("not.documents"));
+  if (!listsDocuments(certificate.mrn, states)) report.notChecked.push(said("not.documents"));
   if (withheld.size) report.notChecked.push(said("not.withheld"));
   const untold = timeline.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
   if (untold.length) report.notChecked.push(said("not.declarations", { names: untold }));

@@ -149,15 +149,35 @@ export function describe(timeline, id, title, time) {
   return text("one", { each: parts });
 }
 
-// Return the supporting documents of a movement, or null if the certificate does not list them.
+const documentRows = (mrn) => [`documents/used/${mrn}`, `documents/for/movement/${mrn}`];
+const documentOf = (value) => named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
+export const listsDocuments = (mrn, states) => documentRows(mrn).every((key) => states.has(key));
+
+function listedDocuments(mrn, states) {
+  const [used, presented] = documentRows(mrn).map((key) =>
+    states.get(key) ? decode(states.get(key), MAX_RECORD_BYTES) : [],
+  );
+  return [...new Set([...used.filter((_, at) => at % 3 === 0), ...presented])];
+}
+
+// Return the documents whose own records name the movement.
+function provenDocuments(mrn, states) {
+  return [...states]
+    .filter(([key, value]) => value && key.startsWith("document/"))
+    .map(([, value]) => documentOf(value))
+    .filter((each) => each.mrn === mrn || [...each.under_way, ...each.finished].some(([user]) => user === mrn))
+    .map(({ subject }) => subject);
+}
+
+// Return the supporting documents of a movement, or null if the certificate has none of them and does not list them.
 export function supportingDocuments(mrn, states) {
-  const rows = [`documents/used/${mrn}`, `documents/for/movement/${mrn}`];
-  if (!rows.every((key) => states.has(key))) return null;
-  const [used, presented] = rows.map((key) => (states.get(key) ? decode(states.get(key), MAX_RECORD_BYTES) : []));
-  return [...new Set([...used.filter((_, at) => at % 3 === 0), ...presented])].map((id) => {
+  const isListed = listsDocuments(mrn, states);
+  const ids = isListed ? listedDocuments(mrn, states) : provenDocuments(mrn, states);
+  if (!isListed && !ids.length) return null;
+  return ids.map((id) => {
     const value = states.get(`document/${id}`);
     if (!value) return text("document_unproven", { id });
-    const { state, recognition, waived } = named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
+    const { state, recognition, waived } = documentOf(value);
     const described = text("document", {
       id,
       state: word("timeline.document", state),

@@ -2,7 +2,7 @@
 
 **Each goods line covers its own code up to its own mass.** A line without a code widens nothing.
 
-**An inspection is of one load**, and a result that differs opens a finding on its movement.
+**An inspection is of one load**, and a result or a mass that differs opens a finding on its movement.
 
 **A suspension or withdrawal reaches the partner** even if every truck that used the document has finished.
 
@@ -37,9 +37,13 @@ _GOODS_LINE = Schema(
     tuple(replace(each, meaning=_LINE_MEANINGS.get(each.name, each.meaning)) for each in v1.GOODS_LINE.fields)
 )
 _LOAD = Field("load", integer(0, 2**32), False, "the movement's `load_number` when it was inspected")
+_WEIGHED = "of the goods, without the vehicle; it is compared with the movement's"
+_INSPECTION_FIELDS = [
+    replace(each, meaning=_WEIGHED) if each.name == "mass_g" else each for each in v1.INSPECTION.fields
+]
 _TYPES = {
     "goods": list_of(map_of(_GOODS_LINE, name="covered goods"), 1, v1.MAX_GOODS_LINES),
-    "inspection": map_of(Schema((*v1.INSPECTION.fields, _LOAD)), name="inspection"),
+    "inspection": map_of(Schema((*_INSPECTION_FIELDS, _LOAD)), name="inspection"),
 }
 _ISSUE = replace(
     DOCUMENT.schemas["issue"],
@@ -82,7 +86,7 @@ def issue(ctx: Context) -> OfficialDocument:
         inspection = {"load": load.load_number - signed_before, **ctx.payload["inspection"]}
         record = replace(record, content=encode({**record.details(), "inspection": inspection}))
         ctx.working.put(record.key(record.subject), record)  # the movement reads it
-        report_inspection(ctx, record.mrn)
+        report_inspection(ctx, record.mrn, inspection)
     return record
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from comity.contracts.kernel.working_set import WorkingSet
@@ -70,7 +71,9 @@ class AllocatingMatcher(Matcher):
     """A matcher that judges as of any time, keeps to the masses of goods lines, and binds inspections to a load.
 
     `rules` are the requirements at that time. `earlier` is the movement's present allocation. If the goods `have_left`,
-    what they were lawfully given stays theirs, whoever has overdrawn the document since.
+    what they were lawfully given stays theirs, whoever has overdrawn the document since. `yielded` is what other
+    movements hold and must give way with. Unless the time `is_past`, the latest decision on a document counts: a
+    reader's clock may be behind the block that recorded it.
     """
 
     def __init__(
@@ -81,6 +84,8 @@ class AllocatingMatcher(Matcher):
         *,
         rules: Mapping[str, str] | None = None,
         earlier: Mapping[Share, int] | None = None,
+        yielded: Mapping[Share, int] | None = None,
+        is_past: bool = False,
         have_left: bool = False,
         load_number: int = 0,
         **options: Any,
@@ -89,6 +94,7 @@ class AllocatingMatcher(Matcher):
         self.allocation: Allocation = {}
         self._rules = self._rules if rules is None else dict(rules)
         self._earlier, self._have_left, self._load_number = earlier or {}, have_left, load_number
+        self._yielded, self._is_past = yielded or {}, is_past
         self._ucr = self._code = ""  # of the goods that are being covered
 
     def _cover(self, kind: DocumentKind, goods: DeclaredGoods, documents: list[OfficialDocument]) -> Coverage:
@@ -107,6 +113,9 @@ class AllocatingMatcher(Matcher):
         overdraw: bool = False,
     ) -> Shortfall | None:
         self._code = line.code
+        # A document that is not required blocks nothing, but it shows all that crossed on it.
+        covering = (each for each in documents if each.match_length(line.code) is not None)
+        overdraw = overdraw or (self._crossed and any(self._standing(each) == IN_FORCE for each in covering))
         return super()._cover_line(kind, line, documents, amounts, overdraw=overdraw)
 
     def _overdraw(self, record: OfficialDocument, amount: int, amounts: Counter[str]) -> None:
@@ -126,6 +135,7 @@ class AllocatingMatcher(Matcher):
         left = super()._left(record)
         if record.quantity is None:
             return left
+        left += _amount(self._yielded, record, TOTAL)
         overdrawn = _amount(self._earlier, record, OVERDRAWN)
         if self._have_left:
             left = max(left, self._own[record.subject] - overdrawn - self._assigned[record.subject])
@@ -133,19 +143,24 @@ class AllocatingMatcher(Matcher):
         name = line_for(lines, self._code)
         if name is None or not lines[name].limit_g:
             return left
-        own = sum(
-            amount
-            for share, amount in self._earlier.items()
-            if share.document == record.subject and share.part != TOTAL and line_for(lines, share.part) == name
+        own, yielded = (
+            sum(
+                amount
+                for share, amount in allocation.items()
+                if share.document == record.subject and share.part != TOTAL and line_for(lines, share.part) == name
+            )
+            for allocation in (self._earlier, self._yielded)
         )
-        room = lines[name].limit_g - lines[name].used_g + own
+        room = lines[name].limit_g - lines[name].used_g + own + yielded
         if self._have_left:
             room = max(room, own - overdrawn)
         return min(left, room - _amount(self.allocation, record, name))
 
     def _standing(self, record: OfficialDocument) -> str:
+        if not self._is_past and record.history and record.history[-1][0] > self._time_ms:
+            record = replace(record, history=())
         # Before a replacement was issued, the goods travelled on the document that it replaced.
-        while record.replaces and record.issued_ms > self._time_ms:
+        while self._is_past and record.replaces and record.issued_ms > self._time_ms:
             record = load_document(self._working, record.replaces) or record
         standing = super()._standing(record)
         if record.applies_to == kinds.MOVEMENT and standing in (IN_FORCE, _OUTDATED):

@@ -61,6 +61,18 @@ def documents_of(mrn: str, states: States) -> list[DocumentUse]:
     return uses + [DocumentUse(each, "", 0) for each in presented_for_movement(working, mrn) if each not in used]
 
 
+def _proven_documents(mrn: str, states: States) -> Iterator[SupportingDocument]:
+    """Yield the documents whose own records name the movement."""
+    working = WorkingSet(states)
+    for key in sorted(states):
+        contract, _, name = key.partition("/")
+        record = load_document(working, name) if contract == OfficialDocument.CONTRACT else None
+        if record is not None:
+            amounts = dict((*record.under_way, *record.finished))
+            if mrn in amounts or record.mrn == mrn:
+                yield SupportingDocument(DocumentUse(name, "", amounts.get(mrn, 0)), record)
+
+
 def named_statements(record: Movement) -> list[bytes]:
     """Return the ids of the statements that a movement's record names, and that a certificate must have, the most
     important first.
@@ -104,7 +116,11 @@ def _list_rulings(record: Movement, index: int) -> Iterator[HistoryEvent]:
 
 
 class RecordedHistory(CrossingHistory):
-    """A crossing's history as its record has it. `documents` is None if the certificate does not list them."""
+    """A crossing's history as its record has it.
+
+    `documents` is None if the certificate has none of them and does not list them. Without `lists_documents`, there may
+    be others.
+    """
 
     def __init__(
         self, record: Movement, states: States, events: Iterable[HistoryEvent], time_ms: int, index: int = 0
@@ -126,8 +142,9 @@ class RecordedHistory(CrossingHistory):
         for ucr in self.plan["declarations"]:
             if (raw := states.get(declaration_key(ucr))) is not None:
                 self._read_declaration(decode_declaration(raw))
-        self.documents: list[SupportingDocument] | None = None
-        if all(key in states for key in document_row_keys(self.mrn)):
+        self.documents: list[SupportingDocument] | None = list(_proven_documents(self.mrn, states)) or None
+        self.lists_documents = all(key in states for key in document_row_keys(self.mrn))
+        if self.lists_documents:
             working = WorkingSet(states)
             uses = documents_of(self.mrn, states)
             self.documents = [SupportingDocument(use, load_document(working, use.document)) for use in uses]

@@ -134,7 +134,7 @@ class CertificateReport:
             else ()
         )
         if isinstance(self.story, RecordedHistory):
-            unlisted = (_DOCUMENTS_NOT_CHECKED,) if self.story.documents is None else ()
+            unlisted = (_DOCUMENTS_NOT_CHECKED,) if not self.story.lists_documents else ()
             withheld = (_WITHHELD,) if any(told.is_withheld for told in self.story.told) else ()
             return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *withheld, *undeclared)
         unproven = (_NOT_CHECKED_WITHOUT_RECORD, _VERSION_NOT_CHECKED) if self.record is None else ()

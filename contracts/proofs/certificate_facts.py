@@ -74,7 +74,10 @@ def certificate_facts(report: CertificateReport) -> Facts:
 def _timeline(story: RecordedHistory) -> Facts:
     view = movement_view(story.record)
     documents = None if story.documents is None else [_document(each, story.time_ms) for each in story.documents]
-    return {**{name: view[key] for name, key in _OF_THE_TIMELINE.items()}, "documents": documents}
+    facts = {name: view[key] for name, key in _OF_THE_TIMELINE.items()}
+    if story.lists_documents or documents is None:
+        return {**facts, "documents": documents}
+    return {**facts, "documents": None, "visible_documents": documents}  # `documents` is always a complete list
 
 
 def _document(document: SupportingDocument, time_ms: int) -> Facts:

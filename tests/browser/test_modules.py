@@ -103,6 +103,7 @@ def test_the_page_says_what_escort_5_adds_to_a_certificate(node: str, tmp_path: 
         "signed on": ("statements are withheld",),
         "listed": ("statements are withheld",),
         "seal added": (),
+        "shared": ("quota/KZ/P7101", "this certificate does not list them"),
         "lifted": ("earlier breaches lifted", "crossed, in breach of the rules"),
     }
     cases = tuple(Case("a.crossing", certificates()[name]) for name in shown)

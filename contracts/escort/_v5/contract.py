@@ -40,6 +40,7 @@ from comity.contracts.kernel.machine import (
     Context,
     DeadlineContext,
     Deadlines,
+    Guard,
     Transitions,
     refusals,
     refuses,
@@ -103,6 +104,19 @@ def no_breach_follows(ctx: Context) -> Outcome | None:
     return _refusal(ctx, list(v4._drafted(ctx, rulings.resolve, MovementDraft5).breaches))
 
 
+def _crossing_stands_after(change: v4._Change) -> Guard:
+    @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
+    def what_crossed_stands(ctx: Context) -> Outcome | None:
+        """No less of any declaration counts as crossed than before. Only `rule` can lower or shift that."""
+        ucr = guards.lowered_crossing(ctx, v4._drafted(ctx, change, MovementDraft5))
+        if ucr is None:
+            return None
+        ctx.detail = f"less of {ucr} would count as crossed: that needs a joint ruling (rule, with shares or goods_g)"
+        return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+
+    return what_crossed_stands
+
+
 # The table, as that of version 4 with what differs.
 
 _CHANGES: dict[str, v4._Change] = {
@@ -132,6 +146,7 @@ _FIRST_GUARDS = {
     "send_back": (guards.goods_are_aboard,),
     "resume": (guards.only_the_holder_restates, guards.goods_are_aboard),
 }
+_RESTATING = ("amend", "resume", "send_back", "answer", "discharge")
 _PHASES = {"answer": v4._ALL}
 _SENDERS = {"consent": v4._senders(guards_4.nominee, CARRIER, DECLARANT, TERMINAL)}
 _TARGETS = {"offer": (OFFERED, RECEIVED, CLOSED)}
@@ -140,6 +155,7 @@ _TARGETS = {"offer": (OFFERED, RECEIVED, CLOSED)}
 def _rows(event: str, phases: tuple[str, ...], who: Any, change: v4._Change, to: Any, *named: Any) -> Transitions:
     named = (goods_may_start,) if event == "start" else tuple(_REPLACED_GUARDS.get(each, each) for each in named)
     entry = (_PHASES.get(event, phases), _SENDERS.get(event, who), _CHANGES.get(event, change), _TARGETS.get(event, to))
+    named += (_crossing_stands_after(entry[2]),) if event in _RESTATING else ()
     return v4._rows(event, *entry, *_FIRST_GUARDS.get(event, ()), *named, kind=MovementDraft5, write=commit)
 
 
@@ -161,9 +177,8 @@ def _transitions() -> Transitions:
     rows |= _late_rows("accept") | _late_rows("accept_with_differences")
     for phase in v4._ALL:
         rule = rows[phase, "rule"]
-        rows[phase, "rule"] = replace(
-            rule, effect=rulings.rule, guards=(*rule.guards, rulings.ruling_agrees_with_the_record)
-        )
+        added = (rulings.ruling_agrees_with_the_record, rulings.ruled_shares_fit)
+        rows[phase, "rule"] = replace(rule, effect=rulings.rule, guards=(*rule.guards, *added))
         rows[phase, "control"] = replace(rows[phase, "control"], effect=inspections.control)
     return rows
 

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from comity.contracts.declaration._recognised_content import recognised_content
 from comity.contracts.escort._v5.documents import carried_g, matches, rules_at
+from comity.contracts.escort._v5.precedence import started_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import load_movement
 from comity.contracts.escort.required_documents import _REFUSALS
@@ -59,8 +60,7 @@ def _began_later(draft: MovementDraft, violation: Violation, crossed_ms: int | N
     if other is None:
         return False
     timeline = timeline_of(other)
-    starts = (step.happened_ms for step in timeline.steps if step.what == "started" and not step.void)
-    return timeline.phase == PLANNED or next(starts, other.plan.planned_ms) > crossed_ms
+    return timeline.phase == PLANNED or started_ms(other.plan, timeline) > crossed_ms
 
 
 def missing_documents(

@@ -13,12 +13,13 @@ from comity.contracts.declaration._recognised_content import recognised_content
 from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._v5.precedence import held_by_later_trucks, without_what_was_yielded
 from comity.contracts.escort.required_documents import _load_changed_ms
 from comity.contracts.escort.timeline import ABOARD, DELIVERED
 from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.governance._requirement_history import requirements_at
 from comity.contracts.official_documents import kinds
-from comity.contracts.official_documents._allocation import AllocatingMatcher, Allocation, load_allocation
+from comity.contracts.official_documents._allocation import OVERDRAWN, AllocatingMatcher, Allocation, load_allocation
 from comity.contracts.official_documents.coverage import Coverage, Direction
 from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.registry.record import load_authority
@@ -69,12 +70,31 @@ def matches(
     declarations = [draft.declaration(ucr) for ucr in masses_g]
     present = [each.content for each in declarations]
     recognised = [recognised_content(draft.working, each) or each.content for each in declarations]
+    earlier, crossed_ms = load_allocation(draft.working, draft.plan.mrn), crossed_at_ms(draft.plan, draft.timeline)
+    if crossed_ms is not None and draft.is_ruling and crossed_at_ms(draft.plan, draft.before) is None:
+        earlier = without_what_was_yielded(draft, earlier)
     for contents in (present,) if recognised == present else (present, recognised):
-        yield _match(draft, masses_g, contents, time_ms, overdraw)
+        match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, {})
+        overdrawn = {share.document for share in match.allocation if share.part == OVERDRAWN}
+        short = [
+            document.subject
+            for each in match.coverage
+            for document in each.documents
+            if each.shortfalls or document.subject in overdrawn
+        ]
+        if crossed_ms is not None and (yielded := held_by_later_trucks(draft, short, crossed_ms)):
+            match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, yielded)
+        yield match
 
 
 def _match(
-    draft: MovementDraft, masses_g: Mapping[str, int], contents: list[Content], time_ms: int, overdraw: bool
+    draft: MovementDraft,
+    masses_g: Mapping[str, int],
+    contents: list[Content],
+    time_ms: int,
+    overdraw: bool,
+    earlier: Allocation,
+    yielded: Allocation,
 ) -> Match:
     working, plan = draft.working, draft.plan
     authorities = (load_authority(working, name) for name in (plan.departure, plan.destination))
@@ -83,7 +103,9 @@ def _match(
         Direction(plan.departure, plan.destination, tuple(each.country for each in authorities if each)),
         time_ms,
         rules=rules_at(draft, time_ms),
-        earlier=load_allocation(working, plan.mrn),
+        earlier=earlier,
+        yielded=yielded,
+        is_past=time_ms < draft.time_ms,
         have_left=crossed_at_ms(plan, draft.timeline) is not None,
         load_number=draft.timeline.supplement.load_number,
         load_changed_ms=_changed_ms(draft),

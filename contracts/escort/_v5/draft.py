@@ -30,7 +30,7 @@ class MovementDraft5(MovementDraft):
             # A lapse is no event at the post, so a statement that was signed before it does not have to follow it.
             offers = (each.happened_ms for each in self.timeline.readings if each.event == "offer")
             self.happened_ms = max([ctx.statement.iat_s * 1000, *offers])
-        if "shares" in self.payload:
+        if "shares" in self.payload and not self.is_ruling:
             shares, stowage = amendments.split_shares(self.payload["shares"])
             self.payload = {**self.payload, "shares": shares}
             self.timeline.supplement = self.timeline.supplement._replace(stowage=stowage)
@@ -68,6 +68,11 @@ class MovementDraft5(MovementDraft):
             reporter = load_participant(self.working, finding.by)
             if reporter is not None and reporter.authority == self.authority:
                 return False  # a side cannot confirm what it reported from afar
+        if self.has_crossed and not self.is_ruling:
+            if self.event == "give_up" and finding.kind == "goods_missing":
+                return False
+            if finding.kind in ("mass", "excess") and self.before.measure(GRAMS) is not None:
+                self.timeline.count_is_final = 1  # so one side's word can only raise it
         if finding.kind == reports.LEFT:
             reports.follow_departure(self, finding)
         return True

@@ -6,11 +6,14 @@ from collections import Counter
 from dataclasses import replace
 from typing import Any, cast
 
+from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._v5.reports import has_vehicle
 from comity.contracts.escort.changeover import timeline_of
-from comity.contracts.escort.timeline import ABOARD, DESTROYED, PLANNED
+from comity.contracts.escort.timeline import ABOARD, DESTROYED, MISSING, PLANNED
 from comity.contracts.escort.trip_request import Trip, request_is_open
 from comity.contracts.escort.v4 import _guards as v4
+from comity.contracts.escort.v4._draft import MovementDraft
+from comity.contracts.escort.v4._reservations import final_booking
 from comity.contracts.kernel.machine import OFFICER, TERMINAL, Context, refusals, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import load_plain
@@ -89,6 +92,23 @@ def goods_are_aboard(ctx: Context) -> Outcome | None:
         return Outcome.GOODS_NOT_ABOARD
     is_full = len(timeline.supplement.removed) + len(payload["removed"]) > MAX_REMOVALS
     return Outcome.MOVEMENT_LIMIT_REACHED if is_full else None
+
+
+def lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
+    """Return a declaration of which less counts as crossed in the draft than on record."""
+    if crossed_at_ms(draft.plan, draft.before) is None:
+        return None
+    before = MovementDraft(ctx)
+    # The receiving side's first weighing is the count, if it agrees with the departure side's or there is none.
+    is_first = draft.has_crossed and not draft.before.count_is_final
+    is_weighing = is_first and ctx.payload.keys().isdisjoint(("shares", "declarations"))
+    lots = {lot.ucr: lot for lot in draft.timeline.lots}
+    for earlier in draft.before.lots:
+        lot = lots[earlier.ucr]
+        lost_g = final_booking(before, earlier)[1] - final_booking(draft, lot)[1]
+        if lost_g > len(lots) and (lot.place == MISSING or not is_weighing):  # a division rounds each lot by a gram
+            return lot.ucr
+    return None
 
 
 @refuses(Outcome.VEHICLE_WITH_OTHER_SIDE)

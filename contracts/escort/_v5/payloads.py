@@ -47,6 +47,11 @@ _DENIES = _optional(
     list_of(sha256(), 1, MAX_DENIED, unique=True),
     "statements on record that contradict the time of the crossing, and that both sides hold to be wrong",
 )
+_CROSSED = _optional(
+    "shares",
+    _maps("crossed goods", MAX_SHARES, *_GOODS[:2]),
+    "how much of each declaration crossed, in place of `goods_g`; one that is left out was not on the vehicle",
+)
 
 _SCHEMAS = {
     **v4.SCHEMAS,
@@ -87,9 +92,11 @@ _SCHEMAS = {
                 Field("mrn", identifier(parse_mrn, "MRN")),
                 *v4._RULED,
                 _DENIES,
+                _CROSSED,
             ),
         ),
         _DENIES,
+        _CROSSED,
         _optional("lift_breaches", boolean(), "true: drop the breaches on record, and judge the crossing again"),
     ),
 }

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from hashlib import sha256
 
+from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._v5.crossing import INSPECTION, OPEN_FINDING, obstacles, uncovered_gain
 from comity.contracts.escort._v5.draft import MovementDraft5, commit
 from comity.contracts.escort._v5.inspections import take_up_inspections
 from comity.contracts.escort._v5.settlement import number_the_load
 from comity.contracts.escort.record import Movement, movement_key
-from comity.contracts.escort.timeline import BREACH, MISREAD, Proposal
+from comity.contracts.escort.timeline import ABOARD, BREACH, DELIVERED, MISREAD, MISSING, TAKEN_OFF, Proposal
 from comity.contracts.escort.v4 import _rulings as v4
 from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._invariants import excesses
@@ -22,6 +23,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.cbor import encode
 
 _BEFORE_CROSSING = ("truck_at_border", "gate_at_border", "offered")
+_ENDS = ("unloaded", "forwarded", "returned", "taken_back", "aborted")
 _DENIABLE = (*_BEFORE_CROSSING, "arrived")
 
 
@@ -56,6 +58,48 @@ def ruling_agrees_with_the_record(ctx: Context) -> Outcome | None:
                 ctx.detail = f"movement {record.plan.mrn}: {what} at {happened_ms}{by}, but handed over at {crossed_ms}"
                 return Outcome.RULING_CONTRADICTS_RECORD
     return None
+
+
+@refuses(Outcome.GOODS_NOT_ABOARD)
+def ruled_shares_fit(ctx: Context) -> Outcome | None:
+    """Shares are of goods that crossed on the movement, each named once, and include what was removed abroad."""
+    for record, entry in v4._entries(ctx):
+        if "shares" not in entry:
+            continue
+        draft, stated_g = MovementDraft(ctx, record), _stated_g(entry)
+        timeline, result = draft.timeline, ctx.payload["result"]
+        least_g = {
+            lot.ucr: timeline.supplement.removed_g(lot.ucr, abroad=True)
+            for lot in timeline.lots
+            if lot.place != TAKEN_OFF
+        }
+        is_abroad = result in ("handed_over", "delivered") or (result == "lost" and draft.has_crossed)
+        if not is_abroad or "goods_g" in entry:
+            problem = "expected only for goods that are abroad, and without goods_g"
+        elif len(stated_g) < len(entry["shares"]) or not stated_g.keys() <= least_g.keys():
+            problem = "expected declarations of the movement, each once"
+        elif any(stated_g.get(ucr, 0) < mass_g for ucr, mass_g in least_g.items()):
+            problem = "expected at least what was removed abroad"
+        else:
+            continue
+        ctx.detail = f"movement {record.plan.mrn}: shares: {problem}"
+        return Outcome.GOODS_NOT_ABOARD
+    return None
+
+
+def _stated_g(entry: Terms) -> dict[str, int]:
+    return {each["ucr"]: each["mass_g"] for each in entry["shares"]}
+
+
+def _rule_shares(draft: MovementDraft, stated_g: dict[str, int]) -> None:
+    """Replace the count of each declaration."""
+    lots, planned = [], dict(draft.plan.declarations)
+    for lot in draft.timeline.lots:
+        if lot.ucr in stated_g:
+            lots.append(lot._replace(mass_g=stated_g[lot.ucr], place=ABOARD if lot.ucr in planned else DELIVERED))
+        else:
+            lots.append(lot if lot.place == TAKEN_OFF else lot._replace(place=MISSING))
+    draft.timeline.lots, draft.timeline.count_is_final = tuple(lots), 1
 
 
 def breaches_of(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
@@ -106,8 +150,19 @@ def _draft_for(ctx: Context, record: Movement) -> MovementDraft:
     return draft
 
 
+def _discharge_stands(draft: MovementDraft) -> bool:
+    """Return whether a discharged movement ends as it did, and the ruling brings no new difference or breach."""
+    timeline, before = draft.timeline, draft.before
+    ended = [step.what for step in before.steps if step.what in _ENDS and not step.void][-1:]
+    same_end = ended != ["aborted"] and before.custody[-1].authority == timeline.custody[-1].authority
+    no_new_breach = {each[:2] for each in timeline.breaches} <= {each[:2] for each in before.breaches}
+    no_new_finding = timeline.findings == before.findings and not timeline.open_findings()
+    return before.milestone == states.DISCHARGED and same_end and no_new_breach and no_new_finding
+
+
 def _apply(draft: MovementDraft, entry: Terms, signatures: tuple[Proposal, ...]) -> None:
     timeline, denied = draft.timeline, entry.get("denies", ())
+    draft.payload = {name: value for name, value in draft.payload.items() if name != "shares"}  # of one entry only
     take_up_inspections(draft)
     if denied:
         answer(draft, [each for each in timeline.open_findings() if each.statement in denied], MISREAD)
@@ -124,7 +179,16 @@ def _apply(draft: MovementDraft, entry: Terms, signatures: tuple[Proposal, ...])
     stated_g = entry.get("goods_g")
     if stated_g is not None and draft.has_crossed and draft.payload["result"] != "returned":
         entry = {**entry, "goods_g": max(0, stated_g - draft.removed_abroad_g())}  # the count includes those
-    v4._apply(draft, draft.payload["result"], entry, signatures, breaches_of)
+
+    def judge(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
+        if "shares" in entry:  # last, because the findings that the ruling confirms change the count too
+            _rule_shares(draft, _stated_g(entry))
+        return breaches_of(draft, crossed_ms)
+
+    v4._apply(draft, draft.payload["result"], entry, signatures, judge)
+    if timeline.milestone in (states.UNLOADED, states.RETURNED) and _discharge_stands(draft):
+        draft.new_steps.insert(-1, ("discharged", draft.happened_ms))
+        draft.move(states.DISCHARGED)
     ruling, supplement = timeline.rulings[-1]._replace(goods_g=stated_g), timeline.supplement
     if crossed_at_ms(draft.plan, timeline) is None:  # nothing has left the vehicle abroad, then
         supplement = supplement._replace(removed=tuple(each for each in supplement.removed if not each.abroad))

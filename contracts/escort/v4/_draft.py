@@ -93,6 +93,11 @@ class MovementDraft:
         """Whether the destination side has custody."""
         return self.timeline.custody[-1].authority == self.plan.destination
 
+    @property
+    def is_ruling(self) -> bool:
+        """Whether the statement takes effect only with a signature of each side."""
+        return self.event in ("rule", "resolve")
+
     def declaration(self, ucr: str) -> Declaration:
         return cast(Declaration, load_declaration(self.working, ucr))
 

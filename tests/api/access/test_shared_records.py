@@ -5,8 +5,12 @@ from functools import cache
 from types import SimpleNamespace
 
 from comity.api.proto import gateway_pb2 as wire
+from comity.contracts.proofs.certificate_check import check_certificate
+from comity.contracts.proofs.certificate_facts import certificate_facts
 from tests.api.access.network import both_gateways
+from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import AGRO, CN, CN_REGISTRAR, KZ, KZ_REGISTRAR, WHY
+from tests.contracts.escort.v5.certificate_support import shared_truck
 from tests.contracts.official_documents.support import requirement
 from tests.contracts.timelines_support import ChainedPost
 
@@ -95,3 +99,18 @@ async def test_a_party_learns_the_kind_of_a_lacking_document_and_customs_the_det
         # Crossed before the rule.
         assert await read(CARRIER, told.trucks[0]) == {"may_cross": None, "obstacles": []}
         assert (await read(KZ, told.trucks[0], "required-documents"))["complete"] is True
+
+
+async def test_a_declarants_certificate_has_only_its_own_documents(tmp_path):
+    post = ChainedPost(5)
+    truck, documents = shared_truck(post)
+    async with both_gateways(SimpleNamespace(book=post.book), tmp_path) as gateways:
+        kz = gateways["kz-kgd"]
+        for who, own in ((AGRO, [documents[AGRO]]), (KZ, [*documents.values()])):
+            raw = (await kz.ask("GET", f"/v1/movements/{truck}/certificate", kz.token(who))).body
+            assert [each for each in documents.values() if each.rpartition("/")[2].encode() in raw] == own
+            report = check_certificate(POLICY, raw)
+            assert report.holds
+            shown = certificate_facts(report)["documents" if who == KZ else "visible_documents"]
+            assert [(each["id"], each["amount"]) for each in shown] == [(each, 15_000_000) for each in own]
+            assert report.story.lists_documents == (who == KZ)

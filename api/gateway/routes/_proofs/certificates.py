@@ -20,6 +20,7 @@ from comity.api.certificates.builder import (
     declarations_of,
     related_keys,
     states_that_fit,
+    without_lists_of_others,
 )
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway.core import Gateway
@@ -134,18 +135,14 @@ async def _current_status_proof(gateway: Gateway, mrn: str) -> StatusProof | Non
 
 
 async def _visible_keys(gateway: Gateway, caller: Principal, movement: Movement, rows: dict[str, bytes]) -> list[str]:
-    """Return the keys of those related records that the caller may see.
-
-    The lists of documents are included if they are empty, or if the caller may see one of the documents.
-    """
+    """Return the keys of the lists of documents, and of those related records that the caller may see."""
     lists = document_row_keys(movement.plan.mrn)
     keys = [key for key in related_keys(movement, rows) if key not in lists]
     visible = [key for key in keys if await gateway.access.may_see_record(caller, *key.partition("/")[::2])]
-    sees_lists = rows.keys().isdisjoint(lists) or any(key.startswith("document/") for key in visible)
-    return [*lists, *visible] if sees_lists else visible
+    return [*lists, *visible]
 
 
-async def _certificate_of_record(gateway: Gateway, mrn: str, keys: list[str]) -> bytes | None:
+async def _certificate_of_record(gateway: Gateway, caller: Principal, mrn: str, keys: list[str]) -> bytes | None:
     """Build the certificate of a movement whose record has its history. Return None if the final record has none."""
     final = await final_movement(gateway, mrn, keys)
     if final is None:
@@ -153,7 +150,8 @@ async def _certificate_of_record(gateway: Gateway, mrn: str, keys: list[str]) ->
     movement, proof, size = final.record, final.proof, final.proof.checkpoint.size
     # `keys` were chosen from a later state, in which the movement may have further declarations.
     later = {key for key in keys if key.startswith("declaration/")} - set(map(declaration_key, movement.came_with()))
-    states = states_that_fit(each for each in final.states if each[0] not in later)
+    related = [each for each in final.states if each[0] not in later]
+    states = states_that_fit(related if caller.sees_all else without_lists_of_others(mrn, related))
     genesis = await gateway.pool.entries(0, 1)
     if not genesis.entries:
         raise lagging_problem()
@@ -177,7 +175,7 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
     if movement is not None and movement.timeline is not None:
         keys = await _visible_keys(gateway, caller, movement, rows) if declarations else []
         try:
-            certificate = await _certificate_of_record(gateway, mrn, keys)
+            certificate = await _certificate_of_record(gateway, caller, mrn, keys)
         except (Malformed, Misuse) as error:
             raise lagging_problem() from error
         if certificate is not None:

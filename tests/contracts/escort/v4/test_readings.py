@@ -119,7 +119,7 @@ def test_in_a_part_load_small_consignments_travel_whole_unless_shares_are_stated
     assert (p.exported(one), p.exported(other)) == (10, 20)
 
 
-def test_groupage_goes_on_without_a_suspended_declaration_and_a_missing_one_does_not_count(p):
+def test_groupage_goes_on_without_a_suspended_declaration_and_a_missing_one_does_not_count(p, escort):
     ucrs = [p.declare(each) for each in (8, 6, 4, 2)]
     m = p.trip(ucrs, "offered", mass=35)
     p.do("declaration.suspend_recognition", CN, ucrs[2], c.decision())
@@ -134,6 +134,8 @@ def test_groupage_goes_on_without_a_suspended_declaration_and_a_missing_one_does
     assert p.say("discrepancy", CN, m, missing) == "discrepancy"
     assert p.clear(ucrs[0]) == "declaration_in_movement"
     assert p.say("discharge", CN_SYSTEM, m, WHY) == "officer_needed"
+    if escort > 4:  # one side alone cannot lower what has crossed
+        p.rule(m, "delivered")
     assert p.say("discharge", CN, m, WHY) == "discharged"
     assert [p.exported(u) for u in ucrs] == [8, 0, 0, 2]
 

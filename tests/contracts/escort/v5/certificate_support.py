@@ -1,13 +1,30 @@
 """Certificates with everything that `escort` 5 adds to one."""
 
 import tempfile
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
-from comity.api.certificates.builder import certificate_of_archive
+from comity.api.certificates.builder import certificate_of_archive, without_lists_of_others
+from comity.contracts.proofs.certificate import parse_certificate
 from tests.api import tales
+from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, CN_SYSTEM, FAR, GATE, KZ, WHY, T, bolt, box, grams
+from tests.contracts.escort.v4.post_support import (
+    AGRO,
+    CN,
+    CN_REGISTRAR,
+    CN_SYSTEM,
+    FAR,
+    GATE,
+    KZ,
+    MILL,
+    WHY,
+    T,
+    bolt,
+    box,
+    grams,
+)
 from tests.contracts.timelines_support import ChainedPost
 
 
@@ -45,6 +62,24 @@ def _seals_amended(post, first, **terms):
     return mrn
 
 
+def shared_truck(post):
+    """Two declarants share a truck, each with a quota. Return its MRN, and their documents."""
+    documents, ucrs = {}, []
+    for number, declarant in (("P7101", AGRO), ("P7202", MILL)):
+        documents[declarant] = post.issue("quota", number, holders=[declarant], mass_g=15 * T)
+        post.do("document.recognise", CN, documents[declarant])
+        ucr = c.make_ucr(int(number[1:]))
+        content = post.content(15)
+        post.do("declaration.lodge", declarant, ucr, {"home": "kz-kgd", "partner": "cn-gacc", "content": content})
+        post.do("document.present", declarant, documents[declarant], {"ucr": ucr})
+        post.do("declaration.register", KZ, ucr)
+        post.do("declaration.accept", KZ, ucr, {"number": c.make_kz_number(int(number[1:]))})
+        post.do("declaration.release", KZ, ucr)
+        post.recognise(ucr)
+        ucrs.append(ucr)
+    return post.trip(ucrs, "handed_over"), documents
+
+
 @cache
 def certificates():
     """Return certificates by what happened to their movements."""
@@ -57,6 +92,10 @@ def certificates():
     post.rule(movements["lifted"], "delivered", lift_breaches=True)
     movements["seal added"] = _seals_amended(post, "KZ1", add_seals=[bolt("CN1")])
     movements["seal restated"] = _seals_amended(post, "KZ2", seals=[bolt("KZ2"), bolt("CN2")])
+    movements["shared"], documents = shared_truck(post)
     with tempfile.TemporaryDirectory() as folder:
         post.book.export(archive := Path(folder) / "archive")
-        return {name: certificate_of_archive(archive, POLICY, mrn) for name, mrn in movements.items()}
+        made = {name: certificate_of_archive(archive, POLICY, mrn) for name, mrn in movements.items()}
+    whole = parse_certificate(made["shared"])
+    own = [each for each in whole.states if each[0] != f"document/{documents[MILL]}"]
+    return made | {"shared": replace(whole, states=tuple(without_lists_of_others(whole.mrn, own))).encode()}

@@ -191,6 +191,8 @@ class Day:
         truck = self.pick("abroad")
         if not truck or self.offline or self.view(truck)["milestone"] != "handed_over" or self.view(truck)["flags"]:
             return
+        if self.escort > 4 and self.careless == "other side":
+            self.restate_what_crossed(truck)
         self.report("arrive", FAR, truck, {})
         if self.chance(0.5):
             reading = {"seals": intact(truck.seal), "mass_g": (TARE + truck.aboard.total()) * T}
@@ -202,6 +204,15 @@ class Day:
         removed = [{"ucr": ucr, "mass_g": tonnes * T, "fate": "delivered"} for ucr, tonnes in truck.crossed.items()]
         self.say("send_back", CN, truck.mrn, {"removed": removed if self.escort > 4 and removed else None, **WHY})
         self.weigh("take_back", GATE, truck)
+
+    def restate_what_crossed(self, truck):
+        """The receiving side alone moves nearly all the mass to one declaration."""
+        first, *others = truck.aboard
+        tonnes = {first: truck.aboard.total() - len(others), **dict.fromkeys(others, 1)}
+        before, shares = self.view(truck)["account"], [{"ucr": ucr, "mass_g": n * T} for ucr, n in tonnes.items()]
+        if others:
+            self.say("amend", CN, truck.mrn, {"shares": shares, **WHY})
+        self.expect("what crossed stands", self.view(truck)["account"] == before, truck.mrn)
 
     def turn_back(self):
         """A careless clerk also writes off a truck that is no longer there."""
@@ -240,6 +251,11 @@ class Day:
             self.log.append(f"inspection of {truck.mrn[-8:]}: {result}")
             truck.is_suspect |= result == "differs"
             truck.is_inspected |= result == "conforms"
+        elif truck and self.escort > 4 and not self.offline:  # the record is wrong, and a weighing must show that
+            number, mass_g = f"I{next(self.numbers)}", truck.aboard.total() * T
+            self.post.inspect(truck.mrn, number, "weighing", "inconclusive", mass_g=mass_g)
+            is_ambiguous = self.view(truck)["goods_g"] + TARE * T == mass_g
+            self.expect("weighings count", is_ambiguous or "mass" in self.post.open(truck.mrn), truck.mrn)
 
     def report_from_afar(self):
         """The side that does not have the truck reports changes, and confirms them itself."""
