@@ -11,7 +11,7 @@ const bytes = (text) => (text === null ? null : Uint8Array.from(Buffer.from(text
 const cases = JSON.parse(await readFile(process.argv[2], "utf8"));
 const reports = [];
 for (const { policy, file, statement, now } of cases) {
-  const { holds, checks, kind, summary, notChecked, told, account } = await verify(bytes(file), {
+  const { holds, checks, kind, summary, notChecked, told, account, documents } = await verify(bytes(file), {
     policy: bytes(policy),
     statement: bytes(statement),
     now,
@@ -33,6 +33,7 @@ for (const { policy, file, statement, now } of cases) {
     summary,
     notChecked,
     account,
+    documents: documents?.flat().map((each) => each.in("en")),
     told: told.map(({ index, by }) => [index, by]),
     checks: checks.map(({ name, verdict, detail }) => [name, verdict, detail]),
   });

@@ -103,13 +103,15 @@ def test_the_page_says_what_escort_5_adds_to_a_certificate(node: str, tmp_path: 
         "signed on": ("statements are withheld",),
         "listed": ("statements are withheld",),
         "seal added": (),
-        "shared": ("quota/KZ/P7101", "this certificate does not list them"),
+        "shared": ("this certificate does not list them",),
         "lifted": ("earlier breaches lifted", "crossed, in breach of the rules"),
     }
     cases = tuple(Case("a.crossing", certificates()[name]) for name in shown)
     for case, report, texts in zip(cases, run(node, cases, tmp_path), shown.values(), strict=True):
         assert_same_facts(case, report)
         assert [text for text in texts if text not in "\n".join(report["said"]["en"])] == [], report["said"]["en"]
+        if "this certificate does not list them" in texts:
+            assert ["quota/KZ/P7101" in each for each in report["documents"]] == [True]
 
 
 def test_all_findings_are_translated(node: str, tmp_path: Path) -> None:

@@ -18,7 +18,7 @@ from tests.contracts.escort.v4.post_support import (
     FAR,
     GATE,
     KZ,
-    MILL,
+    KZ_REGISTRAR,
     WHY,
     T,
     bolt,
@@ -26,6 +26,8 @@ from tests.contracts.escort.v4.post_support import (
     grams,
 )
 from tests.contracts.timelines_support import ChainedPost
+
+NEIGHBOUR = "kz/declarant/neighbour"
 
 
 def _outvoted(post):
@@ -65,7 +67,9 @@ def _seals_amended(post, first, **terms):
 def shared_truck(post):
     """Two declarants share a truck, each with a quota. Return its MRN, and their documents."""
     documents, ucrs = {}, []
-    for number, declarant in (("P7101", AGRO), ("P7202", MILL)):
+    key = tales.key_of(NEIGHBOUR).public.cose_key
+    post.do("registry.enrol", KZ_REGISTRAR, NEIGHBOUR, {"key": key, "roles": ["declarant"]})
+    for number, declarant in (("P7101", AGRO), ("P7202", NEIGHBOUR)):
         documents[declarant] = post.issue("quota", number, holders=[declarant], mass_g=15 * T)
         post.do("document.recognise", CN, documents[declarant])
         ucr = c.make_ucr(int(number[1:]))
@@ -97,5 +101,5 @@ def certificates():
         post.book.export(archive := Path(folder) / "archive")
         made = {name: certificate_of_archive(archive, POLICY, mrn) for name, mrn in movements.items()}
     whole = parse_certificate(made["shared"])
-    own = [each for each in whole.states if each[0] != f"document/{documents[MILL]}"]
+    own = [each for each in whole.states if each[0] != f"document/{documents[NEIGHBOUR]}"]
     return made | {"shared": replace(whole, states=tuple(without_lists_of_others(whole.mrn, own))).encode()}
