@@ -70,6 +70,17 @@ def _remove(draft: MovementDraft, removal: Removal) -> None:
         )
 
 
+def undo_removals_abroad(draft: MovementDraft) -> None:
+    """Put back what was said to have left the vehicle abroad, after a ruling that it never crossed."""
+    timeline, back_g = draft.timeline, draft.removed_abroad_g()
+    at_home = tuple(each for each in timeline.supplement.removed if not each.abroad)
+    timeline.supplement = timeline.supplement._replace(removed=at_home)
+    timeline.measures = tuple(
+        each._replace(reference=each.reference + back_g, latest=each.latest + back_g) if each.unit == GRAMS else each
+        for each in timeline.measures
+    )
+
+
 def split_shares(shares: Sequence[Terms]) -> tuple[list[Terms], tuple[tuple[str, str, int], ...]]:
     """Return one share for each declaration, and the stowage of those whose shares all name a container."""
     totals_g: dict[str, int] = {}

@@ -57,9 +57,9 @@ def _plan(ctx: Context, draft: MovementDraft) -> None:
 
 
 def _load(ctx: Context, draft: MovementDraft) -> None:
-    if draft.timeline.supplement.stowage and "shares" not in ctx.payload:
+    if "shares" not in ctx.payload:
         draft.timeline.supplement = draft.timeline.supplement._replace(stowage=())
-    if draft.extension.empty and draft.extension.containers_g and draft.timeline.phase != DEPARTING:
+    if draft.extension.empty and draft.timeline.phase != DEPARTING:
         draft.amend_extension(containers_g=0)  # they are weighed anew
     do.load(ctx, draft)
 

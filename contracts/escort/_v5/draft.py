@@ -77,6 +77,14 @@ class MovementDraft5(MovementDraft):
             reports.follow_departure(self, finding)
         return True
 
+    def after_ruling_custody(self, goods_g: int | None) -> int | None:
+        """The mass of goods that have crossed includes those that have left the vehicle since."""
+        if crossed_at_ms(self.plan, self.timeline) is None:
+            amendments.undo_removals_abroad(self)
+        if goods_g is None or not self.has_crossed:
+            return goods_g
+        return max(0, goods_g - self.removed_abroad_g())
+
     def before_restating(self, terms: Mapping[str, Any]) -> Mapping[str, Any]:
         return amendments.prepare(self, terms)
 

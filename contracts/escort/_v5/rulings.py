@@ -176,9 +176,6 @@ def _apply(draft: MovementDraft, entry: Terms, signatures: tuple[Proposal, ...])
         timeline.breaches, timeline.lots = (), tuple(lot._replace(breached=0) for lot in timeline.lots)
         draft.set_flag(BREACH, False)
         draft.step("breaches_lifted")
-    stated_g = entry.get("goods_g")
-    if stated_g is not None and draft.has_crossed and draft.payload["result"] != "returned":
-        entry = {**entry, "goods_g": max(0, stated_g - draft.removed_abroad_g())}  # the count includes those
 
     def judge(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
         if "shares" in entry:  # last, because the findings that the ruling confirms change the count too
@@ -189,13 +186,10 @@ def _apply(draft: MovementDraft, entry: Terms, signatures: tuple[Proposal, ...])
     if timeline.milestone in (states.UNLOADED, states.RETURNED) and _discharge_stands(draft):
         draft.new_steps.insert(-1, ("discharged", draft.happened_ms))
         draft.move(states.DISCHARGED)
-    ruling, supplement = timeline.rulings[-1]._replace(goods_g=stated_g), timeline.supplement
-    if crossed_at_ms(draft.plan, timeline) is None:  # nothing has left the vehicle abroad, then
-        supplement = supplement._replace(removed=tuple(each for each in supplement.removed if not each.abroad))
     if "list_sha256" in draft.payload:
         # Keep only those that the timeline still names, which bounds their number.
         named = b"".join(draft.before.encoded_lists)
-        earlier = [each for each in supplement.list_rulings if each in named]
-        supplement = supplement._replace(list_rulings=(*earlier, *(each.statement for each in signatures)))
-        ruling = ruling._replace(signed_on="")
-    timeline.rulings, timeline.supplement = (*timeline.rulings[:-1], ruling), supplement
+        earlier = [each for each in timeline.supplement.list_rulings if each in named]
+        list_rulings = (*earlier, *(each.statement for each in signatures))
+        timeline.supplement = timeline.supplement._replace(list_rulings=list_rulings)
+        timeline.rulings = (*timeline.rulings[:-1], timeline.rulings[-1]._replace(signed_on=""))

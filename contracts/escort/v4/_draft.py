@@ -168,6 +168,10 @@ class MovementDraft:
         """Return whether the record is to follow a confirmed finding in the usual way."""
         return True
 
+    def after_ruling_custody(self, goods_g: int | None) -> int | None:
+        """Return the mass on the vehicle, given the mass that a ruling states, once it has rewritten the custody."""
+        return goods_g
+
     def before_restating(self, terms: Mapping[str, Any]) -> Mapping[str, Any]:
         """Return the terms of an amendment as they are to be applied."""
         return terms

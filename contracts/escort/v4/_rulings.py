@@ -177,8 +177,8 @@ def _apply(
     answer(draft, judged, payload.get("verdict", CONFIRMED))
     timeline.flags = tuple(each for each in timeline.flags if each in (FINDING, BREACH))
     _rule_custody(draft, result, crossed_ms)
-    if "goods_g" in entry:
-        _rule_mass(draft, entry["goods_g"])
+    if (goods_g := draft.after_ruling_custody(entry.get("goods_g"))) is not None:
+        _rule_mass(draft, goods_g)
     _rule_steps(draft, result, entry, crossed_ms)
     stated = [Violation(payload["breach"], "", Outcome.ACCEPTED)] if "breach" in payload else []
     record_breaches(draft, judge(draft, crossed_ms) + stated)
