@@ -70,3 +70,33 @@ def test_only_an_answer_has_to_name_the_pending_amendment(p):
     request(p, u, 31)
     p.govern("named_decisions", 1)
     assert p.say("declaration.control", KZ, u, {"control": "scan", "version": 1}) == "accepted"
+
+
+def test_a_rejected_answer_names_the_amendment_that_is_pending(p):
+    u = p.declare()
+    pending = request(p, u, 31)
+    assert p.say("declaration.accept_amendment", KZ, u, {"amendment": bytes(32)}) == "amendment_differs"
+    assert f"expected {pending.hex()}" in p.detail
+
+
+def test_a_correction_never_has_to_name_its_version(p):
+    u = p.declare()
+    p.govern("named_decisions", 1)
+    assert p.say("declaration.correct", KZ, u, {"content": p.content(31), "reason": "weighed"}) == "accepted"
+
+
+def test_the_answer_to_an_amendment_from_version_2_names_the_version(p):
+    u = p.declare()
+    request(p.under("declaration", 2), u, 31)
+    p.under("declaration", 4).govern("named_decisions", 1)
+    outcomes = [p.say("declaration.accept_amendment", KZ, u, named) for named in ({}, {"version": 1})]
+    assert outcomes == ["decision_subject_missing", "accepted"]
+
+
+def test_a_new_version_of_a_recognised_declaration_has_the_recognition_that_version_3_gives_it(p):
+    found = []
+    for version in (3, 4):
+        u = p.under("declaration", version).declare()
+        p.amend_declaration(u, p.content(31))
+        found.append(p.declaration(u).recognition)
+    assert found[0] == found[1]

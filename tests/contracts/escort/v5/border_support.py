@@ -5,7 +5,7 @@ import tempfile
 from pathlib import Path
 
 from comity.api.certificates.builder import certificate_of_archive
-from comity.contracts.kernel.parameters import encode_parameter, parameter_key
+from comity.contracts.kernel.parameters import encode_parameter, parameter_key, read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.ids import document_id
 from comity.contracts.official_documents.record import load_document
@@ -33,6 +33,8 @@ from tests.contracts.official_documents import support as docs
 PLANTS, ROADS, VETS = docs.PLANTS, docs.ROADS, docs.VETS
 WHEAT, BEEF = "100199", "020230"
 AGV = {"truck": T1, "manned": None, "vehicle": "fleet/AGV-1"}  # an unmanned truck with its own computer
+EMPTY = {"empty": True, "partner": "cn-gacc", "receiver": None, "limit_to_destination_s": None}
+UNWEIGHED = {"not_weighed": "out of order", "mass_g": None}
 
 
 class Border(Post):
@@ -136,6 +138,14 @@ class Border(Post):
 
 
 CITES = {"documents": [{"kind": "01207", "number": "1", "certificate": "phytosanitary"}]}
+
+
+def ask(query, p, mrn):
+    return query(WorkingSet(p.state), read_parameters(p.state.get), p.now_ms, p.movement(mrn))
+
+
+def under(p, escort=5, declaration=4, document=2):
+    return p.under("escort", escort).under("declaration", declaration).under("document", document)
 
 
 def crossing_certificate(post, mrn, **options):

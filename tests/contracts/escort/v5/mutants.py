@@ -1,19 +1,21 @@
-"""Disables each condition of the newest border rules in turn: `python -m tests.contracts.escort.v5.mutants [TEXT ...]`.
+"""Disables each condition of the newest border rules in turn: `python -m tests.contracts.escort.v5.mutants --help`.
 
 The rules are imported once, with a switch on each condition. One run of the tests shows which of them each condition
-decides anything in. Each mutant is then a fork that runs only those, cheapest first, until one fails. With TEXT, only
-conditions whose description contains it are tried. The command fails if a mutant survives.
+decides anything in. Each mutant is then a fork that runs only those, cheapest first, until one fails. The command fails
+if a mutant survives that `explained_mutants.toml` does not list, or if an entry of that list is out of date.
 """
 
+import argparse
 import ast
 import builtins
 import gc
+import json
 import os
-import random
 import signal
 import sys
 import time
-from collections import defaultdict
+import tomllib
+from collections import Counter, defaultdict
 from importlib.machinery import SourceFileLoader
 from pathlib import Path
 
@@ -32,7 +34,11 @@ RULES = (
 )
 TESTS = ("escort/v5", "escort/v4", "declaration/test_named_decisions.py", "official_documents")
 LEFT_OUT = "not random_days and not many_days and not any_statement and not physical_model and not version_4"
-TIMEOUT_S = 120
+EXPLAINED = Path(__file__).with_name("explained_mutants.toml")
+TIMEOUT_S = 10  # of processor time for one test, so that a busy machine kills no mutant
+# Every mutant meets its cheapest tests before any meets the rest. An explained one has the first round only.
+ROUNDS = (slice(0, 6), slice(6, 30), slice(30, None))
+KILLED, SURVIVED = "killed", "survived"
 
 
 def conditions(tree):
@@ -47,12 +53,19 @@ def conditions(tree):
                 yield from ((each, isinstance(node.op, ast.And)) for each in node.values)
 
 
+def function_at(tree, line):
+    functions = (node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef))
+    return next((each.name for each in functions if each.lineno <= line <= each.end_lineno), "module")
+
+
 class Mutants:
     """A pytest plugin that takes the place of the test loop."""
 
-    def __init__(self, wanted):
-        self.wanted, self.names, self.disabled_values = wanted, [], []
-        self.disabled, self.decisive, self.survivors = None, set(), []
+    def __init__(self, wanted, progress, results):
+        self.wanted, self.progress, self.results = wanted, progress, results
+        self.explained = tomllib.loads(EXPLAINED.read_text(encoding="utf-8"))
+        self.names, self.disabled_values = [], []
+        self.disabled, self.decisive, self.has_passed = None, set(), False
 
     def switch(self, number, value):
         if bool(value) == self.disabled_values[number]:
@@ -64,7 +77,11 @@ class Mutants:
         tree, numbers = ast.parse(path.read_text(encoding="utf-8")), {}
         for node, value in conditions(tree):
             numbers[node] = len(self.names)
-            self.names.append(f"{path.relative_to(CONTRACTS)}:{node.lineno}: {ast.unparse(node)} -> {value}")
+            # A name has no line number, so that it outlives changes elsewhere in the file.
+            name = f"{path.relative_to(CONTRACTS)} {function_at(tree, node.lineno)}: {ast.unparse(node)} -> {value}"
+            while name in self.names:
+                name += " again"
+            self.names.append(name)
             self.disabled_values.append(value)
 
         class Switches(ast.NodeTransformer):
@@ -90,36 +107,77 @@ class Mutants:
 
     def survives(self, number, items):
         if (child := os.fork()) == 0:
-            signal.signal(signal.SIGALRM, signal.SIG_DFL)
-            signal.alarm(TIMEOUT_S)
             self.disabled, status = number, 1
             try:
                 for item in items:
+                    signal.setitimer(signal.ITIMER_PROF, TIMEOUT_S)
                     self.run(item)
                 status = 0
             finally:
                 os._exit(status)
         return os.waitpid(child, 0)[1] == 0
 
-    def pytest_runtestloop(self, session):
-        on_import, costs, tests_of = self.decisive, {}, defaultdict(list)
-        for item in session.items:
+    def covering_tests(self, items):
+        """Run each test once. Return those in which each condition decides anything, cheapest first."""
+        costs, tests_of = {}, defaultdict(list)
+        for item in items:
             if getattr(item, "callspec", None) is None or item.callspec.params.get("escort", 5) == 5:
                 self.decisive, begun = set(), time.process_time()
                 self.run(item)
                 costs[item] = time.process_time() - begun
                 for number in self.decisive:
                     tests_of[number].append(item)
+        if not self.survives(None, costs):
+            pytest.exit("a test fails when it is run a second time, so it would kill every mutant", 1)
+        report(f"{len(costs)} tests pass, in {sum(costs.values()):.0f} s of processor time")
+        return {number: sorted(tests, key=costs.get) for number, tests in tests_of.items()}
+
+    def chosen(self, numbers):
+        return [each for each in numbers if any(text in self.names[each] for text in self.wanted or [""])]
+
+    def record(self, name, result):
+        self.results[name] = result
+        self.progress.write_text(json.dumps(self.results, indent=1), encoding="utf-8")
+
+    def try_mutants(self, numbers, tests_of):
+        for part in ROUNDS:
+            numbers = [each for each in numbers if self.results.get(self.names[each]) != KILLED]
+            for number in sorted(numbers, key=lambda each: len(tests_of.get(each, ()))):
+                name, tests = self.names[number], tests_of.get(number, [])
+                tests = tests[ROUNDS[0]] if name in self.explained else tests
+                if tests[part] and not self.survives(number, tests[part]):
+                    self.record(name, KILLED)
+                else:
+                    self.record(name, f"{SURVIVED} {len(tests[: part.stop])} of {len(tests)} tests")
+
+    def summarise(self, names):
+        """Print what is left to do and the counts, and return whether nothing is left."""
+        counts, stale = Counter(), {*self.explained} - {*self.names}
+        for name in names:
+            if self.results[name] == KILLED:
+                counts[KILLED] += 1
+                stale |= {name} & {*self.explained}
+            elif name in self.explained:
+                counts["explained"] += 1
+            else:
+                counts["unexplained"] += 1
+                report(f"{self.results[name]}: {name}")
+        for name in sorted(stale):
+            report(f"killed or gone, so remove it from {EXPLAINED.name}: {name}")
+        totals = ", ".join(f"{counts[each]} {each}" for each in (KILLED, "explained", "unexplained"))
+        report(f"{len(names)} mutants: {totals}")
+        return bool(names) and not counts["unexplained"] and not stale
+
+    def pytest_runtestloop(self, session):
+        if session.testsfailed:  # a file could not be collected
+            return True
+        on_import = self.decisive
+        tests_of = self.covering_tests(session.items)
         gc.freeze()
         # A condition that only builds a table is decided before any test, and the frozen tables guard it.
-        numbers = [each for each in range(len(self.names)) if each in tests_of or each not in on_import]
-        numbers = [each for each in numbers if any(text in self.names[each] for text in self.wanted or [""])]
-        random.Random(1).shuffle(numbers)  # so that an interrupted run is a fair sample
-        for count, number in enumerate(numbers, 1):
-            if not tests_of[number] or self.survives(number, sorted(tests_of[number], key=costs.get)):
-                self.survivors.append(number)
-                report(f"{count} of {len(numbers)} survived {len(tests_of[number])} tests: {self.names[number]}")
-        report(f"killed {len(numbers) - len(self.survivors)} of {len(numbers)}, with {len(costs)} tests")
+        numbers = self.chosen([each for each in range(len(self.names)) if each in tests_of or each not in on_import])
+        self.try_mutants(numbers, tests_of)
+        self.has_passed = self.summarise([self.names[each] for each in numbers])
         return True
 
 
@@ -128,11 +186,21 @@ def report(line):
 
 
 def main():
-    mutants = Mutants(sys.argv[1:])
+    parser = argparse.ArgumentParser(prog="python -m tests.contracts.escort.v5.mutants", description=__doc__)
+    parser.add_argument("text", nargs="*", help="try only the mutants whose name contains one of these")
+    parser.add_argument("--tests", action="append", metavar="PATH", help="use only these tests; may be repeated")
+    parser.add_argument("--progress", type=Path, default=ROOT / "build/mutants.json", help="the file of results so far")
+    parser.add_argument("--resume", action="store_true", help="skip the mutants that the progress file has as killed")
+    options = parser.parse_args()
+    if options.resume and not options.progress.exists():
+        parser.error(f"{options.progress} does not exist, so there is nothing to resume")
+    options.progress.parent.mkdir(parents=True, exist_ok=True)
+    results = json.loads(options.progress.read_text(encoding="utf-8")) if options.resume else {}
+    mutants = Mutants(options.text, options.progress, results)
     mutants.install()
-    folders = [str(ROOT / "tests/contracts" / each) for each in TESTS]
-    status = pytest.main([*folders, "-qs", "-m", "not soak", "-k", LEFT_OUT, "--assert=plain"], [mutants])
-    sys.exit(status or bool(mutants.survivors))
+    paths = options.tests or [str(ROOT / "tests/contracts" / each) for each in TESTS]
+    status = pytest.main([*paths, "-qs", "-m", "not soak", "-k", LEFT_OUT, "--assert=plain"], [mutants])
+    sys.exit(status or not mutants.has_passed)
 
 
 if __name__ == "__main__":

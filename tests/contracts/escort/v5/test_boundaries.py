@@ -3,24 +3,17 @@
 import pytest
 
 from comity.contracts.escort._v5.queries import crossing_obstacles, required_documents
-from comity.contracts.kernel.parameters import read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.ids import document_id
 from comity.contracts.official_documents.record import load_document
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, T1, WHY, T, bolt, box, grams
-from tests.contracts.escort.v5.border_support import AGV, CITES, PLANTS, ROADS, WHEAT, Border
-
-EMPTY = {"empty": True, "partner": "cn-gacc", "receiver": None, "limit_to_destination_s": None}
+from tests.contracts.escort.v5.border_support import AGV, CITES, EMPTY, PLANTS, ROADS, WHEAT, Border, ask
 
 
 @pytest.fixture
 def p():
     return Border(phytosanitary="10")
-
-
-def ask(query, p, mrn):
-    return query(WorkingSet(p.state), read_parameters(p.state.get), p.now_ms, p.movement(mrn))
 
 
 # The account.

@@ -13,14 +13,11 @@ from tests.contracts.escort.v5.border_support import (
     PLANTS,
     WHEAT,
     Border,
+    under,
 )
 
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")
 MIXES = [(escort, declaration, document) for escort in (4, 5) for declaration in (3, 4) for document in (1, 2)]
-
-
-def under(p, escort=5, declaration=4, document=2):
-    return p.under("escort", escort).under("declaration", declaration).under("document", document)
 
 
 @pytest.mark.parametrize("began", [3, 4])
