@@ -18,7 +18,13 @@ from comity.api.formats.tabular._grid import Kind, column_letters, column_number
 from comity.api.formats.tabular._headings import MAX_COLUMNS, Table
 from comity.api.formats.tabular._mapping import MASSES, NOT_READ, SUMMED, ColumnMapping, lookup_key
 from comity.api.formats.tabular._numbers import decimal_mark, is_placeholder, split_number
-from comity.api.formats.tabular._packages import could_be_mass_of_one, could_be_quantity_of_one, package_counts
+from comity.api.formats.tabular._packages import (
+    could_be_mass_of_one,
+    could_be_quantity_of_one,
+    package_counts,
+    reading_per_line,
+    readings_per_unit,
+)
 from comity.api.formats.tabular._units import Names
 
 _LETTERS = re.compile(r"[A-Z]{1,2}")
@@ -74,6 +80,8 @@ class _Assignment:
         self._take_units_beside()
         table.packages = package_counts(table)
         self._ask_about_figures_per_package()
+        self._ask_about_lone_rates()
+        self._ask_about_unexplained_headings()
         self._ask_about_unread()
         has_price = any(each.is_rate and "value" in each.figures for each in self._proposals.values())
         table.has_price_only = has_price and "value" not in table.columns.keys() | table.undecided.keys()
@@ -209,10 +217,6 @@ class _Assignment:
         for name in (each for each in (*MASSES, "quantity") if each not in self._mapping.multiply):
             key = f"multiply.{name}"
             if name not in table.columns:
-                column = next((at for at, each in rates.items() if each.figures == {name}), 0)
-                if column and has_several and name in MASSES and name not in self._stated:
-                    answers = table.answer(column, name) | {key: "packages"}
-                    self._ask_what(column, [name], [Reading(Message("sheet.per_package"), answers)])
                 continue
             column, earlier = table.columns[name][0], self._mapping.saved.get(key, "")
             if column in table.rates or not (has_several or earlier == "quantity"):
@@ -230,6 +234,39 @@ class _Assignment:
                     *([Reading(Message("sheet.per_piece"), {key: earlier})] if earlier == "quantity" else []),
                 ]
                 table.ask(Message("sheet.ask_per_package", column=table.label(column)), column, readings)
+
+    def _ask_about_lone_rates(self) -> None:
+        """A figure that the table has only for one package or piece can be multiplied, if the user says so."""
+        table = self._table
+        # A packing list leaves the quantity to its invoice.
+        wanted = {*MASSES, "quantity"} if "value" in table.columns else set(MASSES)
+        wanted -= {*table.columns, *table.undecided, *self._stated, *self._mapping.multiply}
+        for name in sorted(wanted):
+            rates = (at for at, each in self._proposals.items() if each.is_rate and each.figures == {name})
+            column = next(filter(self._has_figures, rates), 0)
+            if column and (name == "gross_mass" or (self._proposals[column].is_per_package and table.packages)):
+                readings = readings_per_unit(table, [name])
+                if readings:
+                    answer = table.answer(column, name)
+                    self._ask_what(column, [name], [Reading(each.label, answer | each.answers) for each in readings])
+
+    def _ask_about_unexplained_headings(self) -> None:
+        """Words that are not understood may say what a figure is for, as in `kg/drum`. Arithmetic outweighs them."""
+        table = self._table
+        asked = {key for question in table.questions for reading in question.readings for key in reading.answers}
+        priced = [table.columns[name][0] for name in ("value", "unit_price", "quantity") if name in table.columns]
+        confirmed = {*table.rates, *(priced if len(priced) == 3 and self._is_product(*priced) else ())}
+        for name in (each for each in (*MASSES, "quantity", "value") if each in table.columns):
+            column = table.columns[name][0]
+            if name in self._stated or name in self._mapping.multiply or f"multiply.{name}" in asked:
+                continue
+            rest = " ".join(words.unexplained(cell.text, name) for cell in table.headings.get(column, ())).split()
+            rest = [word for word in rest if name != "quantity" or not self._names.unit(word)]
+            # A currency that is not known is a question of its own.
+            rest = [word for word in rest if name != "value" or not word.endswith("元")]
+            if rest and column not in confirmed and self._has_figures(column) and not self._is_summed(column):
+                message = Message("sheet.ask_heading", column=table.label(column), text=f"{' '.join(rest)!r:.60}")
+                table.ask(message, column, [reading_per_line([name]), *readings_per_unit(table, [name])])
 
     def _lines_of_several(self, column: int) -> list[tuple[Decimal, Decimal]]:
         """Return the figure and the number of packages of each line that has several, unless a total decides."""

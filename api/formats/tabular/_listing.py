@@ -115,6 +115,7 @@ class _TableReader:
             message = Message("sheet.too_many_items", limit=MAX_ITEMS, got=items)
             raise FormatError("too_many", message, where=self._table.sheet.name)
         self._notes.ask_about_scale()
+        self._notes.ask_about_unexplained()
         lines: list[Line] = []
         for row in self._rows:
             if row.role is Role.ITEM:
@@ -136,6 +137,8 @@ class _TableReader:
             self._report.warn(
                 located(Message("import.and_more", first=shown, count=more) if more > 0 else shown, message)
             )
+        if len(self._currencies) > 1:
+            self._report.warn(Message("sheet.mixed_currencies", got=sorted(self._currencies)))
         if self._table.has_price_only and self._table.is_only:
             self._report.warn(Message("sheet.price_without_value"))
         sums = {name: self._shown(name, self._whole(name)) for name, each in self._sums.items() if each.count}

@@ -5,6 +5,7 @@ Such a statement is used, agrees with the table, or becomes a question. The patt
 
 from __future__ import annotations
 
+import hashlib
 import re
 import unicodedata
 from collections.abc import Callable, Iterator, Mapping
@@ -20,6 +21,7 @@ from comity.api.formats.tabular._grid import Cell, Kind
 from comity.api.formats.tabular._headings import Table
 from comity.api.formats.tabular._mapping import MASSES, SUMMED, ColumnMapping
 from comity.api.formats.tabular._numbers import possible_numbers
+from comity.api.formats.tabular._packages import reading_per_line, readings_per_unit
 from comity.api.formats.tabular._rows import ROLE_NAMES, Role
 
 _MAX_NOTE_CHARS = 1000
@@ -34,6 +36,15 @@ _UNIT = re.compile(r"\b(units?|uom|qty|quantit\w+|ед|единиц\w+|кол-в
 _EACH = re.compile(
     r"\b(per|each|max\w*|кажд\w+|одно\w+)\b|[每单][箱件袋包]|\bпо \d|/ ?(ctn|bag|box|pc|меш|кор|[箱件袋])"
 )
+# What a note may speak of, and the figures that it would then be about.
+_SUBJECTS = (
+    (re.compile(rf"{_WEIGHT.pattern}|салма"), MASSES),
+    (re.compile(r"\b(qty|quantit\w+|кол-во|количеств\w+)\b|数量"), ("quantity",)),
+    (re.compile(r"\b(prices?|amounts|values|цен[аы]|суммы)\b|[单总]价|价格|金额"), ("value",)),
+)
+_TERMS_OR_WORDS = re.compile(r"\b(terms?|incoterms|fob|cif|cfr|cpt|cip|dap|fca|exw|say|words|прописью)\b|大写|条款")
+# The number of a paragraph, and the one of `per 1 drum`, are no figures.
+_NO_FIGURE = re.compile(r"^\D{0,12}\d[.)、](?!\d)|(?<=per )1\b|(?<=за )1\b")
 _PACKAGES = re.compile(r" ?(?:(?:cartons?|ctns?|packages?|pkgs?|мест[оа]?|короб\w+)\b|箱)")
 _PACKAGES_LABEL = re.compile(r"(cartons|ctns|packages|pkgs|мест|[件箱]数)\W*$")
 _NUMBER = re.compile(r"(?<![\d.,/-])\d+(?:[.,]\d+| \d{3}(?!\d))*(?![\d/%-])")
@@ -93,7 +104,17 @@ class Notes:
         table.evidence["mass_unit"] = " ".join(sorted(units))
         about_units = (note.text for note in self._notes if _UNIT.search(note.text) and not _NUMBER.search(note.text))
         table.evidence["unit"] = " ".join(about_units)[:200]
+        # Words that are not understood may name a currency too, so that answer holds only while the wording stays.
+        if wording := self._wording():
+            table.evidence["currency"] = " ".join((*sorted(self._mentioned), f"text:{wording}"))
         table.evidence["scale"] = " ".join(scale[0] for note in self._notes if (scale := _SCALE.search(note.text)))
+
+    def _wording(self) -> str:
+        """Return a digest of the words around the table that are not understood. Numbers do not count."""
+        texts = (cell.text for note in self._notes for cell in note.cells if not words.is_total_label(cell.text))
+        found = {word for text in texts for word in re.findall(r"[^\W\d_]+", text[:_MAX_NOTE_CHARS].casefold())}
+        found = {word for word in found if words.unexplained(word, "")}
+        return hashlib.sha256(" ".join(sorted(found)).encode()).hexdigest()[:16] if found else ""
 
     def _collect(self) -> Iterator[Note]:
         table = self._table
@@ -146,6 +167,26 @@ class Notes:
                 ]
                 if readings:
                     self._ask(note, Message("sheet.ask_scale", text=_shown(note)), readings)
+
+    def ask_about_unexplained(self) -> None:
+        """Ask about text that speaks of weights, quantities or prices, and is neither a figure nor a known unit."""
+        table = self._table
+        for note in self._notes:
+            text = _NO_FIGURE.sub(" ", note.text)
+            if table.roles.get(note.row, Role.TEXT) != Role.TEXT or _NUMBER.search(text) or _SCALE.search(text):
+                continue
+            if _TERMS_OR_WORDS.search(text) and not _EACH.search(text):
+                continue
+            for subject, figures in _SUBJECTS:
+                clauses = (each for each in re.split(r"[;。；]", text) if subject.search(each))
+                names = [name for name in figures if name in table.columns]
+                if not names or not any(words.unexplained(each, names[0]) for each in clauses):
+                    continue
+                for key in (f"multiply.{name}" for name in names):
+                    table.evidence[key] = f"{table.evidence.get(key, '')} {text}".strip()[:_MAX_NOTE_CHARS]
+                if names := [name for name in names if name not in self._mapping.multiply]:
+                    message = Message("sheet.ask_text", text=_shown(note), names=tuple(FIGURE_NAMES[n] for n in names))
+                    self._ask(note, message, [reading_per_line(names), *readings_per_unit(table, names)])
 
     def check_totals(self, totals: dict[str, Any], sums: Mapping[str, Decimal]) -> None:
         """Compare the figures in the text with `totals`, or add the tare that the user says one of them gives."""

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from decimal import Decimal
 
+from comity.api._messages import Message
+from comity.api.formats._questions import Reading
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._headings import Table
+from comity.api.formats.tabular._mapping import NOT_READ
 
 # What one person lifts, and what a carton seldom exceeds or falls below.
 _HEAVIEST_KG, _LIGHTEST_KG, _MOST_PIECES = 60, 1, 200
@@ -23,6 +27,18 @@ def package_counts(table: Table) -> dict[int, Decimal]:
             counts = {row: int(found[2] or found[1]) - int(found[1]) + 1 for row, found in ranges.items() if found}
             return {row: Decimal(count) for row, count in counts.items() if count > 0}
     return {}
+
+
+def readings_per_unit(table: Table, names: Sequence[str]) -> list[Reading]:
+    """Return the readings that these figures are for one package or one piece, as far as the table counts those."""
+    factors = {"packages": Message("sheet.per_package")} if table.packages else {}
+    if "quantity" in table.columns and "quantity" not in names:
+        factors["quantity"] = Message("sheet.per_piece")
+    return [Reading(label, {f"multiply.{name}": factor for name in names}) for factor, label in factors.items()]
+
+
+def reading_per_line(names: Sequence[str]) -> Reading:
+    return Reading(Message("sheet.per_line"), {f"multiply.{name}": NOT_READ for name in names})
 
 
 def could_be_mass_of_one(lines: list[tuple[Decimal, Decimal]]) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from decimal import Decimal
 from typing import Any
 
 from comity.api._messages import Message, message_of
@@ -292,6 +293,9 @@ def _added(listings: list[Listing], report: Report) -> Listing:
     if len(whole.lines) > MAX_ITEMS:
         raise FormatError("too_many", Message("sheet.too_many_items", limit=MAX_ITEMS, got=len(whole.lines)))
     whole.sums["items"] = str(len(whole.lines))
+    quantities = [line.values.get("quantity") for line in whole.lines]
+    if all(quantities) and len(units := {each.unit for each in quantities if each}) == 1:
+        whole.sums["quantity"] = figure_text(sum((each.amount for each in quantities if each), Decimal(0)), units.pop())
     for name in (name for name in SUMMED if all(name in each.totals for each in listings)):
         parts = [each.totals[name] for each in listings]
         if name != "value":

@@ -20,12 +20,13 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell
 from comity.api.formats.tabular._headings import Table, heading_score
-from comity.api.formats.tabular._mapping import MASSES, POSITION, SUMMED, ColumnMapping, lookup_key
+from comity.api.formats.tabular._mapping import MASSES, NOT_READ, POSITION, SUMMED, ColumnMapping, lookup_key
 from comity.api.formats.tabular._numbers import is_placeholder
 from comity.api.formats.tabular._totals import RunningSum
 
 _STARTS_AS_NUMBER = re.compile(r"\W*(?:[A-Za-z]{2,3}\W*)?\d")
 _ZERO = re.compile(r"0([.,]0+)?")
+_MAX_PARTS = 20  # rows that are tried as the breakdown of one item
 _COLONS = (":", "：")
 _MARKS = ("line_number", "unit_price", "tariff_code", "origin")
 _NAMING = ("description", "article", "specification")
@@ -71,6 +72,7 @@ class Row:
     marks: frozenset[str]  # what it has of that which items have and totals lack
     role: Role = Role.TEXT
     alternative: Role = Role.TOTAL  # what a doubtful row is, if it is no item
+    exclusion: Message | None = None  # why an item may not belong to the consignment
     second_quantities: list[Row] = field(default_factory=list)
 
     def cell(self, name: str) -> Cell | None:
@@ -97,6 +99,7 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> list[Row]:
     if confirmed := _confirmed_by_last_total(rows):
         _Sorter(decided | confirmed).sort(rows)
     _doubt_total_above(rows, stated)
+    _doubt_unconfirmed_items(table, rows, stated, mapping)
     _recall_answers(table, rows, stated, mapping)
     kept: list[Row] = []
     item: Row | None = None
@@ -386,6 +389,69 @@ def _doubt_total_above(rows: list[Row], stated: set[int]) -> None:
         items[0].role = _doubt(items[0], Role.TOTAL)
 
 
+def _doubt_unconfirmed_items(table: Table, rows: list[Row], stated: set[int], mapping: ColumnMapping) -> None:
+    """Doubt the items that may repeat another or may not be shipped, unless a total of the whole includes them."""
+    counted = [row for row in rows if row.role in (Role.ITEM, Role.CHARGE, Role.TARE)]
+    totals = [row for row in rows if row.role is Role.TOTAL][-3:]
+    ends = (end.number for end in totals if _adds_up(end, [row for row in counted if row.number < end.number]))
+    confirmed = max(ends, default=0)
+    items = [row for row in counted if row.role is Role.ITEM]
+    if not items or items[-1].number < confirmed:
+        return
+    for row, why in [*_parts(items), *_in_sections(rows, items), *_with_remarks(table, items, mapping)]:
+        if row.role is Role.ITEM and row.number > confirmed and row.number not in stated:
+            row.role, row.exclusion = _doubt(row, Role.SKIP), why
+
+
+def _parts(items: list[Row]) -> Iterator[tuple[Row, Message]]:
+    """Yield the rows that say "of which", and those that add up to the item above them."""
+    for index, whole in enumerate(items):
+        if index and words.names_part(whole.label):
+            above = (each for each in reversed(items[:index][-_MAX_PARTS:]) if not words.names_part(each.label))
+            yield whole, Message("sheet.part_of_row", row=next(above, items[0]).number)
+        rest = {name: figure for name, figure in whole.figures.items() if figure}
+        following = items[index + 1 : index + 1 + _MAX_PARTS]
+        for count, part in enumerate(following, 1):
+            rest = {name: left - figure for name, left in rest.items() if (figure := part.figures.get(name))}
+            # One column adds up by chance too often.
+            if len(rest) < (1 if words.names_part(following[0].label) else 2) or min(rest.values()) < 0:
+                break
+            if count > 1 and not any(rest.values()):
+                yield from ((each, Message("sheet.part_of_row", row=whole.number)) for each in following[:count])
+                break
+
+
+def _in_sections(rows: list[Row], items: list[Row]) -> Iterator[tuple[Row, Message]]:
+    """Yield the items below a row of text, if such rows divide the list."""
+    texts = {row.number: " ".join(row.texts) for row in rows if row.role is Role.TEXT and row.label}
+    if len(items) > 1 and all(row.number + 1 in texts for row in items):  # each name goes on in a second row
+        below = {row.number + 1 for row in items}
+        texts = {number: text for number, text in texts.items() if number not in below or text.endswith(_COLONS)}
+    if not any(items[0].number < number < items[-1].number for number in texts):
+        return
+    heading = ""
+    for row in rows:
+        if row.number in texts and not words.names_load(texts[row.number]):
+            heading = texts[row.number]
+        elif heading and row.role is Role.ITEM:
+            yield row, Message("sheet.below_text", text=f"{heading!r:.60}")
+
+
+def _with_remarks(table: Table, items: list[Row], mapping: ColumnMapping) -> Iterator[tuple[Row, Message]]:
+    """Yield the items that words in an unread column single out."""
+    read = {column for columns in table.columns.values() for column in columns}
+    for column in sorted(table.cells.keys() - read) if table.heading_rows else ():
+        heading, cells = table.heading(column), table.column(column)
+        texts = [(row, cells[row.number].text) for row in items if row.number in cells]
+        worded = [(row, text) for row, text in texts if re.search(r"[^\W\d_]{2}", text) and not is_placeholder(text)]
+        if words.is_remarks_heading(heading):
+            singles_out = len(worded) < len(items) or len({text for _, text in worded}) > 1
+        else:
+            singles_out = 2 * len(worded) <= len(items) and words.propose((heading,)) == words.Proposal()
+        if singles_out and table.look_up("headings", mapping.headings, table.position(column), heading) != NOT_READ:
+            yield from ((row, Message("sheet.has_remark", text=f"{text!r:.60}")) for row, text in worded)
+
+
 def _repeat_name(table: Table, row: Row, above: Row) -> None:
     row.cells = {name: above.cells[name] for name in _REPEATED if name in above.cells} | row.cells
     table.repeated_rows.append(row.number)
@@ -399,14 +465,21 @@ def _skip_text(table: Table, row: Row, *, follows_item: bool) -> None:
 
 
 def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
-    """Ask once about all the doubtful rows that have the same label."""
+    """Ask once about all the doubtful rows that have the same label, or the same reason to be left out."""
     groups: dict[tuple[str, Role], list[Row]] = {}
     for row in rows:
         if row.role is Role.DOUBT:
-            groups.setdefault((row.label, row.alternative), []).append(row)
+            groups.setdefault((row.exclusion or row.label, row.alternative), []).append(row)
     gross = sum(row.figures.get("gross_mass") or 0 for row in rows if row.role is Role.ITEM)
     for (label, alternative), group in groups.items():
         numbers = ", ".join(str(row.number) for row in group[:20]) + ("…" if len(group) > 20 else "")
+        place = table.sheet.place(group[0].number, min(table.sheet.rows[group[0].number]))
+        if why := group[0].exclusion:
+            # By position: the same goods may also be in a row that is shipped.
+            keys = [f"rows.{table.row_position(row.number)}" for row in group]
+            choices = [Reading(ROLE_NAMES[role], dict.fromkeys(keys, role.value)) for role in (Role.ITEM, Role.SKIP)]
+            yield Question(Message("sheet.ask_included", rows=numbers, why=why), place, choices)
+            continue
         shown = f"{numbers} ({label:.40})" if label else numbers
         roles = [Role.ITEM, alternative]
         mass = group[0].figures.get("gross_mass")
@@ -416,5 +489,4 @@ def _questions(table: Table, rows: list[Row]) -> Iterator[Question]:
             Reading(ROLE_NAMES[role], {k: v for row in group for k, v in row_answer(table, row, role).items()})
             for role in dict.fromkeys((*roles, Role.SKIP))
         ]
-        place = table.sheet.place(group[0].number, min(table.sheet.rows[group[0].number]))
         yield Question(Message("sheet.ask_row", rows=shown, other=ROLE_NAMES[alternative]), place, readings)

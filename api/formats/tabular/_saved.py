@@ -87,7 +87,7 @@ def out_of_scale(answers: Iterable[str], earlier: Mapping[str, str], basis: Mapp
             # The other reading differs by the packages of a line, so the middle between the two is the root of that.
             per_line = Decimal(basis.get("packages", 0)) / max(int(basis["items"]), 1)
             return change(key.removeprefix("multiply."), "packages") > max(per_line, Decimal(2)).sqrt()
-        names = {"mass_unit": MASSES, "decimal": SUMMED}.get(key, ())
+        names = {"mass_unit": MASSES, "decimal": SUMMED, "currency": ("value",)}.get(key, ())
         return any(change(name, "items") > _SAME_MAGNITUDE for name in names)
 
     return set(filter(is_far, answers))

@@ -114,7 +114,7 @@ _PER_UNIT = (
     r"|单[件个位箱台重]|每|装箱[数量率]"
 )
 _TOTAL = r"\b(total|общ\w+|всего|итого)\b|总|合计"
-_PACKAGE = r"(packages?|pkgs?|cartons?|ctns?|cases|boxes|bags|places)"
+_PACKAGE = r"(packages?|pkgs?|cartons?|ctns?|cases|boxes|bags|drums|places)"
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,6 +217,19 @@ _SUBDIVISION = re.compile(r"total|per \w+|each|unit|всего|итого|общ
 _PACKAGE_NUMBERS = re.compile(
     r"\b(c|ctns?|cartons?|box|case|pkg|package|pallet|bag) (nos?|numbers?|range)\b|[箱件]号|(номера?|no) (мест|короб)"
 )
+# Words that say nothing about what a figure is for. Whatever else a heading or a note has is not understood.
+_PLAIN_WORDS = re.compile(
+    r"\b(totals?|line|invoice|net|gross|weights?|wt|mass|quantit(y|ies)|amounts?|values?|prices?"
+    r"|sum|cost|currency|units?|all|are|is|in|of|the|and|notes?|packing|list|memo|vat|tax|excl|incl|with|without|fob|cif"
+    r"|cfr|cpt|cip|dap|fca|exw|общ\w+|всего|итого|вес[аы]?|масс[аы]|нетто|брутто|количество|сумм[аы]|стоимость|цен[аы]"
+    r"|валюта|товар\w*|груза|все|указан\w*|в|с|без|ндс|сша|us|примечание|[a-zа-я]|\d+)\b"
+    r"|[毛净]重|重量|数量|金额|单位|合计|币[种制别]|货值|成交|备注|装箱单|[总价值]"
+)
+_REMARKS = re.compile(r"remark|note|comment|status|примечан|коммент|статус|备注|说明|状态")
+_PART = re.compile(r"\W*(of which|thereof|including|incl\b|в т\W*ч\b|в том числе|из них|其中)")
+_LOAD = re.compile(
+    r"(container|pallet|truck|wagon|контейнер|пал+ета?|поддон|вагон|集装箱号?|柜号|托盘)( no)?( \w*\d\w*)*"
+)
 _GROUP = re.compile(r"weight|mass|вес|масса|重量")
 
 
@@ -295,6 +308,27 @@ def propose(labels: tuple[str, ...]) -> Proposal:
     if _OTHER_NUMBER.search(whole) or "%" in text:
         return Proposal("", frozenset(suggested), is_other=True)
     return Proposal("", frozenset(suggested))
+
+
+def unexplained(text: str, figure: str) -> str:
+    """Return what a heading or note says besides the name of a figure and its unit."""
+    rest = _PLAIN_WORDS.sub(" ", " ".join(_phrases(text))).split()
+    # Pieces are the unit of a quantity. Beside a mass or an amount, they say what it is for.
+    return " ".join(word for word in rest if figure != "quantity" or not re.fullmatch(_PIECES, word))
+
+
+def is_remarks_heading(text: str) -> bool:
+    return _REMARKS.search(_folded(text)) is not None
+
+
+def names_part(text: str) -> bool:
+    """Whether the label begins with "of which"."""
+    return _PART.match(text[:40].casefold()) is not None
+
+
+def names_load(text: str) -> bool:
+    """Whether the text only names a container, a pallet or a vehicle."""
+    return _is_only(_LOAD, text)
 
 
 def says_total(heading: str) -> bool:

@@ -11,8 +11,15 @@ TABLE = "Goods;CTNS;G.W. (kg);Amount (USD)\nKettle;50;610;3000\nToaster;20;300;1
 BARE = "Goods;Qty (pcs);Gross weight;Amount\nKettle;600;610;3000\n"
 SIGNS = "Goods;G.W. (kg);Amount\nKettle;610;$3000\n"
 CARTONS = "Goods;CTNS;G.W. (kg)\nKettle;50;12.2\nToaster;20;15\n"
+DRUMS = "Goods;Packages;{}\nResin;80;218\n"
+REMARKS = TABLE.replace("(USD)", "(USD);Remarks") + "Mixer;10;120;900;CANCELLED\n"
+PARTS = "Goods;G.W. (kg);Amount (USD)\nIron;70;90\nSet;610;3000\nKettle;400;2000\nStand;210;1000\n"
 
 READY = {
+    "a heading that a total confirms": (DRUMS.format("Gross weight as loaded (kg)") + "Total;80;218", "packages", "80"),
+    "a remark that a total confirms": (f"{REMARKS}Total;80;1030;5500", "gross_mass", "1030 kg"),
+    "parts that a total confirms": (f"{PARTS}Total;1290;6090", "gross_mass", "1290 kg"),
+    "a second container": (f"{TABLE}Container No. 2\nMixer;10;120;900", "gross_mass", "1030 kg"),
     "another dollar": (f"Currency: HKD\n{SIGNS}", "value", "3000 HKD"),
     "another dollar in a footer": (f"{SIGNS}\nAll amounts in Hong Kong dollars", "value", "3000 HKD"),
     "a unit above": (f"Weight unit: MT\nЦены в тенге\n{BARE}", "gross_mass", "610000 kg"),
@@ -29,6 +36,17 @@ READY = {
 }
 # The file, an answer that is offered, and a total that it gives.
 ASKED = {
+    **{
+        heading: (DRUMS.format(heading), "multiply.gross_mass=packages", "17440 kg")
+        for heading in ("Gross weight (kg/drum)", "毛重(KG/桶)", "Carton gross weight (kg)", "Вес места брутто, кг")
+    },
+    **{
+        note: (DRUMS.format("G.W. (kg)") + note, "multiply.gross_mass=packages", "17440 kg")
+        for note in ("Note: weights are per drum", "以上重量为单件重量", "1. Вес указан за 1 бочку")
+    },
+    "of which": (f"{TABLE}в т.ч. подставка;5;100;400", "rows.#4=skip", "910 kg"),
+    "a section": (f"{TABLE}Back order:\nKettle;10;120;900", "rows.#5=skip", "910 kg"),
+    "a remark": (REMARKS, "rows.#4=skip", "910 kg"),
     "another currency": (f"Invoice, in EUR\n{TABLE}", "currency=EUR", "value 4600 EUR"),
     "another unit": (f"Вес указан в тоннах\n{TABLE}", "mass_unit=t", "910000 kg"),
     "thousands": (f"Сумма указана в тыс. долл.\n{TABLE}", "multiply.value=1000", "4600000 USD"),
@@ -80,6 +98,21 @@ def test_the_true_reading_is_offered_with_its_total(name):
     assert imported(data, answer(given)).problems == ()
 
 
+@pytest.mark.parametrize(
+    ("text", "reading", "mass"),
+    [(PARTS, 1, "680 kg"), *((DRUMS.format(each), 0, "17440 kg") for each in ("Брутто, кг/мешок", "每桶毛重(KG)"))],
+)
+def test_one_reading_settles_a_breakdown_or_a_mass_for_one_package(text, reading, mass):
+    book = as_xlsx(rows_of(text))
+    (question,) = imported(book).questions
+    result = imported(book, question.readings[reading].answers)
+    assert (result.problems, totals_of(result)["gross_mass"]) == ((), mass)
+
+
+def test_mixed_currencies_are_pointed_out():
+    assert any("no total value" in each for each in imported(as_xlsx(rows_of(f"{SIGNS}Iron;70;€90"))).warnings)
+
+
 def test_similar_sheets_are_added_up_or_joined_only_when_the_user_says_so():
     book = as_xlsx(rows_of(TABLE), Second=rows_of(TABLE))
     assert not imported(book).ready
@@ -125,6 +158,9 @@ SAVED = {
     "the same question": (BARE, UNITS, BARE.replace("610", "700"), "700 kg"),
     "a stated unit": (BARE, UNITS, "Weight unit: MT\n" + BARE.replace("610", "6.1"), "6100 kg"),
     "a mentioned currency": (BARE, UNITS, f"Bank account (CNY)\n{BARE}", None),
+    "other words": (BARE, UNITS, f"{BARE}\nТөлем теңгемен", None),
+    "another number": (f"Invoice 7\n{BARE}", UNITS, f"Invoice 8\n{BARE}", "610 kg"),
+    "much larger amounts": (BARE, UNITS, BARE.replace("3000", "1500000"), None),
     "much smaller masses": (BARE, UNITS, BARE.replace("610", "0.61"), None),
     "cartons again": (CARTONS, PER_CARTON, CARTONS.replace("15", "16"), "930 kg"),
     "lines after cartons": (CARTONS, PER_CARTON, CARTONS.replace("12.2", "610").replace("15", "300"), None),
