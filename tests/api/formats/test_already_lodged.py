@@ -109,6 +109,7 @@ def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(decl
         contract_version=lambda _: 3,
         get={f"declaration/{ledger.ucr}": record}.get,
         is_signed=lambda _: False,
+        cti=lambda _: bytes(16),
     )
     opener = SimpleNamespace(open=lambda *_: SimpleNamespace(status="open", content=ledger.result.payload["content"]))
     sides = [SimpleNamespace(name=name, country=name[:2].upper()) for name in KEYS]

@@ -48,6 +48,9 @@ class FileReader(ExportPlanner):
         payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content(consignee=file.name)}
         return Result(payload=payload)
 
+    def _lodged(self, source, result):
+        return self._records.get(f"declaration/{result.subject}")
+
     def _differences(self, result, lodged):
         newest = (lodged.amendment or lodged.content).payload()
         return [] if newest["consignee"] == result.payload["content"]["consignee"] else ["consignee"]
@@ -61,7 +64,7 @@ class Window:
         self.ledger.under("declaration", version)
         me = SimpleNamespace(authority="kz-kgd", country="KZ", roles=())
         self.records = Records(store, me, bytes(32), is_complete=True)
-        exports = FileReader(self.records, self.links, None, SimpleNamespace(authorities=()), CodeTables())
+        exports = FileReader(self.records, self.links, None, SimpleNamespace(authorities=()), CodeTables(), None, b"")
         self.planner, self.messages = Planner(self.records, self.links, exports), 0
         self.file("first", "A")
         for event, who, payload in c.DECLARATION_STEPS[1:3]:
