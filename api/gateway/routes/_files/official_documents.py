@@ -89,7 +89,7 @@ _OBSTACLE = {
     "outcome": "required_document_missing",
     "meaning": FINDING_KINDS["document"],
     "summary": "phytosanitary",
-    "detail": None,
+    "detail": "Phytosanitary certificate for goods 100199: none is presented",
 }
 _REQUIREMENT = {"kind": "phytosanitary", "exporting": "kz-kgd", "importing": "cn-gacc", "rule": "10 12"}
 
