@@ -27,7 +27,7 @@ from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import sign_statement
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.provisioning.document_exchange import enable_copying
-from tests.benchmarks.link import Ledger
+from tests.benchmarks.line import Ledger
 from tests.contracts import large
 from tests.nodes.network import ORIGIN, Client, Processes, Signer, accepted, all_final, gateway_of, make_network, until
 from tests.nodes.slow_link_support import SlowLink
