@@ -25,6 +25,7 @@ UNTRANSLATED_OR_CLIPPED = """async () => {
   const faults = [...untranslated].map((key) => `untranslated: ${key}`);
   untranslated.clear();
   for (const each of document.querySelectorAll("main *:not(input, .tabs)")) {
+    if (each.matches(".sheet:not(.control-totals)")) continue; // a user's spreadsheet is as wide as it is
     if (each.scrollWidth <= each.clientWidth + 1 || each.closest(".leaflet-container, .sr-only")) continue;
     if (getComputedStyle(each).overflowX !== "visible") faults.push(`clipped: ${each.outerHTML.slice(0, 120)}`);
   }
