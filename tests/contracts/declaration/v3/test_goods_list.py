@@ -56,7 +56,8 @@ def folded(content, names=()):
 def test_999_items_fit_a_statement_and_come_back_whole(codes, chars, digits):
     content = groupage(codes=codes, chars=chars)
     check_full_content(content)
-    head, goods, openings = folded(content, default_sealed_fields(content))
+    sealed = [name for name in default_sealed_fields(content) if not name.startswith("documents/")]
+    head, goods, openings = folded(content, sealed)
     validate_signable("declaration.lodge", c.UCR, lodging(head))
     summary = declaration_view(lodged(head).declaration(c.UCR))["content"]["goods_list"]
     assert [(each["country"], len(each["codes"])) for each in summary["tariff_codes"]] == [("CN", codes), ("KZ", codes)]
