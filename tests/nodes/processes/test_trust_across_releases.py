@@ -130,7 +130,12 @@ async def retire_a_registrar_key(border: Border) -> None:
     await border.new("membership", "submit", await border.signed("retire.change", "--retire-keys"), *submit)
     border.keys[KZ] = new
     await border.new("membership", "submit", await border.signed("next.change", "--promote", "cn-gacc-2"), *submit)
-    assert not await border.is_pending()
+
+    async def is_done() -> bool:
+        return not await border.is_pending()
+
+    # A validator looks for retired keys at intervals.
+    await until(is_done, what="the second step shown as done")
 
 
 @pytest.fixture
