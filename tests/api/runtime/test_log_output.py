@@ -192,10 +192,10 @@ import comity.nodes.cli.servers.operator as operator
 assert "grpc" not in sys.modules
 imported, seen = builtins.__import__, []
 
-def watched(name, *rest):
+def watched(name, *rest, **keywords):
     if name == "grpc" and not seen:
         seen.append(os.environ.get("GRPC_VERBOSITY"))
-    return imported(name, *rest)
+    return imported(name, *rest, **keywords)
 
 builtins.__import__ = watched
 try:
