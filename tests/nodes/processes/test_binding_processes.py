@@ -12,7 +12,6 @@ from comity.api.client.http import Client
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
-from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli import comity
@@ -42,8 +41,7 @@ def replay(url, network, folder):
     def read(token):
         return httpx.get(f"{url}/v1/participants/{REGISTRAR}", headers={"authorization": f"Bearer {token}"})
 
-    def token(ledger):
-        now_s = signed(key, None, "a.b").iat_s
+    def token(ledger, now_s):
         return sign_token(key, issuer=REGISTRAR, origin=ORIGIN, now_s=now_s, genesis_sha256=ledger)
 
     def enrol_offline(name, *ledger):
@@ -67,8 +65,9 @@ def replay(url, network, folder):
         return out
 
     assert answers(other) == {"bound_to_other_ledger"}
-    assert read(token(other)).json()["type"].endswith("token-wrong-audience")
-    assert read(token(None)).status_code == 200
+    started_s = signed(key, None, "a.b").iat_s
+    assert read(token(other, started_s)).json()["type"].endswith("token-wrong-audience")
+    assert read(token(None, started_s)).status_code == 200
     old = enrol_offline("old")
     run("submit", old, *at)
 
@@ -79,8 +78,8 @@ def replay(url, network, folder):
     assert "nothing to change" in run("governance", "require-binding", "kz-kgd/2", "customs", *at, *kz, exits=1).stderr
 
     assert answers(None) == {"ledger_binding_required"}
-    unbound = sign_token(key, issuer=REGISTRAR, origin=ORIGIN, now_s=parse_statement(old.read_bytes()).iat_s - 1)
-    assert read(unbound).json()["type"].endswith("token-binding-required")
+    # The gateway caches accepted tokens, so this one must differ from the first.
+    assert read(token(None, started_s - 1)).json()["type"].endswith("token-binding-required")
     assert read(run("token", *at, *kz).stdout.strip()).status_code == 200
     assert "duplicate" in run("submit", old, *at).stdout
     assert "--ledger" in run("submit", enrol_offline("unbound"), *at, exits=1).stdout
