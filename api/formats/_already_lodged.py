@@ -15,6 +15,7 @@ from typing import Any
 from comity.api.formats.importing import ImportResult
 from comity.api.formats.lodging import differences
 from comity.api.formats.ucr import _is_of_another_secret
+from comity.contracts.declaration.private_fields import COMMITMENTS
 from comity.contracts.queries._fingerprints import fingerprint
 
 # The fields from which a UCR is derived, as `differences` names them.
@@ -86,6 +87,13 @@ def candidate_subjects(result: ImportResult, find: Callable[[str], Iterable[str]
     yield from derived_subjects(result)
     for each in fingerprints(result):
         yield from find(each)
+
+
+def is_doubtful_match(result: ImportResult, candidate: Candidate) -> bool:
+    """Return whether only the open fields tie the file to a candidate, whose sealed parties may be others."""
+    numbers = (candidate.number, candidate.content.get("original", {}).get("number"))
+    is_identified = candidate.ucr in derived_subjects(result) or (bool(result.number) and result.number in numbers)
+    return not is_identified and COMMITMENTS in candidate.content
 
 
 def is_same_declaration(result: ImportResult, candidate: Candidate, secret: bytes) -> bool:

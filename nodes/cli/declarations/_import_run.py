@@ -10,7 +10,13 @@ from typing import Any
 
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, read_document
-from comity.api.formats._already_lodged import Candidate, compare_files, derived_subjects, is_same_declaration
+from comity.api.formats._already_lodged import (
+    Candidate,
+    compare_files,
+    derived_subjects,
+    is_doubtful_match,
+    is_same_declaration,
+)
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
@@ -103,7 +109,7 @@ def skip_if_lodged(
 ) -> bool:
     """Return whether this declaration is on the ledger or earlier in this run, and say so in its report.
 
-    An amendment is never skipped, but gets the UCR under which its declaration was lodged.
+    An amendment gets the UCR under which its declaration was lodged, and is skipped only if that is in doubt.
     """
     result = job.result
     if result is None or result.format == WCO or (result.kind != LODGE and not result.earlier_subjects):
@@ -115,6 +121,13 @@ def skip_if_lodged(
     )
     if lodged is None and gateway is not None:
         lodged = gateway.find_lodged(result, secret, _saved_openings(job, out))
+    if lodged is not None and is_doubtful_match(result, lodged):
+        detail = (
+            f"not sent: {lodged.ucr} has the same open fields, and its sealed ones cannot be opened here. If it is "
+            f"this consignment, give --ucr {lodged.ucr}; if not, give a new --ucr"
+        )
+        job.report.update(state="failed", problem="possibly_already_lodged", detail=detail)
+        return True
     if result.kind != LODGE:
         if lodged is not None:
             job.result, job.report["subject"] = replace(result, subject=lodged.ucr), lodged.ucr
@@ -125,8 +138,9 @@ def skip_if_lodged(
     job.report["subject"] = lodged.ucr
     files = compare_files(result.payload["content"], lodged)
     if different := [*files.fields, *differences(result.payload["content"], lodged.content)]:
+        amended = " It has been amended since, so this file may be the older one." if lodged.is_amended else ""
         detail = (
-            f"not sent: {lodged.ucr} is already lodged, and differs in {_some(different)}. To change it, add "
+            f"not sent: {lodged.ucr} is already lodged, and differs in {_some(different)}.{amended} To change it, add "
             f"--amend REASON --ucr {lodged.ucr}; for another consignment, give a new --ucr"
         )
         job.report.update(state="failed", problem="declaration_already_lodged", detail=detail)

@@ -11,6 +11,7 @@ import pytest
 from comity.api.attachments.documents import open_document
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.client.exchange import ProblemError
+from comity.api.client.http import NotFound
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.declarations import _import_network
@@ -142,6 +143,29 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
     else:
         assert (status, "differs in value" in detail) == (1, True), detail
         assert again(wheat()) == (0, same)
+
+
+@pytest.mark.parametrize("more", [(), ("--amend", "another buyer")])
+def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(folder, monkeypatch, more):
+    (first,) = json.loads(run("import", "wheat.xml", *SIGN, *SEAL, "--json").stdout)["documents"]
+    client = LodgedWheat(folder, None)
+    record = client.declaration(first["subject"])
+
+    def declaration(ucr):
+        if ucr != first["subject"]:
+            raise NotFound("not_found", {"status": 404})
+        return record
+
+    client.declaration, client.find = declaration, lambda *_, **__: [{"subject": first["subject"]}]
+    network = _import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
+    monkeypatch.setattr(_import_network.Gateway, "network", lambda self: network)
+    monkeypatch.setattr(_import_network, "open_client", lambda *_: nullcontext(client))
+    (folder / "out").rename(folder / "earlier")
+    (folder / "declarant.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
+    result = run("import", "wheat.xml", *SIGN, *SEAL, *more, "--submit", "http://gateway.invalid", "--json")
+    (report,) = json.loads(result.stdout)["documents"]
+    assert (result.exit_code, report["problem"]) == (1, "possibly_already_lodged")
+    assert f"--ucr {first['subject']}" in report["detail"]
 
 
 @pytest.mark.parametrize("lodged", ["opened", "closed", "hash only", "without a file"])
