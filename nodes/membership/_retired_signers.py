@@ -2,7 +2,7 @@
 
 The membership lists its own signing keys, and only a membership change alters that list (`ledger.tlog.membership`). So
 a key that the ledger has replaced, revoked or suspended stays listed until that second step. Meanwhile it may sign only
-a *handover*: a change that distrusts retired keys, trusts keys of the authority's registrars, and adds observers.
+a *handover*: a change that distrusts retired keys, trusts the authority's new registrar key, and adds observers.
 
 A validator neither submits nor proposes any other change by such a key, and signs no key history that contains one.
 Followers do not refuse it in the Raft log: what they have executed differs, so a refusal could stop the ledger.
@@ -24,7 +24,7 @@ from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.tlog.membership import MembershipRegister, Step, StepAction
 from comity.ledger.tlog.note import VerifierKey
 from comity.ledger.tlog.signed_changes import split_change
-from comity.ledger.tlog.trust._signers import signer_of
+from comity.ledger.tlog.trust._signers import may_take_over, signer_of
 from comity.ledger.tlog.trust.history import REGISTRAR_KEY
 from comity.nodes.membership.roster import Roster
 
@@ -52,7 +52,7 @@ class _LedgerKeys:
         self._authorities = [each.name for each in genesis.authorities]
         self._waiting: dict[bytes, str] = {}
         self._replaced: dict[bytes, _Retirement] = {}
-        current = {f"{REGISTRAR_KEY}/{each.name}": each.registrar_key for each in genesis.authorities}
+        current = self._governed = {f"{REGISTRAR_KEY}/{each.name}": each.registrar_key for each in genesis.authorities}
         # An overlap does not count: the key history does not state it, so to a trust file the key is replaced at once.
         for each in read_key_decisions(chain.state, self._authorities):
             if each.topic in current:
@@ -69,8 +69,10 @@ class _LedgerKeys:
         """Return why a key is retired, or None. A key that was never enrolled is the membership's own affair."""
         return next((each.reason for each in self._retirements(key) if each.since_ms <= self._at_ms), None)
 
-    def is_registrar_key(self, key: VerifierKey, authority: str) -> bool:
-        """Return whether a key is a valid one of the authority's registrar or a deputy."""
+    def is_successor(self, key: VerifierKey, authority: str) -> bool:
+        """Return whether a key is a valid one of a registrar, and may take over from the authority's retired keys."""
+        if not may_take_over(key, PublicKey.from_cose_key(self._governed[f"{REGISTRAR_KEY}/{authority}"])):
+            return False
         owner, enrolled = self._enrolled(key)
         return owner is not None and enrolled is not None and owner.authority == authority and not self.retired(key)
 
@@ -111,7 +113,7 @@ class _LedgerKeys:
         if step.signer is None:
             return step.verb is StepAction.ADD
         if step.verb is StepAction.TRUST:
-            return self.is_registrar_key(step.signer, step.name)
+            return self.is_successor(step.signer, step.name)
         return self.retired(step.signer) is not None
 
 
@@ -143,8 +145,8 @@ class RetiredSigners:
     def to_do(self) -> list[str]:
         """Return what the registrars still have to do to end the power of retired keys."""
         waiting = [
-            f"a registrar's key {reason}: until then it can sign statements, and the new key cannot. An idle network "
-            "makes no blocks: submit statements to reach that height"
+            f"a registrar's key {reason}: until then it can sign statements, and the new key cannot. If the height "
+            "does not advance, submit statements to reach it"
             for reason in self._waiting
         ]
         return waiting + [
@@ -187,7 +189,7 @@ class RetiredSigners:
                     if (objection := keys.objection(before, note, authority)) is not None:
                         found = f"membership change {before.number + 1}: {objection}"
                 # A key that only the doubtful change brought in confirms nothing.
-                elif not keys.retired(signer) and (signer in trusted or keys.is_registrar_key(signer, authority)):
+                elif not keys.retired(signer) and (signer in trusted or keys.is_successor(signer, authority)):
                     found = None
             if found is not None:
                 return found

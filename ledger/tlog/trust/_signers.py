@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from comity.ledger.algorithms import PublicKey
+from comity.ledger.algorithms import EDDSA, PublicKey
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import MembershipRegister, Role
@@ -23,6 +23,15 @@ def registrar_keys(genesis: Genesis, decisions: Iterable[Decision], authority: s
     first = (each.registrar_key for each in genesis.authorities if each.name == authority)
     later = (each.value for each in decisions if each.topic == f"{REGISTRAR_KEY}/{authority}")
     return [PublicKey.from_cose_key(key) for key in (*first, *later)]
+
+
+def may_take_over(key: VerifierKey, governed: PublicKey) -> bool:
+    """Return whether a retired key may bring `key` into the membership, given the registrar's key that both approved.
+
+    A deputy does not qualify, since a thief may have enrolled it. Only Ed25519 keys sign changes, so an authority whose
+    registrar has another kind of key has no choice but a deputy.
+    """
+    return governed.alg != EDDSA or key.public_key == governed.material
 
 
 def signer_of(before: MembershipRegister, note: bytes, authority: str) -> VerifierKey:

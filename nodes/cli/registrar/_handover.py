@@ -12,6 +12,7 @@ from comity.ledger.errors import Untrue
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
+    from comity.ledger.tlog.entry import Genesis
     from comity.ledger.tlog.membership import MembershipRegister, Step
     from comity.ledger.tlog.trust import TrustFile
 
@@ -41,14 +42,13 @@ def pending_lines(membership: dict[str, Any]) -> list[str]:
     return lines
 
 
-def check_signers(client: Any, register: MembershipRegister, note: bytes) -> None:
-    """Raise Untrue if, by the gateway's word, a retired key has signed a complete change that is no handover.
-
-    Whether a key to trust is an enrolled registrar's is left to the validators.
-    """
+def check_signers(client: Any, genesis: Genesis, register: MembershipRegister, note: bytes) -> None:
+    """Raise Untrue if, by the gateway's word, a retired key has signed a complete change that is no handover."""
     from comity.ledger.algorithms import EDDSA, PublicKey
     from comity.ledger.tlog.membership import StepAction, parse_step
     from comity.ledger.tlog.signed_changes import split_change
+    from comity.ledger.tlog.trust import parse_trust_file
+    from comity.ledger.tlog.trust._signers import may_take_over, registrar_keys
 
     change, lines = split_change(note)
     if change.recovery:  # validators accept it from a retired key too
@@ -58,17 +58,22 @@ def check_signers(client: Any, register: MembershipRegister, note: bytes) -> Non
     replaced = {bytes.fromhex(each["from"]) for each in waiting if each and not each.get("overlap_s")}
     listed = [key for keys in register.signers.values() for key in keys]
     retired |= {key for key in listed if replaced.intersection(PublicKey.from_material(EDDSA, key.public_key).kids)}
-    is_handover = all(
-        step.verb in (StepAction.ADD, StepAction.TRUST) or (step.signer is not None and step.signer in retired)
-        for step in change.steps
-    )
     signed = {(line.name, line.key_id) for line in lines}
-    for key in () if is_handover else listed:
-        if key in retired and (key.name, key.key_id) in signed:
-            handover = command("membership", "propose", "--retire-keys")
-            raise Untrue(
-                "signer_retired", f"the key of {key.name} is retired: sign with a valid key, or first run {handover}"
-            )
+    signer = next((key for key in listed if key in retired and (key.name, key.key_id) in signed), None)
+
+    def hands_over(step: Step) -> bool:
+        if step.signer is None:
+            return step.verb is StepAction.ADD
+        if step.verb is StepAction.DISTRUST:
+            return step.signer in retired
+        governed = registrar_keys(genesis, parse_trust_file(client.trust_file()).history.decisions, step.name)[-1]
+        return may_take_over(step.signer, governed)
+
+    if signer is not None and not all(map(hands_over, change.steps)):
+        handover = command("membership", "propose", "--retire-keys")
+        raise Untrue(
+            "signer_retired", f"the key of {signer.name} is retired: sign with a valid key, or first run {handover}"
+        )
 
 
 def handover_steps(client: Any, held: TrustFile, register: MembershipRegister, given: list[Step]) -> list[Step]:

@@ -364,8 +364,8 @@ def _summary_line(record: dict[str, Any]) -> str:
     kinds = {kind for change in record.get("changes", ()) for kind in change}
     if record["state"] == "approved" and kinds & {"registrar_key", "log_key", "ca"}:
         line += (
-            "\n  Until then the ledger accepts the old key, and not the new one. An idle network makes no blocks: "
-            "submit statements to reach that height."
+            "\n  Until then the ledger accepts the old key, and not the new one. If the height does not advance, "
+            "submit statements to reach it."
         )
     return line
 

@@ -323,7 +323,7 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
         signatures.check()
         if gateway is not None:
             with open_client(gateway) as client:
-                check_signers(client, register, data)
+                check_signers(client, genesis, register, data)
     except Untrue as error:
         problem = str(error)
     if as_json:

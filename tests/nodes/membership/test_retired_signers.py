@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -76,13 +77,26 @@ def test_the_check_of_a_change_refuses_a_replaced_key_as_validators_do(net, in_f
         changes = decode_proposal(net.chain.state.get(f"governance/{KZ}/key")).changes
         approved.append({"changes": [change_view(each) for each in changes]})
     shown = {"pending_steps": [step.line().strip() for step in signers(net).pending]}
-    client = SimpleNamespace(membership=lambda: shown, governance=lambda: {"approved": approved})
-    check_signers(
-        client, net.ledger.register, signed(net, *(net.handover() if in_force else [net.ledger.newcomer(CN)]))
+    client = SimpleNamespace(
+        membership=lambda: shown, governance=lambda: {"approved": approved}, trust_file=net.settle().encode
     )
-    with pytest.raises(Untrue) as refused:
-        check_signers(client, net.ledger.register, signed(net, DEMOTE))
-    assert refused.value.code == refusal(net, DEMOTE) == "signer_retired"
+    check = partial(check_signers, client, net.chain.genesis, net.ledger.register)
+    check(signed(net, *(net.handover() if in_force else [net.ledger.newcomer(CN)])))
+    for step in (DEMOTE, signer_step(StepAction.TRUST, CN, THIEFS)):
+        with pytest.raises(Untrue) as refused:
+            check(signed(net, step))
+        assert refused.value.code == refusal(net, step) == "signer_retired"
+
+
+def test_a_registrar_whom_the_thief_enrolled_neither_takes_over_nor_confirms(net):
+    net.send(CN, "registry.enrol", f"{CN}/thief", {"key": THIEFS.public.cose_key, "roles": ["customs.registrar"]})
+    net.replace_registrar_key()
+    known, trust = net.settle(), signer_step(StepAction.TRUST, CN, THIEFS, "thief")
+    assert refusal(net, *net.handover(), trust) == "signer_retired"
+    net.change(trust)  # by a lying leader
+    net.ledger.registrars[CN] = THIEFS
+    net.change(DEMOTE)
+    assert net.settle() == known
 
 
 def approve_replacement(net, overlap_s):
@@ -116,7 +130,7 @@ def test_an_approved_replacement_without_overlap_does_not_wait_for_its_height(ne
     with pytest.raises(Problem):
         asyncio.run(AccessControl("log", records, lambda: now_s).refresh_principal(streaming))
     assert refusal(net, DEMOTE) == "signer_retired"
-    assert "An idle network makes no blocks" in signers(net).to_do()[0]
+    assert "until then it can sign statements" in signers(net).to_do()[0]
     for side in (KZ, CN):
         proposal = decode_proposal(net.chain.state.get(f"governance/{KZ}/key"))
         net.send(side, "governance.withdraw", f"{KZ}/key", {"proposal": proposal.statement, "reason": "found again"})

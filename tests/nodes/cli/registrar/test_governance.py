@@ -384,4 +384,4 @@ def test_a_closed_proposal_is_shown_without_a_deadline() -> None:
 def test_an_approved_change_of_keys_says_that_it_waits_for_blocks(kind) -> None:
     record = {"id": "kz/1", "title": "stolen", "state": "approved", "effect_height": 9, "reason": "", "lapses_ms": None}
     line = _summary_line(record | {"changes": [{kind: {}}]})
-    assert ("An idle network makes no blocks" in line) == (kind != "parameter")
+    assert ("the ledger accepts the old key" in line) == (kind != "parameter")
