@@ -26,6 +26,7 @@ MAX_SHOWN_CHARS = 120
 NO_PLACE = "the shared declaration has no such field"
 # 18 + 10 digits fit the default precision of `decimal`, so no value is rounded.
 _DECIMAL = re.compile(r"\+?(\d{1,18}(\.\d{0,10})?|\.\d{1,10})", re.ASCII)
+_ROOT = re.compile(r"[.\[]")
 _ITEM = re.compile(r"items\[(\d+)\]")
 _DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)(?:[T Z+-].*|\d{6})?", re.ASCII)
 
@@ -208,8 +209,10 @@ class Report:
         if not fields:
             return
         self._problems = {each: None for each in self._problems if not _is_within(each.field, fields)}
+        # Most values belong to items, and most discarded fields do not.
+        roots = tuple({_ROOT.split(field, maxsplit=1)[0] for field in fields})
         for value in self.values:
-            if value.to and _is_within(value.to, fields):
+            if value.to.startswith(roots) and _is_within(value.to, fields):
                 value.fate, value.to, value.why = ValueDisposition.NOT_CARRIED, "", why
 
     def approximate(self, fields: Collection[str], why: str) -> None:

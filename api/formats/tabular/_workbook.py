@@ -21,7 +21,7 @@ from openpyxl.reader.excel import ExcelReader
 from openpyxl.styles.numbers import BUILTIN_FORMATS, is_date_format
 from openpyxl.utils.cell import range_boundaries
 from openpyxl.utils.escape import unescape
-from openpyxl.worksheet._reader import COL_TAG, FORMULA_TAG, ROW_TAG, VALUE_TAG, WorkSheetParser
+from openpyxl.worksheet._reader import COL_TAG, FORMULA_TAG, INLINE_STRING, ROW_TAG, VALUE_TAG, WorkSheetParser
 from openpyxl.xml.constants import ARC_STYLE, SHEET_MAIN_NS
 from openpyxl.xml.functions import fromstring, iterparse
 
@@ -44,6 +44,7 @@ _TRIM = Message("sheet.trim")
 # Date formats that Chinese versions of Excel have built in, and openpyxl does not know.
 _CHINESE_DATE_FORMATS = frozenset((*range(27, 37), *range(50, 59)))
 _MERGED_TAG = f"{{{SHEET_MAIN_NS}}}mergeCell"
+_RUN_TAG, _TEXT_TAG = f"{{{SHEET_MAIN_NS}}}r", f"{{{SHEET_MAIN_NS}}}t"
 _EXCEL_DIGITS = 15
 _SURROGATE = re.compile("[\ud800-\udfff]")
 
@@ -143,12 +144,24 @@ class _SheetParser(WorkSheetParser):
     """Also marks formulas whose result was not saved."""
 
     def parse_cell(self, element: Any) -> Any:
+        # openpyxl builds rich-text objects for an inline string, which is slow.
+        inline = element.find(INLINE_STRING) if element.get("t") == "inlineStr" else None
+        if inline is not None:
+            element.remove(inline)
         cell: Any = super().parse_cell(element)
+        if inline is not None:
+            cell.update(data_type="s", value=_plain_text(inline))
         if cell["value"] is None and (formula := element.find(FORMULA_TAG)) is not None:
             gave_empty_text = element.get("t") == "str" and element.find(VALUE_TAG) is not None
             if not gave_empty_text:
                 cell.update(data_type="f", value=f"={formula.text or ''}")
         return cell
+
+
+def _plain_text(string: Any) -> str:
+    """Return the text of a string and its runs, without phonetic guides."""
+    runs = (string, *string.findall(_RUN_TAG))
+    return "".join(run.findtext(_TEXT_TAG, "") for run in runs)
 
 
 def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:

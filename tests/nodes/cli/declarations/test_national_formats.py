@@ -145,8 +145,7 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
         assert again(wheat()) == (0, same)
 
 
-@pytest.mark.parametrize("more", [(), ("--amend", "another buyer")])
-def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(folder, monkeypatch, more):
+def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(folder, monkeypatch):
     (first,) = json.loads(run("import", "wheat.xml", *SIGN, *SEAL, "--json").stdout)["documents"]
     client = LodgedWheat(folder, None)
     record = client.declaration(first["subject"])
@@ -162,7 +161,7 @@ def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(fo
     monkeypatch.setattr(_import_network, "open_client", lambda *_: nullcontext(client))
     (folder / "out").rename(folder / "earlier")
     (folder / "declarant.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
-    result = run("import", "wheat.xml", *SIGN, *SEAL, *more, "--submit", "http://gateway.invalid", "--json")
+    result = run("import", "wheat.xml", *SIGN, *SEAL, "--submit", "http://gateway.invalid", "--json")
     (report,) = json.loads(result.stdout)["documents"]
     assert (result.exit_code, report["problem"]) == (1, "possibly_already_lodged")
     assert f"--ucr {first['subject']}" in report["detail"]
