@@ -24,7 +24,10 @@ _FIELDS = {
 
 @dataclass(frozen=True, slots=True)
 class ControlTotal:
-    """Each figure is a text with its unit, such as `610 kg`, or is empty if there is none."""
+    """Each figure is a text with its unit, such as `610 kg`, or is empty if there is none.
+
+    A sum says how many items it covers if some lack the figure: `610 kg (2/3)`.
+    """
 
     name: str
     declared: str
@@ -63,7 +66,10 @@ def control_totals(content: object, stated: Mapping[str, str] | None) -> tuple[C
         )
     ]
     for name, (field, item_field) in _FIELDS.items():
-        of_items = _sum(name, [item.get(item_field) for item in goods])
+        figures = [item[item_field] for item in goods if item.get(item_field) is not None]
+        of_items = _sum(name, figures)
+        if of_items and len(figures) < len(goods):
+            of_items += f" ({len(figures)}/{len(goods)})"
         declared = _sum(name, [content.get(field)])
         totals.append(ControlTotal(name, declared, of_items, declared if stated is None else stated.get(name, "")))
     return tuple(totals)

@@ -187,6 +187,11 @@ def test_thirds_are_not_refused_for_their_rounding():
     assert (result.problems, totals_of(result)["gross_mass"]) == ((), "2000 kg")
 
 
+def test_a_sum_says_if_it_covers_only_some_items():
+    result = imported(TWO.replace("Kettle;700", "Kettle;").encode())
+    assert [each.sum_of_items for each in result.totals[2:4]] == ["200 kg (1/2)", "1000 kg"]
+
+
 def test_control_totals_show_the_payload_beside_the_items_and_the_file():
     result = imported(READY["freight"][0].encode())
     assert result.as_dict()["totals"][-1] == {
