@@ -60,7 +60,7 @@ CONTRACTS = _catalogue(
     DECLARATION,
     DECLARATION_2,
     DECLARATION_3,
-    declaration_4(movements.write_off_again, movements.uncovered_crossing),
+    declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow),
     ESCORT,
     ESCORT_2,
     ESCORT_3,

@@ -220,7 +220,7 @@ class Ruling(NamedTuple):
 class Breach(NamedTuple):
     kind: str  # a kind of finding, or `uncontrolled`
     subject: str
-    statement: bytes
+    statement: bytes | None  # None if it follows from a ruling on another movement
     happened_ms: int
     recorded_ms: int
 

@@ -157,7 +157,7 @@ class AllocatingMatcher(Matcher):
         return min(left, room - _amount(self.allocation, record, name))
 
     def _standing(self, record: OfficialDocument) -> str:
-        if not self._is_past and record.history and record.history[-1][0] > self._time_ms:
+        if not self._is_past and any(changed_ms > self._time_ms for changed_ms, _ in record.history[-1:]):
             record = replace(record, history=())
         # Before a replacement was issued, the goods travelled on the document that it replaced.
         while self._is_past and record.replaces and record.issued_ms > self._time_ms:

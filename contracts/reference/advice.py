@@ -597,6 +597,12 @@ ADVICE: dict[Outcome, Advice] = {
         "Some of its goods crossed in breach of the rules. They can never be cleared.",
         "To clear the goods that left lawfully, give `rest` and no other evidence.",
     ),
+    O.TOO_MANY_MOVEMENTS_AFFECTED: Advice(
+        "The new version changes the goods, and the declaration has too many movements and goods lines to match them "
+        "all with their documents again.",
+        "Keep the tariff codes, masses, producers and cited documents. Declare further goods separately, and record "
+        "a correction of those that have crossed in a `note`.",
+    ),
     O.AMENDMENT_DIFFERS: Advice(
         "The answer names an amendment that is not the pending one.",
         "Read the declaration again, and decide on the amendment that is pending now.",

@@ -9,7 +9,7 @@ content lacks a document that was required when they crossed.
 
 **Goods that crossed in breach of the rules have left**, so their declaration is not invalidated or reopened.
 
-`escort` builds on this contract, so the catalogue passes in the two functions that read movements.
+`escort` builds on this contract, so the catalogue passes in the functions that read movements.
 """
 
 from __future__ import annotations
@@ -25,7 +25,9 @@ from comity.contracts.declaration.record import (
     RECOGNISED,
     REFUSED,
     RELEASED,
+    Content,
     Declaration,
+    content_of,
     declaration_key,
 )
 from comity.contracts.declaration.required_documents import (
@@ -43,6 +45,7 @@ from comity.contracts.official_documents._allocation import AllocatingMatcher
 # Both take the declaration as it is after the statement. The second returns what `first_shortfall` does.
 WriteOff = Callable[[Context, Declaration], None]
 FindShortfall = Callable[[Context, Declaration], tuple[int, str] | None]
+CanFollow = Callable[[Context, Declaration, Content], bool]
 
 _ANSWERS = ("accept_amendment", "refuse_amendment")
 _MUST_NAME = ("release", "control", "control_result", *_ANSWERS)
@@ -104,6 +107,16 @@ def _documents_covered(find_shortfall: FindShortfall) -> Guard:
     return documents_covered_the_exits
 
 
+def _within_limit(can_follow: CanFollow) -> Guard:
+    @refuses(Outcome.TOO_MANY_MOVEMENTS_AFFECTED)
+    def movements_can_follow(ctx: Context) -> Outcome | None:
+        """If the goods change, the movements and goods lines are few enough to match with documents again."""
+        content = content_of(ctx.payload["content"]) if "content" in ctx.payload else ctx.record.amendment
+        return None if can_follow(ctx, ctx.record, content) else Outcome.TOO_MANY_MOVEMENTS_AFFECTED
+
+    return movements_can_follow
+
+
 # Effects.
 
 
@@ -140,21 +153,21 @@ def _with_movements(effect: Effect, write_off: WriteOff, find_shortfall: FindSho
     return followed
 
 
-def declaration_4(write_off: WriteOff, find_shortfall: FindShortfall) -> Contract:
+def declaration_4(write_off: WriteOff, find_shortfall: FindShortfall, can_follow: CanFollow) -> Contract:
     """Return the contract, which uses these functions for the movements of a declaration."""
     guards: dict[Guard, Guard] = {
         v1.nothing_has_left: nothing_has_left,
         required_documents_are_present: documents_cover_the_goods,
     }
-    covered = _documents_covered(find_shortfall)
+    covered, within_limit = _documents_covered(find_shortfall), _within_limit(can_follow)
 
     def upgraded(state: str, event: str, row: Transition) -> Transition:
         own = tuple(guards.get(each, each) for each in row.guards)
         if event in _MAY_NAME:
             at = own.index(v1.amendment_is_pending) + 1 if event in _ANSWERS else 0
             own = (*own[:at], subject_is_current, *own[at:])
-        row = replace(row, guards=(*own, covered) if event == "clear" else own)
         revises = state in (RELEASED, CLEARED) and event in ("accept_amendment", "correct")
+        row = replace(row, guards=(*own, covered) if event == "clear" else (*own, within_limit) if revises else own)
         if revises or event == "clear" or row.to == (RECOGNISED,):
             row = replace(row, effect=_with_movements(row.effect, write_off, find_shortfall))
         return replace(row, to=(CLEARED, RELEASED)) if revises and state == CLEARED else row

@@ -7,7 +7,7 @@ from typing import Any
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort.record import Seal
-from comity.contracts.escort.timeline import GRAMS, Measure, Removal
+from comity.contracts.escort.timeline import GRAMS, Lot, Measure, Removal
 from comity.contracts.escort.v4._draft import MovementDraft
 
 Terms = Mapping[str, Any]
@@ -68,6 +68,23 @@ def _remove(draft: MovementDraft, removal: Removal) -> None:
         timeline.lots = tuple(
             lot._replace(mass_g=lot.mass_g - removal.mass_g) if lot.ucr == removal.ucr else lot for lot in timeline.lots
         )
+
+
+def replace_removals(draft: MovementDraft, entries: Sequence[Terms]) -> None:
+    """Make these the goods that have left the vehicle. The mass that the ruling states then settles the count."""
+    timeline, earlier = draft.timeline, draft.timeline.supplement
+    removed = tuple(
+        Removal(each["ucr"], each.get("container", ""), each["mass_g"], each["fate"], int(each["abroad"]))
+        for each in entries
+    )
+    timeline.supplement = ruled = earlier._replace(removed=removed)
+
+    def corrected(lot: Lot) -> Lot:
+        back_g = earlier.removed_g(lot.ucr, abroad=False) - ruled.removed_g(lot.ucr, abroad=False)
+        return lot._replace(mass_g=max(0, lot.mass_g + back_g))
+
+    if not timeline.count_is_final:  # otherwise the receiving side has counted what was really there
+        timeline.lots = tuple(map(corrected, timeline.lots))
 
 
 def undo_removals_abroad(draft: MovementDraft) -> None:

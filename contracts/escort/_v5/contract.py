@@ -177,7 +177,7 @@ def _transitions() -> Transitions:
     rows |= _late_rows("accept") | _late_rows("accept_with_differences")
     for phase in v4._ALL:
         rule = rows[phase, "rule"]
-        added = (rulings.ruling_agrees_with_the_record, rulings.ruled_shares_fit)
+        added = (rulings.ruling_agrees_with_the_record, rulings.ruled_shares_fit, rulings.ruled_removals_fit)
         rows[phase, "rule"] = replace(rule, effect=rulings.rule, guards=(*rule.guards, *added))
         rows[phase, "control"] = replace(rows[phase, "control"], effect=inspections.control)
     return rows

@@ -26,11 +26,15 @@ from comity.contracts.registry.record import load_authority
 
 
 class Match(NamedTuple):
-    """How documents cover one version of the goods. `net_g` is the net mass of each declaration's part."""
+    """How documents cover one version of the goods. `net_g` is the net mass of each declaration's part.
+
+    `contested` are the documents that had too little left until later trucks gave way.
+    """
 
     coverage: list[Coverage]
     allocation: Allocation
     net_g: dict[str, int]
+    contested: tuple[str, ...] = ()
 
 
 def rules_at(draft: MovementDraft, time_ms: int) -> dict[str, str]:
@@ -76,14 +80,14 @@ def matches(
     for contents in (present,) if recognised == present else (present, recognised):
         match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, {})
         overdrawn = {share.document for share in match.allocation if share.part == OVERDRAWN}
-        short = [
+        short = tuple(
             document.subject
             for each in match.coverage
             for document in each.documents
             if each.shortfalls or document.subject in overdrawn
-        ]
+        )
         if crossed_ms is not None and (yielded := held_by_later_trucks(draft, short, crossed_ms)):
-            match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, yielded)
+            match = _match(draft, masses_g, contents, time_ms, overdraw, earlier, yielded)._replace(contested=short)
         yield match
 
 

@@ -10,7 +10,7 @@ from comity.contracts.escort._v5 import amendments, reports, scales, settlement
 from comity.contracts.escort._v5.crossing import uncovered_gain
 from comity.contracts.escort._v5.handover import is_late, lapse_of
 from comity.contracts.escort.record import Movement
-from comity.contracts.escort.timeline import GRAMS, Finding, Reading
+from comity.contracts.escort.timeline import ENDED, GRAMS, Finding, Lot, Reading
 from comity.contracts.escort.v3.sides import terminal_is_on_route
 from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._readings import find_violations
@@ -18,10 +18,15 @@ from comity.contracts.kernel.machine import TERMINAL, Context
 from comity.contracts.registry.record import load_participant
 
 
+def _total_g(lots: tuple[Lot, ...]) -> int:
+    return sum(lot.mass_g for lot in lots)
+
+
 class MovementDraft5(MovementDraft):
     """A movement while a statement changes it."""
 
     outvoted: str | None = None  # the scale that this statement's weighing has outvoted
+    _lots_before_weighing: tuple[Lot, ...] = ()
 
     def __init__(self, ctx: Context, record: Movement | None = None) -> None:
         super().__init__(ctx, record)
@@ -46,7 +51,7 @@ class MovementDraft5(MovementDraft):
 
     def before_weighing(self, mass_g: int) -> None:
         """The tare of a container type is an upper bound, so the first weighing tells what empty containers weigh."""
-        extension = self.extension
+        extension, self._lots_before_weighing = self.extension, self.timeline.lots
         if extension.empty and extension.tare_g is not None and self.plan.containers:
             most_g = extension.containers_g or len(self.plan.containers) * self.parameters.container_tare_g
             if self.timeline.measure(GRAMS) is None or not extension.containers_g:
@@ -54,6 +59,10 @@ class MovementDraft5(MovementDraft):
 
     def after_reading(self, reading: Reading) -> None:
         timeline, issuer = self.timeline, self._ctx.issuer
+        is_counted = self.has_crossed and (self.before.count_is_final or self.before.phase == ENDED)
+        if is_counted and _total_g(timeline.lots) < _total_g(self._lots_before_weighing):
+            # After a ruling on the count, or after unloading, a first weighing does not show that less has crossed.
+            timeline.lots = self._lots_before_weighing
         if reading.goods_g is None or reading.authority != issuer.authority:  # not weighed, or from afar
             return
         is_scale = timeline.findings and TERMINAL in issuer.roles and terminal_is_on_route(self._ctx) is None
@@ -71,7 +80,7 @@ class MovementDraft5(MovementDraft):
         if self.has_crossed and not self.is_ruling:
             if self.event == "give_up" and finding.kind == "goods_missing":
                 return False
-            if finding.kind in ("mass", "excess") and self.before.measure(GRAMS) is not None:
+            if finding.kind in ("mass", "excess"):
                 self.timeline.count_is_final = 1  # so one side's word can only raise it
         if finding.kind == reports.LEFT:
             reports.follow_departure(self, finding)

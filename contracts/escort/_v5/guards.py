@@ -7,9 +7,10 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._v5.payloads import MAX_REMOVALS
 from comity.contracts.escort._v5.reports import has_vehicle
 from comity.contracts.escort.changeover import timeline_of
-from comity.contracts.escort.timeline import ABOARD, DESTROYED, MISSING, PLANNED
+from comity.contracts.escort.timeline import ABOARD, DESTROYED, ENDED, PLANNED
 from comity.contracts.escort.trip_request import Trip, request_is_open
 from comity.contracts.escort.v4 import _guards as v4
 from comity.contracts.escort.v4._draft import MovementDraft
@@ -19,8 +20,6 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import load_plain
 from comity.contracts.registry.record import load_participant
 from comity.ledger.cbor import decode
-
-MAX_REMOVALS = 64  # from one movement
 
 
 @refuses(*refusals(v4.parties_are_known))
@@ -99,14 +98,14 @@ def lowered_crossing(ctx: Context, draft: MovementDraft) -> str | None:
     if crossed_at_ms(draft.plan, draft.before) is None:
         return None
     before = MovementDraft(ctx)
-    # The receiving side's first weighing is the count, if it agrees with the departure side's or there is none.
-    is_first = draft.has_crossed and not draft.before.count_is_final
+    # The receiving side's first weighing before unloading is the count, unless it contradicts the departure side's.
+    is_first = not draft.before.count_is_final and draft.before.phase != ENDED
     is_weighing = is_first and ctx.payload.keys().isdisjoint(("shares", "declarations"))
     lots = {lot.ucr: lot for lot in draft.timeline.lots}
     for earlier in draft.before.lots:
         lot = lots[earlier.ucr]
         lost_g = final_booking(before, earlier)[1] - final_booking(draft, lot)[1]
-        if lost_g > len(lots) and (lot.place == MISSING or not is_weighing):  # a division rounds each lot by a gram
+        if lost_g > len(lots) and not is_weighing:  # a division rounds each lot by a gram
             return lot.ucr
     return None
 

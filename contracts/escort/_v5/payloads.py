@@ -17,6 +17,7 @@ from comity.contracts.kernel.schema import Field, Schema, boolean, choice, ident
 
 MAX_SHARES = 64
 MAX_DENIED = 16
+MAX_REMOVALS = 64  # from one movement
 
 
 def _field(event: str, name: str) -> Field:
@@ -36,10 +37,17 @@ _SHARES = _optional(
     _maps("share", MAX_SHARES, *_GOODS),
     "how the load divides between its declarations and containers, by the documents",
 )
+_REMOVAL = (*_GOODS, Field("fate", choice(DELIVERED, DESTROYED)))
 _REMOVED = _optional(
     "removed",
-    _maps("removed goods", v2.MAX_DECLARATIONS, *_GOODS, Field("fate", choice(DELIVERED, DESTROYED))),
+    _maps("removed goods", v2.MAX_DECLARATIONS, *_REMOVAL),
     "goods that have left the vehicle while the rest goes on",
+)
+_RULED_REMOVAL = Schema((*_REMOVAL, Field("abroad", boolean(), meaning="true: they had crossed")))
+_ALL_REMOVED = _optional(
+    "removed",
+    list_of(map_of(_RULED_REMOVAL, name="ruled removal"), 0, MAX_REMOVALS),
+    "all goods that left the vehicle before the rest, in place of those on record; needs `goods_g` or `shares`",
 )
 _MANNED = _optional("manned", boolean(), "whether somebody is on board; by default, if another vehicle has no `truck`")
 _DENIES = _optional(
@@ -97,6 +105,7 @@ _SCHEMAS = {
         ),
         _DENIES,
         _CROSSED,
+        _ALL_REMOVED,
         _optional("lift_breaches", boolean(), "true: drop the breaches on record, and judge the crossing again"),
     ),
 }

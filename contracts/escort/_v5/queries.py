@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from itertools import accumulate
 
-from comity.contracts.declaration.record import Declaration
+from comity.contracts.declaration._recognised_content import recognised_content
+from comity.contracts.declaration.record import Content, Declaration
+from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import account, crossed_at_ms
 from comity.contracts.escort._v5.crossing import DOCUMENT, missing_documents, obstacles
 from comity.contracts.escort._v5.documents import carried_g, matches
@@ -18,9 +21,12 @@ from comity.contracts.governance.changes import contract_version
 from comity.contracts.kernel.machine import Context
 from comity.contracts.kernel.parameters import Parameters
 from comity.contracts.kernel.working_set import WorkingSet
-from comity.contracts.official_documents.coverage import Coverage, documents_matter
+from comity.contracts.official_documents.coverage import Coverage, DeclaredGoods, documents_matter
 
 VERSION = 5
+# The goods lines that one statement about a declaration matches with documents again, summed over its movements.
+MAX_LINES_MATCHED = 10_000
+_LINES_PER_LOT = 6  # loading and storing a movement takes about as long as this many lines
 
 
 def is_in_force(working: WorkingSet) -> bool:
@@ -49,7 +55,7 @@ def required_documents(working: WorkingSet, parameters: Parameters, time_ms: int
     return next((coverage for coverage in found if any(each.shortfalls for each in coverage)), found[0])
 
 
-def _movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft]:
+def _all_movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft]:
     working, count = ctx.working, declaration.consignment
     if not is_in_force(working) or not documents_matter(working, declaration.home, declaration.partner):
         return
@@ -58,6 +64,39 @@ def _movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft
     for mrn in dict.fromkeys((*(working.row(movements_key(declaration.ucr)) or ()), *(mrn for mrn, _ in counted))):
         if (record := load_movement(working, str(mrn))) is not None:
             yield MovementDraft(RecordContext(working, ctx.parameters, ctx.time_ms, record))
+
+
+def _goods(declaration: Declaration, content: Content) -> DeclaredGoods:
+    return declared_goods(declaration.ucr, declaration.declarant, content)
+
+
+def _work(draft: MovementDraft, longer: Mapping[str, int]) -> int:
+    """Return the lines that matching a movement takes, if the declarations in `longer` have at least that many."""
+    total = 0
+    for lot in draft.timeline.lots:
+        declaration = draft.declaration(lot.ucr)
+        contents = (declaration.content, recognised_content(draft.working, declaration) or declaration.content)
+        lines = (len(_goods(declaration, each).lines) for each in contents)
+        total += _LINES_PER_LOT + max(longer.get(lot.ucr, 0), *lines)
+    return total
+
+
+def _movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft]:
+    """Yield the earliest movements, up to the limit. The others began after the goods were last changed."""
+    left = MAX_LINES_MATCHED
+    for draft in _all_movements(ctx, declaration):
+        if (left := left - _work(draft, {})) < 0:
+            return
+        yield draft
+
+
+def can_follow(ctx: Context, declaration: Declaration, content: Content) -> bool:
+    """Return whether a new content needs the same documents, or all movements can be matched with it."""
+    old, goods = declaration.content, _goods(declaration, content)
+    if (goods, content.gross_mass_g) == (_goods(declaration, old), old.gross_mass_g):
+        return True
+    work = (_work(draft, {declaration.ucr: len(goods.lines)}) for draft in _all_movements(ctx, declaration))
+    return all(total <= MAX_LINES_MATCHED for total in accumulate(work))
 
 
 def write_off_again(ctx: Context, declaration: Declaration) -> None:

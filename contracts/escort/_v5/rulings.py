@@ -4,18 +4,32 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from hashlib import sha256
+from typing import cast
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._v5.amendments import replace_removals
 from comity.contracts.escort._v5.crossing import INSPECTION, OPEN_FINDING, obstacles, uncovered_gain
+from comity.contracts.escort._v5.displacement import contested_documents, pass_on_shortfall
 from comity.contracts.escort._v5.draft import MovementDraft5, commit
 from comity.contracts.escort._v5.inspections import take_up_inspections
 from comity.contracts.escort._v5.settlement import number_the_load
-from comity.contracts.escort.record import Movement, movement_key
-from comity.contracts.escort.timeline import ABOARD, BREACH, DELIVERED, MISREAD, MISSING, TAKEN_OFF, Proposal
+from comity.contracts.escort.record import Movement, load_movement, movement_key
+from comity.contracts.escort.timeline import (
+    ABOARD,
+    BREACH,
+    DELIVERED,
+    GRAMS,
+    MISREAD,
+    MISSING,
+    TAKEN_OFF,
+    Measure,
+    Proposal,
+)
 from comity.contracts.escort.v4 import _rulings as v4
 from comity.contracts.escort.v4._draft import MovementDraft, Violation
 from comity.contracts.escort.v4._invariants import excesses
+from comity.contracts.escort.v4._quantities import divide
 from comity.contracts.escort.v4._readings import answer
 from comity.contracts.escort.v4._rulings import Terms
 from comity.contracts.kernel.machine import Context, refuses
@@ -68,6 +82,8 @@ def ruled_shares_fit(ctx: Context) -> Outcome | None:
             continue
         draft, stated_g = MovementDraft(ctx, record), _stated_g(entry)
         timeline, result = draft.timeline, ctx.payload["result"]
+        if "removed" in entry:
+            replace_removals(draft, entry["removed"])
         least_g = {
             lot.ucr: timeline.supplement.removed_g(lot.ucr, abroad=True)
             for lot in timeline.lots
@@ -85,6 +101,49 @@ def ruled_shares_fit(ctx: Context) -> Outcome | None:
         ctx.detail = f"movement {record.plan.mrn}: shares: {problem}"
         return Outcome.GOODS_NOT_ABOARD
     return None
+
+
+@refuses(Outcome.GOODS_NOT_ABOARD)
+def ruled_removals_fit(ctx: Context) -> Outcome | None:
+    """Removed goods are of the movement, the ruling states the mass, and what was removed abroad had crossed."""
+    problem = _removal_problem(ctx) if "removed" in ctx.payload else None
+    if problem is None:
+        return None
+    ctx.detail = f"removed: {problem}"
+    return Outcome.GOODS_NOT_ABOARD
+
+
+def _removal_problem(ctx: Context) -> str | None:
+    draft, terms = _draft_for(ctx, ctx.record), ctx.payload
+    timeline, supplement = draft.timeline, draft.timeline.supplement
+    containers = {"", *draft.plan.containers, *(each.container for each in supplement.removed)}
+    if "goods_g" not in terms and "shares" not in terms:  # a weighing may have corrected the count already, or not
+        return "expected goods_g or shares with it"
+    for each in terms["removed"]:
+        if all(lot.ucr != each["ucr"] for lot in timeline.lots) or each.get("container", "") not in containers:
+            return "expected declarations and containers of the movement"
+        if each["fate"] == DELIVERED and not each["abroad"]:
+            return "goods are delivered only abroad"
+    _apply(draft, terms, (v4._proposal(draft),))
+    crossed_g = {lot.ucr: lot.mass_g for lot in timeline.lots if lot.place in (ABOARD, DELIVERED)}
+    abroad = [each for each in terms["removed"] if each["abroad"]]
+    if abroad and crossed_at_ms(draft.plan, timeline) is None:
+        return "goods that never crossed were not removed abroad"
+    is_over = any(timeline.supplement.removed_g(e["ucr"], abroad=True) > crossed_g.get(e["ucr"], 0) for e in abroad)
+    if is_over or (draft.has_crossed and draft.removed_abroad_g() > terms.get("goods_g", draft.removed_abroad_g())):
+        return "expected no more removed abroad than crossed"
+    return None
+
+
+def _follow_removals(draft: MovementDraft, entry: Terms) -> None:
+    """Make the count and the mass on the vehicle agree with each other, after a ruling on what has left it."""
+    timeline = draft.timeline
+    on_vehicle_g = sum(lot.mass_g for lot in draft.aboard()) - draft.removed_abroad_g()
+    if "shares" in entry:
+        timeline.measures = (Measure(GRAMS, on_vehicle_g, on_vehicle_g, timeline.finding_count),)
+    elif entry["goods_g"] > on_vehicle_g and not draft.has_crossed:  # more has come back than was counted
+        divide(draft, entry["goods_g"])
+    timeline.count_is_final |= any(each.abroad for each in timeline.supplement.removed)
 
 
 def _stated_g(entry: Terms) -> dict[str, int]:
@@ -131,14 +190,15 @@ def rule(ctx: Context) -> Movement:
     signatures = v4._sign(draft, [record for record, _ in entries])
     if signatures is None:
         return commit(draft)
-    _apply(draft, ctx.payload, signatures)
-    after = commit(draft)
-    ctx.working.put(movement_key(after.plan.mrn), after)  # the next movement may need what this one has released
-    for record, entry in entries[1:]:
-        listed = _draft_for(ctx, record)
-        _apply(listed, entry, signatures)
-        ctx.working.put(movement_key(record.plan.mrn), commit(listed))
-    return after
+    contested: list[tuple[str, int]] = []
+    for record, entry in entries:
+        ruled = _draft_for(ctx, record)
+        _apply(ruled, entry, signatures)
+        contested += contested_documents(ruled)
+        # The next movement may need what this one has released.
+        ctx.working.put(movement_key(record.plan.mrn), commit(ruled))
+    pass_on_shortfall(ctx, contested)
+    return cast(Movement, load_movement(ctx.working, draft.plan.mrn))
 
 
 def _draft_for(ctx: Context, record: Movement) -> MovementDraft:
@@ -153,7 +213,7 @@ def _draft_for(ctx: Context, record: Movement) -> MovementDraft:
 def _discharge_stands(draft: MovementDraft) -> bool:
     """Return whether a discharged movement ends as it did, and the ruling brings no new difference or breach."""
     timeline, before = draft.timeline, draft.before
-    ended = [step.what for step in before.steps if step.what in _ENDS and not step.void][-1:]
+    ended = [step.what for step in before.steps if step.what in _ENDS][-1:]
     same_end = ended != ["aborted"] and before.custody[-1].authority == timeline.custody[-1].authority
     no_new_breach = {each[:2] for each in timeline.breaches} <= {each[:2] for each in before.breaches}
     no_new_finding = timeline.findings == before.findings and not timeline.open_findings()
@@ -177,9 +237,14 @@ def _apply(draft: MovementDraft, entry: Terms, signatures: tuple[Proposal, ...])
         draft.set_flag(BREACH, False)
         draft.step("breaches_lifted")
 
+    if "removed" in entry:
+        replace_removals(draft, entry["removed"])
+
     def judge(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]:
         if "shares" in entry:  # last, because the findings that the ruling confirms change the count too
             _rule_shares(draft, _stated_g(entry))
+        if "removed" in entry:
+            _follow_removals(draft, entry)
         return breaches_of(draft, crossed_ms)
 
     v4._apply(draft, draft.payload["result"], entry, signatures, judge)

@@ -26,6 +26,7 @@ from comity.contracts.escort.timeline import (
     UNDER_WAY,
     Lot,
     Supplement,
+    Timeline,
 )
 from comity.contracts.escort.trip_request import DECLINED, Trip
 from comity.contracts.escort.trip_request import PLANNED as REQUEST_PLANNED
@@ -130,13 +131,17 @@ def used_g(draft: MovementDraft) -> dict[str, int]:
     return masses_g
 
 
+def is_under_way(timeline: Timeline) -> bool:
+    return timeline.phase in JOURNEY or any(lot.booked == UNDER_WAY for lot in timeline.lots)
+
+
 def write_off(draft: MovementDraft) -> None:
     """Make the movement's write-offs those of its account. Goods that have crossed are matched as of the crossing."""
     working, plan, timeline = draft.working, draft.plan, draft.timeline
     if not documents_matter(working, plan.departure, plan.destination):
         return
     masses_g, crossed_ms = used_g(draft), crossed_at_ms(plan, timeline)
-    under_way = timeline.phase in JOURNEY or any(lot.booked == UNDER_WAY for lot in timeline.lots)
+    under_way = is_under_way(timeline)
     earlier = load_allocation(working, plan.mrn)
     # Where the recognised content is not known, what it had used stands in for it.
     unknown = {ucr for ucr in masses_g if recognised_content(working, draft.declaration(ucr)) is None}

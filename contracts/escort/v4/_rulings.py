@@ -281,7 +281,7 @@ def record_breaches(draft: MovementDraft, found: list[Violation]) -> None:
     timeline, draft.breaches = draft.timeline, found
     for each in found:
         if not any(known[:2] == each[:2] for known in timeline.breaches):
-            breach = Breach(each.kind, each.subject, draft.statement, draft.happened_ms, draft.time_ms)
+            breach = Breach(each.kind, each.subject, draft.statement or None, draft.happened_ms, draft.time_ms)
             timeline.breaches = appended(timeline.breaches, breach)
         of_one = any(lot.ucr == each.subject for lot in timeline.lots)
         timeline.lots = tuple(

@@ -44,6 +44,10 @@ def _last_day(now_ms, days):
     return str((day + timedelta(days)).date()), int((day + timedelta(days + 1)).timestamp()) * 1000
 
 
+def by_status(account):
+    return sum((Counter({(each["ucr"], each["status"]): each["mass_g"]}) for each in account), Counter())
+
+
 def fork(post):
     other = copy.copy(post)
     other.state, other.signers, other._steps = c.DictState(post.state.records), [], {}
@@ -66,7 +70,8 @@ class Day:
     def __init__(self, escort, seed):
         self.escort, self.random = escort, random.Random(seed)
         self.careless = CARELESS[seed % len(CARELESS)]
-        post, world = _morning(escort, self.chance(0.3), SCARCE if self.chance(0.3) else AMPLE)
+        scarcity = 0.7 if self.careless == "clerk" else 0.3
+        post, world = _morning(escort, self.chance(0.3), SCARCE if self.chance(scarcity) else AMPLE)
         self.post, self.world = fork(post), copy.deepcopy(world)
         self.post._numbers = self.numbers = itertools.count(100)
         self.offline, self.backlog = set(), []
@@ -127,29 +132,31 @@ class Day:
 
     def start(self):
         if len(self.world.trucks) >= 5 or GATE in self.offline:
-            return
+            return None
         ucrs = self.random.sample([*self.world.consignments], 1 + self.chance(0.25))
         mrn, plan = self.post.plan(ucrs)
         truck = Truck(mrn, f"S{next(self.numbers)}", Counter({ucr: self.random.choice((20, 30)) for ucr in ucrs}))
         if self.say("plan", KZ_SYSTEM, mrn, plan) != "planned":
-            return
+            return None
         shares = [{"ucr": ucr, "mass_g": tonnes * T} for ucr, tonnes in truck.aboard.items()]
         masses = {"mass_g": (TARE + truck.aboard.total()) * T, "tare_g": TARE * T, "shares": shares}
         self.say("load", GATE, mrn, {"containers": [], **masses})
         self.say("seal", GATE, mrn, {"seals": [bolt(truck.seal)], "photo_sha256": c.PHOTO})
         if self.say("start", KZ_SYSTEM, mrn) != "started":
             self.say("refuse_start", KZ_SYSTEM, mrn, WHY)
-            return
+            return None
+        truck.started_ms, truck.most_tonnes = self.post.now_ms, truck.aboard.total()
         self.world.trucks.append(truck)
         self.expect("lawful", self.world.faults(truck, self.post.now_ms) <= {"uninspected"}, "started", mrn)
         if self.world.requires_inspection and self.chance(0.7):
             self.inspect(truck)
+        return truck
 
-    def drive_to_the_line(self):
-        if truck := self.pick("road"):
+    def drive_to_the_line(self, truck=None):
+        if truck := truck or self.pick("road"):
             if len(truck.aboard) == 1 and self.chance(0.6, "driver"):
                 truck.aboard[next(iter(truck.aboard))] += self.random.choice((-5, 5, 10))
-                truck.is_inspected = False
+                truck.is_inspected, truck.most_tonnes = False, max(truck.most_tonnes, truck.aboard.total())
             truck.place = "line"
             self.report("reach_border", GATE, truck, {})
             self.weigh("offer", GATE, truck)
@@ -158,9 +165,9 @@ class Day:
         if (truck := self.pick("line")) and not self.offline:
             self.weigh("read", SECOND[self.random.choice((GATE, FAR))], truck)
 
-    def drive_to_the_far_gate(self):
+    def drive_to_the_far_gate(self, truck=None):
         """The barrier opens when the record says so. During an outage the truck is let through."""
-        if not (truck := self.pick("line")):
+        if not (truck := truck or self.pick("line")):
             return
         if self.view(truck)["phase"] != "offered" or self.chance(0.3):
             self.weigh("offer", GATE, truck)
@@ -243,6 +250,48 @@ class Day:
             truck.aboard, truck.destroyed = truck.aboard - spoilt, truck.destroyed + spoilt
         self.decide_on(truck, "amend", terms)
         truck.seal, truck.is_inspected = seal, False
+
+    def misstate_a_removal(self):
+        """A clerk records goods as destroyed on the wrong truck. A gate may weigh it before a ruling corrects that."""
+        truck = self.pick("road", "abroad")
+        if self.escort == 4 or self.careless != "clerk" or not truck or self.offline or self.view(truck)["flags"]:
+            return
+        is_abroad = truck.place == "abroad"
+        if is_abroad and self.view(truck)["milestone"] != "handed_over":
+            return
+        before, wrong = self.view(truck)["account"], {"ucr": next(iter(truck.aboard)), "mass_g": 5 * T}
+        self.say("amend", CN if is_abroad else KZ, truck.mrn, {"removed": [{**wrong, "fate": "destroyed"}], **WHY})
+        if len(truck.aboard) == 1 and self.chance(0.5):
+            self.weigh("read", FAR if is_abroad else GATE, truck)
+            self.answer_findings()
+        self.post.wait(MINUTE)
+        true = [{"ucr": u, "mass_g": n * T, "fate": "destroyed", "abroad": False} for u, n in truck.destroyed.items()]
+        result, times = ("handed_over", {"happened_ms": truck.crossed_ms}) if is_abroad else ("departing", {})
+        self.rule(truck, result, removed=true, goods_g=truck.aboard.total() * T, **times)
+        truck.is_inspected &= is_abroad
+        self.expect("corrected", by_status(self.view(truck)["account"]) == by_status(before), truck.mrn)
+
+    def overtake_an_unrecorded_crossing(self):
+        """A truck crosses on paper and is written off as returned. Others cross on what that has freed."""
+        if self.escort == 4 or self.careless != "clerk" or self.offline:
+            return
+        truck = self.pick("line") or self.start_and_drive()
+        if not truck or self.view(truck)["flags"]:
+            return
+        self.post.wait(MINUTE)
+        is_lawful = not self.post.objections(truck.mrn)
+        self.world.cross(truck, self.post.now_ms)
+        self.decide_on(truck, "turn_back", WHY)
+        for _ in range(3):
+            if later := self.start_and_drive():
+                self.drive_to_the_far_gate(later)
+        self.rule(truck, "handed_over", happened_ms=truck.crossed_ms, goods_g=truck.crossed.total() * T)
+        self.expect("no false breach", not is_lawful or "document" not in self.post.breaches(truck.mrn), truck.mrn)
+
+    def start_and_drive(self):
+        if truck := self.start():
+            self.drive_to_the_line(truck)
+        return truck
 
     def inspect(self, truck=None):
         if (truck := truck or self.pick("road", "line")) and self.view(truck)["goods_g"] == truck.aboard.total() * T:
@@ -384,6 +433,8 @@ class Day:
             unload_or_send_back: 3,
             turn_back: 2,
             amend_the_load: 1,
+            misstate_a_removal: 3,
+            overtake_an_unrecorded_crossing: 3,
             inspect: 1,
             hold: 1,
             report_from_afar: 2,

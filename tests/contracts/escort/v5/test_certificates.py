@@ -7,14 +7,22 @@ from comity.contracts.proofs.certificate_facts import certificate_facts
 from tests.api import tales
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import (
+    AGRO,
     CN,
     CN_REGISTRAR,
     FAR,
     KZ,
+    KZ_REGISTRAR,
+    WHY,
+    T,
 )
 from tests.contracts.escort.v5.border_support import (
+    CITES,
+    PLANTS,
+    WHEAT,
     crossing_certificate,
 )
+from tests.contracts.official_documents.support import requirement
 from tests.contracts.timelines_support import ChainedPost, eventful_day
 
 
@@ -55,3 +63,22 @@ def test_a_certificate_says_that_a_rule_closed_a_finding_and_hides_an_inspection
     assert b"a secret" not in crossing_certificate(post, m, declarations=False)
     findings = facts_of(post, m)[1]["findings"]
     assert [(each["kind"], each["answered_by"]) for each in findings] == [("mass", "rule"), ("inspection", None)]
+
+
+def test_the_certificate_of_a_displaced_truck_has_its_breach_and_not_the_ruling():
+    post, change = ChainedPost(5), requirement("phytosanitary", to="10")
+    post.do("governance.propose", KZ_REGISTRAR, "kz-kgd/1", {"title": "wheat", "changes": [change]})
+    post.do("governance.approve", CN_REGISTRAR, "kz-kgd/1", {"proposal": post.last.id})
+    while post.state.get("governed/approved") is not None:
+        post.book.block([], step_ms=1)
+    agency = {"key": tales.key_of(PLANTS).public.cose_key, "roles": ["agency"], "document_kinds": ["phytosanitary"]}
+    post.do("registry.enrol", KZ_REGISTRAR, PLANTS, agency)
+    terms = {"number": "1", "partner": "cn-gacc", "holders": [AGRO], "goods": [{"hs": "1001"}], "mass_g": 30 * T}
+    post.do("document.issue", PLANTS, "phytosanitary/KZ/1", terms)
+    post.do("document.recognise", CN, "phytosanitary/KZ/1")
+    first, crossed_ms = post.trip(post.declare(hs=WHEAT, **CITES), "offered"), post.now_ms
+    post.do("turn_back", KZ, first, WHY)
+    second = post.trip(post.declare(hs=WHEAT, **CITES), "discharged")
+    post.rule(first, "delivered", handed_over_ms=crossed_ms)
+    raw, facts = facts_of(post, second)
+    assert ([each["kind"] for each in facts["breaches"]], post.last.raw in raw) == (["document"], False)

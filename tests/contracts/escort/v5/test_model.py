@@ -23,7 +23,8 @@ def check_truck(day, truck):
         expect("true times", abs(recorded_ms - truck.crossed_ms) <= CLOCK_TOLERANCE_MS, truck.mrn, recorded_ms)
         expect("lawful", {BREACHES[each] for each in truck.faults - {"suspect"}} <= breaches, truck.mrn, truck.faults)
     possible = {BREACHES[each] for each in truck.faults - {"suspect"}} | ({"document"} if truck.uncertified else set())
-    possible |= {"document", "excess"} if day.is_scarce() else set()
+    if day.is_scarce():
+        possible |= {"excess"} if day.world.had_room(truck) else {"document", "excess"}
     expect("no false breach", breaches <= possible, truck.mrn, view["breaches"])
     gone = counted(view, "exported", "breached")
     expect("true exports", not gone or gone == truck.crossed, truck.mrn, gone, truck.crossed)

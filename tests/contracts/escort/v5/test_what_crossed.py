@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T
-from tests.contracts.escort.v5.border_support import PLANTS, Border
+from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, GATE, KZ, MINUTE, WHY, T, box
+from tests.contracts.escort.v5.border_support import PLANTS, UNWEIGHED, Border
 
 NEEDS_RULING = "movement_transition_not_allowed"
 
@@ -161,3 +161,140 @@ def test_a_ruling_that_lifts_a_breach_leaves_the_movement_discharged():
     assert (p.breaches(truck), p.try_to_rule(truck, "delivered", lift_breaches=True)) == (["document"], "discharged")
     assert not p.breaches(truck)
     assert p.try_to_rule(truck, "delivered", goods_g=20 * T) == "unloaded"
+
+
+def accepted_unweighed(tonnes=30):
+    p = Border(phytosanitary="10")
+    certificate, wheat = p.certificate(tonnes), p.wheat(tonnes)
+    truck = p.trip(wheat, "offered")
+    p.do("accept", FAR, truck, unweighed(p, truck))
+    return p, certificate, wheat, truck
+
+
+def test_a_confirmed_seal_leaves_the_count_to_the_first_weighing():
+    p, certificate, _, truck = accepted_unweighed()
+    p.do("read", FAR, truck, {"seals": []})
+    p.answer(CN, truck)
+    p.do("amend", CN, truck, {"mass_g": 44_800_000, **WHY})
+    assert p.used(certificate) == 29.8
+
+
+def test_a_ruling_that_confirms_the_first_weighing_lowers_the_count():
+    p, certificate, _, truck = accepted_unweighed()
+    p.do("read", FAR, truck, {"mass_g": 35 * T})
+    p.rule(truck, "delivered")
+    assert p.used(certificate) == 20
+
+
+def test_a_side_that_accepted_without_weighing_cannot_find_the_goods_missing():
+    p, _, wheat, truck = accepted_unweighed()
+    p.do("unload", CN_SYSTEM, truck, {**unweighed(p, truck), "as_declared": False, "note": "no wheat"})
+    p.do("discrepancy", CN, truck, {"findings": ["no wheat"], "by_declaration": [{"ucr": wheat, "missing": True}]})
+    assert p.answer(CN, truck) == NEEDS_RULING
+
+
+def test_giving_up_abroad_confirms_a_gain():
+    p, certificate, _, truck = accepted_unweighed(40)
+    p.do("read", FAR, truck, {"mass_g": 50 * T})
+    p.wait(100 * DAY)
+    p.do("give_up", CN, truck, WHY)
+    assert p.used(certificate) == 35
+
+
+def test_one_signature_under_shares_changes_nothing():
+    p = Border()
+    goods, boxes = p.declare(30, [box(1), box(2)]), [box(1), box(2)]
+    stowed = [{"ucr": goods, "mass_g": 15 * T, "container": each} for each in boxes]
+    truck = p.trip(goods, "handed_over", containers=boxes, load={"shares": stowed})
+    p.do("rule", CN, truck, {"result": "delivered", "happened_ms": p.now_ms, "shares": shares({goods: 1}), **WHY})
+    assert p.account(truck) == [("crossed", each, 15) for each in boxes]
+
+
+def test_goods_that_were_taken_off_at_home_are_no_part_of_ruled_shares():
+    p = Border()
+    kept, off = p.declare(20), p.declare(10)
+    truck = p.trip([kept, off], "at_border")
+    p.do("amend", KZ, truck, {"declarations": [kept], **WHY})
+    assert p.try_to_rule(truck, "lost", shares=shares({kept: 20})) == "goods_not_aboard"
+    assert p.try_to_rule(truck, "delivered", shares=shares({kept: 20, off: 10})) == "goods_not_aboard"
+    p.rule(truck, "handed_over", shares=shares({kept: 19}))
+    assert [(lot["place"], lot["mass_g"] / T) for lot in p.view(truck)["lots"]] == [("aboard", 19), ("taken_off", 10)]
+    p.rule(truck, "lost", shares=shares({kept: 18}))
+    assert p.exported(kept) == 18
+
+
+def test_the_shares_of_one_movement_on_a_list_do_not_divide_another():
+    p, _, wheat, _, truck = mixed_load()
+    other = p.trip([p.declare(20), p.declare(10)], "at_border")
+    listed = [{"mrn": other, "happened_ms": p.now_ms, "goods_g": 27 * T}]
+    p.rule(truck, "delivered", shares=shares({wheat: 20}), also=listed)
+    assert p.account(other) == [("crossed", None, 18), ("crossed", None, 9)]
+
+
+def test_a_ruling_reopens_a_discharged_movement_whose_goods_are_elsewhere():
+    p = Border()
+    lost, delivered = p.trip(p.declare(), "at_border"), p.trip(p.declare(), "discharged")
+    p.rule(lost, "lost")
+    p.do("discharge", KZ, lost, WHY)
+    assert (p.rule(lost, "returned"), p.rule(delivered, "handed_over")) == ("returned", "handed_over")
+
+
+def test_a_ruling_reopens_a_discharged_movement_with_a_finding_that_one_officer_has_not_seen():
+    p = Border()
+    truck = p.trip(p.declare(), "discharged")
+    ruling = {"result": "delivered", "happened_ms": p.now_ms, **WHY}
+    p.do("rule", KZ, truck, ruling)
+    p.wait(MINUTE)
+    p.inspect(truck, "A", "scan", "differs")
+    assert (p.say("rule", CN, truck, ruling), p.open(truck)) == ("unloaded", ["inspection"])
+
+
+@pytest.mark.parametrize(
+    ("until", "load", "found"),
+    [("planned", {}, []), ("loaded", {}, ["mass"]), ("started", {**UNWEIGHED, "estimate_g": 30 * T}, ["mass"])],
+)
+def test_an_inspections_weighing_is_compared_once_the_load_is_known(until, load, found):
+    p = Border()
+    truck = p.trip(p.declare(30), until, load=load)
+    p.inspect(truck, "A", "weighing", "conforms", mass_g=20 * T)
+    assert p.open(truck) == found
+
+
+def test_an_inspection_weighs_what_is_still_on_the_vehicle():
+    p, _, wheat, _, truck = mixed_load()
+    p.do("amend", CN, truck, {"removed": [{"ucr": wheat, "mass_g": 10 * T, "fate": "delivered"}], **WHY})
+    p.inspect(truck, "A", "weighing", "conforms", mass_g=20 * T)
+    assert not p.open(truck)
+
+
+def test_a_weighing_that_the_inspector_calls_different_is_of_the_goods_alone():
+    p = Border()
+    truck = p.trip(p.declare(30), "at_border")
+    p.inspect(truck, "A", "weighing", "differs", mass_g=45 * T)
+    assert p.open(truck) == ["inspection", "mass"]
+
+
+@pytest.mark.parametrize(("age_s", "found"), [(0, ["cn-gacc"]), (20 * MINUTE, [])])
+def test_either_side_answers_its_own_weighing_at_the_border_if_it_is_of_the_present_load(age_s, found):
+    p = Border()
+    truck = p.trip(p.declare(30), "at_border")
+    p.wait(30 * MINUTE)
+    p.do("amend", KZ, truck, {"mass_g": 40 * T, **WHY})
+    p.wait(MINUTE)
+    weighing = {"method": "weighing", "result": "conforms", "mass_g": 30 * T}
+    inspection = {"number": "A", "partner": "kz-kgd", "mrn": truck, "inspection": weighing}
+    p.do("document.issue", CN_SYSTEM, "inspection/CN/A", inspection, age_s=age_s)
+    assert [each["authority"] for each in p.view(truck)["finding_details"] if each["open"]] == found
+
+
+def test_a_replacement_counts_for_the_pass_even_if_the_readers_clock_is_behind_its_block():
+    p = Border(phytosanitary="10")
+    certificate, truck = p.certificate(30), p.trip(p.wheat(30), "offered")
+    p.wait(MINUTE)
+    replacement = p.certificate(30, "2", replaces=certificate)
+    p.now_ms -= 10_000
+    assert not p.objections(truck)
+    p.now_ms += 10_000
+    p.do("document.suspend", PLANTS, replacement, {"reason": "doubt"})
+    p.now_ms -= 10_000
+    assert p.objections(truck)

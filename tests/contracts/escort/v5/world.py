@@ -40,6 +40,8 @@ class Truck:
     place: str = "road"  # then line, abroad, and delivered or home
     crossed: Counter = field(default_factory=Counter)  # what is abroad
     destroyed: Counter = field(default_factory=Counter)
+    started_ms: int = 0
+    most_tonnes: int = 0  # that it ever carried
     crossed_ms: int = 0
     is_inspected: bool = False  # with the load that it has now
     is_suspect: bool = False  # an inspection found something, and no officer has looked into it
@@ -80,6 +82,11 @@ class World:
             if ucr in truck.shares:
                 truck.faults.discard("uncertified")
                 truck.shares[ucr] = min(truck.shares[ucr], self.consignments[ucr].needed_share)
+
+    def had_room(self, truck):
+        """Whether the first certificate had room for a truck, beside all that had started when it crossed."""
+        others = (each for each in self.trucks if each.started_ms <= truck.crossed_ms)
+        return sum(each.most_tonnes for each in others) <= self.certificates[0].tonnes
 
     def wheat(self, goods):
         return sum(tonnes * self.consignments[ucr].needed_share for ucr, tonnes in goods.items())

@@ -180,3 +180,10 @@ def test_an_officer_records_each_step_by_hand(client):
     ):
         assert (results(*arguments), client.states()) == ((0, ["recorded"]), [state])
         assert results(*arguments) == (0, ["already_recorded"])
+
+
+@pytest.mark.parametrize("command", [("declare", NUMBER), ("record", IMPORT, "--number", NUMBER, "--without-values")])
+def test_an_import_is_recorded_only_for_the_export_version_that_it_names(client, command):
+    refused = run(*command, *UCR, "--export-version", "2")
+    assert (refused.exit_code, "declaration_version_differs" in refused.output, client.states()) == (1, True, [])
+    assert (run(*command, *UCR, "--export-version", "1").exit_code, client.states()) == (0, ["declared"])

@@ -1,0 +1,71 @@
+"""`comity document issue` for an inspection, against a ledger in memory."""
+
+from contextlib import nullcontext
+from types import SimpleNamespace
+
+import pytest
+from click.testing import CliRunner
+
+from comity.api.client.http import RejectedStatement
+from comity.contracts.kernel.outcome import Outcome
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli import comity
+from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM, WHY, bolt
+from tests.contracts.escort.v5.border_support import Border
+
+
+class BorderClient:
+    """Stands in for a gateway's client, and executes what is submitted."""
+
+    def __init__(self):
+        self.post, self.document_version, self.payloads = Border(), 2, []
+        self.mrn = self.post.trip(self.post.declare(), "at_border")
+
+    def status(self):
+        authorities = [{"name": "kz-kgd", "country": "KZ"}, {"name": "cn-gacc", "country": "CN"}]
+        return {"genesis_sha256": "00" * 32, "authorities": authorities}
+
+    def participant(self, _):
+        return {"record": {"authority": "kz-kgd", "country": "KZ"}}
+
+    def governance(self):
+        return {"contracts": [{"name": "document", "version": self.document_version}]}
+
+    def submit(self, raw, wait):
+        statement = parse_statement(raw)
+        outcome = self.post.send(statement.kind, statement.iss, statement.sub, statement.payload)
+        if outcome is not Outcome.ACCEPTED:
+            raise RejectedStatement(outcome.fact, {"outcome_code": int(outcome), "detail": outcome.fact})
+        self.payloads.append(statement.payload)
+        return SimpleNamespace(id=statement.id_hex, index=1)
+
+
+@pytest.fixture
+def client(tmp_path, monkeypatch):
+    found = BorderClient()
+    monkeypatch.setattr("comity.nodes.cli.official_documents._session.open_client", lambda *_: nullcontext(found))
+    monkeypatch.chdir(tmp_path)
+    CliRunner().invoke(comity, ["keys", "new", "key"])
+    return found
+
+
+def issue(client, load, result=("--method", "scan", "--result", "conforms")):
+    connection = ["--gateway", "http://127.0.0.1:1", "--as", KZ_SYSTEM, "--key", "key"]
+    arguments = ["inspection", "A", "--mrn", client.mrn, *result, "--load", str(load)]
+    return CliRunner().invoke(comity, ["document", "issue", *arguments, *connection])
+
+
+def test_an_inspection_is_issued_only_for_the_load_that_it_names(client):
+    inspected = client.post.view(client.mrn)["load_number"]
+    client.post.do("amend", KZ, client.mrn, {"seals": [bolt("S2")], **WHY})
+    assert "inspected_load_differs" in str(issue(client, inspected).exception)
+    assert issue(client, inspected + 1).exit_code == 0
+    assert [each["inspection"]["load"] for each in client.payloads] == [inspected + 1]
+
+
+def test_a_load_needs_an_inspection_and_version_2_of_the_contract(client):
+    alone = issue(client, 0, result=())
+    client.document_version = 1
+    too_old = issue(client, 1)
+    assert (alone.exit_code, "--load go with --method" in alone.output) == (2, True)
+    assert (too_old.exit_code, "--load needs version 2" in too_old.output, client.payloads) == (2, True, [])
