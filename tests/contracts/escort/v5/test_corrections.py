@@ -3,6 +3,8 @@
 import pytest
 
 from comity.contracts.escort._v5 import queries
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.official_documents.record import load_document
 from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box
 from tests.contracts.escort.v5.border_support import CITES, PLANTS, UNWEIGHED, WHEAT, Border
 from tests.contracts.escort.v5.test_what_crossed import mixed_load, shares, unweighed
@@ -270,7 +272,8 @@ def test_a_truck_that_had_started_keeps_its_part_when_its_crossing_is_ruled(p):
     assert (p.breaches(first), p.breaches(second)) == (["document"], [])
 
 
-def test_a_displaced_truck_keeps_its_other_documents(p):
+def test_a_displaced_truck_keeps_its_other_documents():
+    p = Border(phytosanitary="10 12")
     p.certificate(30)
     p.certificate(20, "2", goods=[{"hs": "1206"}])
     seeds, more = (p.declare(20, hs="120600", documents=[{**CITES["documents"][0], "number": "2"}]) for _ in "12")
@@ -328,6 +331,22 @@ def test_the_start_and_not_the_plan_gives_a_truck_its_place(p, is_ruled):
         p.rule(second, "departing", started_ms=crossed_ms - 1000)
     p.rule(first, "delivered", handed_over_ms=crossed_ms)
     assert p.breaches(first) == (["document"] if is_ruled else [])
+
+
+def test_a_truck_that_may_be_abroad_stays_under_way_on_its_document(p):
+    certificate = p.certificate(30)
+    truck, _ = unrecorded_crossing(p)
+    p.do("accept", FAR, truck, p.weighed(truck, 45), age_s=8 * MINUTE)
+    assert load_document(WorkingSet(p.state), certificate).under_way == ((truck, 30 * T),)
+
+
+def test_a_load_that_grows_at_home_has_its_documents_judged_only_at_the_offer(p):
+    p.certificate(40)
+    wheat = p.wheat(40)
+    p.trip(p.wheat(10), "discharged", mass=25)
+    truck = p.trip(wheat, "at_border", load={**UNWEIGHED, "estimate_g": 30 * T})
+    p.do("read", GATE, truck, {"mass_g": 53 * T})
+    assert (p.open(truck), p.offer_and_accept(truck, 53), p.open(truck)) == ([], False, ["document"])
 
 
 # A load that nobody weighed before it crossed.
