@@ -23,6 +23,7 @@ from comity.contracts.official_documents.coverage import (
     Matcher,
     Shortfall,
 )
+from comity.contracts.official_documents.ids import kind_in
 from comity.contracts.official_documents.kinds import DocumentKind
 from comity.contracts.official_documents.record import IN_FORCE, OfficialDocument, load_document
 from comity.contracts.official_documents.write_offs import DocumentUse, _current, movement_documents, set_uses
@@ -65,6 +66,40 @@ def store_allocation(working: WorkingSet, mrn: str, allocation: Allocation, *, u
     set_uses(working, mrn, uses, under_way=under_way)
     detail = tuple(value for share, amount in allocation.items() if share.part != TOTAL for value in (*share, amount))
     working.put(_detail_key(mrn), detail or None)
+
+
+def at_least(allocation: Allocation, spent: Allocation) -> Allocation:
+    """Return an allocation in which each document and goods line bears at least what was `spent` of it.
+
+    Only an overdraft may move, to another document of the same kind.
+    """
+    if not spent:
+        return allocation
+    found, now, before = dict(allocation), _by_part(allocation), _by_part(spent)
+    gained: Counter[str] = Counter()
+    for (document, part), amount in (now - before).items():
+        gained[kind_in(document)] += amount if part == TOTAL else 0
+    lacking = before - now
+    moved: Counter[str] = Counter()
+    for document in sorted(document for document, part in lacking if part == TOTAL):
+        moved[document] = min(before[document, OVERDRAWN], lacking[document, TOTAL], gained[kind_in(document)])
+        gained[kind_in(document)] -= moved[document]
+    restored: Counter[tuple[str, str]] = Counter()
+    for share, amount in sorted(spent.items()):
+        key, has = (share.document, share.part), found.get(share, 0)
+        if share.part == OVERDRAWN and not lacking[share.document, TOTAL]:  # the document has room for it now
+            continue
+        if (added := min(amount - has, lacking[key] - moved[share.document] - restored[key])) > 0:
+            found[share] = has + added
+            restored[key] += added
+    return found
+
+
+def _by_part(allocation: Allocation) -> Counter[tuple[str, str]]:
+    amounts: Counter[tuple[str, str]] = Counter()
+    for share, amount in allocation.items():
+        amounts[share.document, share.part] += amount
+    return amounts
 
 
 class AllocatingMatcher(Matcher):

@@ -1,12 +1,13 @@
 """Commits a draft, and makes every balance follow the lots: declarations, documents and the trip request.
 
 Each is computed from the movement as it is now, never from the difference that a statement made. So an undo, a ruling
-and an amendment need no rule of their own.
+and an amendment need no rule of their own. The exception is what has been spent of a document: only a ruling frees it.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping
 from dataclasses import replace
 
 from comity.contracts.declaration._recognised_content import recognised_content
@@ -14,7 +15,7 @@ from comity.contracts.escort import record as states
 from comity.contracts.escort._account import CROSSED, account, crossed_at_ms
 from comity.contracts.escort._v5.crossing import DOCUMENT, uncovered_gain
 from comity.contracts.escort._v5.documents import Match, matches
-from comity.contracts.escort.record import Movement
+from comity.contracts.escort.record import Movement, Plan
 from comity.contracts.escort.timeline import (
     ABOARD,
     CLOSED,
@@ -38,7 +39,13 @@ from comity.contracts.escort.v4._reservations import book_lots, due_booking, fin
 from comity.contracts.escort.v4._rulings import record_breaches
 from comity.contracts.kernel.plain_record import load_plain
 from comity.contracts.official_documents import kinds
-from comity.contracts.official_documents._allocation import TOTAL, Allocation, load_allocation, store_allocation
+from comity.contracts.official_documents._allocation import (
+    TOTAL,
+    Allocation,
+    at_least,
+    load_allocation,
+    store_allocation,
+)
 from comity.contracts.official_documents.coverage import documents_matter
 from comity.contracts.official_documents.ids import kind_in
 
@@ -124,8 +131,12 @@ def movements_key(ucr: str) -> str:
 
 def used_g(draft: MovementDraft) -> dict[str, int]:
     """Return the mass of each declaration that uses up documents."""
+    return _used_g(draft.plan, draft.timeline)
+
+
+def _used_g(plan: Plan, timeline: Timeline) -> Counter[str]:
     masses_g: Counter[str] = Counter()
-    for entry in account(draft.plan, draft.timeline):
+    for entry in account(plan, timeline):
         if entry.status in _USE_DOCUMENTS:
             masses_g[entry.ucr] += entry.mass_g
     return masses_g
@@ -151,6 +162,7 @@ def write_off(draft: MovementDraft) -> None:
     for match in matches(draft, masses_g, crossed_ms or draft.time_ms, overdraw=crossed_ms is not None):
         for share, amount in _keeping_what_falls_short(match, earlier).items():
             allocation[share] = max(amount, allocation.get(share, 0))
+    allocation = at_least(allocation, _spent(draft, earlier, masses_g))
     if not under_way and crossed_ms is None:  # the trip was never made
         allocation = {share: amount for share, amount in allocation.items() if share.ucr}
     store_allocation(working, plan.mrn, allocation, under_way=under_way)
@@ -158,6 +170,23 @@ def write_off(draft: MovementDraft) -> None:
         listed = working.row(movements_key(ucr)) or ()
         if plan.mrn not in listed:
             working.put(movements_key(ucr), (*listed, plan.mrn)[-MAX_MOVEMENTS_FOLLOWED:])
+
+
+def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int]) -> Allocation:
+    """Return the write-offs that stand whatever is declared now: those of goods that had crossed or been destroyed.
+
+    Goods that come back take their part with them. A joint ruling matches everything anew.
+    """
+    plan, timeline, before = draft.plan, draft.timeline, draft.before
+    is_open = any(crossed_at_ms(plan, each) is None and is_under_way(each) for each in (before, timeline))
+    if not earlier or is_open or timeline.rulings[-1:] != before.rulings[-1:]:
+        return {}
+    before_g, spent = _used_g(draft.record.plan, before), {}
+    for share, amount in earlier.items():
+        had_g, has_g = before_g[share.ucr], masses_g.get(share.ucr, 0)
+        if has_g or not share.ucr:
+            spent[share] = amount * has_g // had_g if has_g < had_g else amount
+    return spent
 
 
 def _keeping_what_falls_short(match: Match, earlier: Allocation) -> Allocation:

@@ -381,7 +381,7 @@ class Day:
         request = {"content": self.post.content(goods.tonnes, **wheat, **CITES), "reason": "typing error"}
         self.post.say("declaration.request_amendment", AGRO, ucr, request)
         if self.decide("declaration.accept_amendment", KZ_SYSTEM, ucr):
-            goods.share = share
+            goods.highest_share, goods.share = max(goods.highest_share, goods.share), share
             self.log.append(f"{ucr[-8:]} {goods}")
 
     def decide_on_recognition(self):

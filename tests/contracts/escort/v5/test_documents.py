@@ -38,7 +38,7 @@ def half_net(p):
 
 def test_a_write_off_shrinks_only_when_the_partner_recognises_the_smaller_version(p):
     certificate, u = p.certificate(30), p.wheat(30)
-    p.trip(u, "discharged")
+    p.trip(u, "started")
     p.amend_declaration(u, half_net(p))
     assert p.used(certificate) == 30
     p.recognise(u)

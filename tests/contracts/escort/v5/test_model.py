@@ -74,9 +74,11 @@ def end_truthfully(day):
             )
             day.expect("account", told == tonnes, truck.mrn, view["account"], status, tonnes)
     used = sum(post.used(each.name) for each in world.certificates)
-    crossed, destroyed = (sum(world.wheat(getattr(t, name)) for t in world.trucks) for name in ("crossed", "destroyed"))
+    crossed = sum(world.wheat(t.crossed) for t in world.trucks)
+    # Only the trucks that are not at home have just had a ruling.
+    most = sum((world.most_wheat if t.place == "home" else world.wheat)(t.crossed + t.destroyed) for t in world.trucks)
     # Goods that were destroyed at home overdraw nothing, so they may use less.
-    day.expect("write-offs", crossed - 0.01 <= used <= crossed + destroyed + 0.01, used, crossed, destroyed)
+    day.expect("write-offs", crossed - 0.01 <= used <= most + 0.01, used, crossed, most)
 
 
 def play(escort, seed, steps=45):

@@ -26,6 +26,7 @@ class Consignment:
     share: float
     recognised_share: float
     suspended: bool = False
+    highest_share: float = 0  # of its earlier versions
 
     @property
     def needed_share(self):
@@ -87,6 +88,11 @@ class World:
         """Whether the first certificate had room for a truck, beside all that had started when it crossed."""
         others = (each for each in self.trucks if each.started_ms <= truck.crossed_ms)
         return sum(each.most_tonnes for each in others) <= self.certificates[0].tonnes
+
+    def most_wheat(self, goods):
+        """By the version with the most wheat: without a ruling, an amendment frees nothing that is spent."""
+        found = ((tonnes, self.consignments[ucr]) for ucr, tonnes in goods.items())
+        return sum(tonnes * max(each.needed_share, each.highest_share) for tonnes, each in found)
 
     def wheat(self, goods):
         return sum(tonnes * self.consignments[ucr].needed_share for ucr, tonnes in goods.items())
