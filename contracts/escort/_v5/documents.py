@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from comity.contracts.declaration._recognised_content import recognised_content
+from comity.contracts.declaration.consignment import tolerance_g
 from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import crossed_at_ms
@@ -20,7 +21,7 @@ from comity.contracts.escort.v4._draft import MovementDraft
 from comity.contracts.governance._requirement_history import requirements_at
 from comity.contracts.official_documents import kinds
 from comity.contracts.official_documents._allocation import OVERDRAWN, AllocatingMatcher, Allocation, load_allocation
-from comity.contracts.official_documents.coverage import Coverage, Direction
+from comity.contracts.official_documents.coverage import Coverage, DeclaredGoods, Direction
 from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.registry.record import load_authority
 
@@ -91,6 +92,17 @@ def matches(
         yield match
 
 
+def _goods(draft: MovementDraft, ucr: str, content: Content, mass_g: int) -> DeclaredGoods:
+    """Return what documents must cover of a gross mass, in proportion even if that is more than was declared.
+
+    It can be, if destroyed goods were replaced or the declaration was lowered. A weighing error is not more goods.
+    """
+    goods, declared_g = declared_goods(ucr, draft.declaration(ucr).declarant, content, mass_g), content.gross_mass_g
+    if not declared_g or mass_g <= declared_g + tolerance_g(declared_g, draft.parameters):
+        return goods
+    return goods._replace(lines=tuple(line._replace(mass_g=line.mass_g * mass_g // declared_g) for line in goods.lines))
+
+
 def _match(
     draft: MovementDraft,
     masses_g: Mapping[str, int],
@@ -121,7 +133,7 @@ def _match(
     codes: list[str] = []
     net_g = {}
     for (ucr, mass_g), content in zip(masses_g.items(), contents, strict=True):
-        goods = declared_goods(ucr, draft.declaration(ucr).declarant, content, mass_g)
+        goods = _goods(draft, ucr, content, mass_g)
         codes += [line.code for line in goods.lines]
         net_g[ucr] = sum(line.mass_g for line in goods.lines)
         coverage += matcher.cover_goods(goods)

@@ -407,7 +407,7 @@ def test_a_suspended_document_that_is_not_required_is_not_written_off():
 
 def test_goods_are_changed_only_while_all_movements_can_be_matched_again(p, monkeypatch):
     monkeypatch.setattr(queries, "MAX_LINES_MATCHED", 14)  # two movements of one line
-    certificate, wheat = p.certificate(200), p.wheat(120)
+    certificate, wheat = p.certificate(200), p.declare(120, hs=WHEAT, item={"mass_g": 30 * T}, **CITES)
     p.trip(wheat, "discharged"), p.trip(wheat, "discharged")
     two_lines = [{"hs": hs, "description": "goods", "mass_g": 60 * T} for hs in (WHEAT, "100119")]
     correction = {"content": p.content(120, goods=two_lines, **CITES), "reason": "weighed"}

@@ -67,3 +67,39 @@ def test_a_ruling_lowers_a_write_off_only_with_both_signatures(p):
     assert p.used(certificate) == 30
     p.do("rule", CN, m, ruling)
     assert p.used(certificate) == 15
+
+
+def test_a_ruling_writes_off_all_that_crossed_though_less_is_declared(p):
+    certificate, u = p.certificate(30), p.wheat(30)
+    m = p.trip(u, "discharged")
+    amend(p, u, "gross mass")
+    p.rule(m, "delivered", goods_g=30 * T)
+    assert p.used(certificate) == 30
+
+
+def refilled(p, ucr):
+    """Return a truck at the border, of whose 30 tonnes 8 were destroyed and replaced."""
+    m = p.trip(ucr, "at_border")
+    p.do("amend", KZ, m, {"removed": [{"ucr": ucr, "mass_g": 8 * T, "fate": "destroyed"}], **WHY})
+    p.do("amend", KZ, m, {"mass_g": 45 * T, **WHY})
+    return m
+
+
+def test_replacements_for_destroyed_goods_are_held_without_a_certificate(p):
+    p.certificate(30)
+    m = refilled(p, p.wheat(30))
+    assert p.objections(m)
+    assert (p.offer_and_accept(m), p.open(m)) == (False, ["document"])
+
+
+def test_replacements_for_destroyed_goods_cross_on_a_further_certificate(p):
+    first, u = p.certificate(30), p.wheat(30)
+    m = refilled(p, u)
+    second = p.certificate(10, "2", ucr=u)
+    assert (p.offer_and_accept(m), p.used(first), p.used(second)) == (True, 30, 8)
+
+
+def test_a_load_within_the_weighing_tolerance_uses_the_declared_mass(p):
+    certificate = p.certificate(30)
+    p.trip(p.wheat(30), "discharged", mass=45.05)
+    assert p.used(certificate) == 30
