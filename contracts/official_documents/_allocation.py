@@ -26,6 +26,7 @@ from comity.contracts.official_documents.coverage import (
 from comity.contracts.official_documents.ids import kind_in
 from comity.contracts.official_documents.kinds import DocumentKind
 from comity.contracts.official_documents.record import IN_FORCE, OfficialDocument, load_document
+from comity.contracts.official_documents.requirements import Rule
 from comity.contracts.official_documents.write_offs import DocumentUse, _current, movement_documents, set_uses
 
 TOTAL, OVERDRAWN = "", "overdrawn"
@@ -131,9 +132,13 @@ class AllocatingMatcher(Matcher):
         self._earlier, self._have_left, self._load_number = earlier or {}, have_left, load_number
         self._yielded, self._is_past = yielded or {}, is_past
         self._ucr = self._code = ""  # of the goods that are being covered
+        self._exempt: set[str] = set()  # their codes that need no document, if others of them do
 
     def _cover(self, kind: DocumentKind, goods: DeclaredGoods, documents: list[OfficialDocument]) -> Coverage:
         self._ucr = goods.ucr
+        rule, codes = Rule(self._rules.get(kind.name, "")), {line.code for line in goods.lines}
+        exempt = {code for code in codes if not rule.applies_to(code)}
+        self._exempt = exempt if kind.unit == kinds.MASS and exempt != codes else set()
         coverage = super()._cover(kind, goods, documents)
         self.allocation |= {Share(use.document, use.ucr): use.amount for use in coverage.uses}
         return coverage
@@ -148,6 +153,8 @@ class AllocatingMatcher(Matcher):
         overdraw: bool = False,
     ) -> Shortfall | None:
         self._code = line.code
+        if line.code in self._exempt:  # a document that names no goods is there for those that need it
+            documents = [each for each in documents if each.codes]
         # A document that is not required blocks nothing, but it shows all that crossed on it.
         covering = (each for each in documents if each.match_length(line.code) is not None)
         overdraw = overdraw or (self._crossed and any(self._standing(each) == IN_FORCE for each in covering))

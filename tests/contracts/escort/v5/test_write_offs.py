@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, STEPPE, WHY, T
-from tests.contracts.escort.v5.border_support import CITES, ROADS, WHEAT, Border
+from tests.contracts.escort.v4.post_support import AGRO, CN, GATE, KZ, STEPPE, WHY, T
+from tests.contracts.escort.v5.border_support import CITES, PLANTS, ROADS, WHEAT, Border
 
 AMENDMENTS = {
     "gross mass": {"tonnes": 15, "hs": WHEAT, **CITES},
@@ -103,3 +103,23 @@ def test_a_load_within_the_weighing_tolerance_uses_the_declared_mass(p):
     certificate = p.certificate(30)
     p.trip(p.wheat(30), "discharged", mass=45.05)
     assert p.used(certificate) == 30
+
+
+def wheat_and_steel(p, order=1):
+    goods = [{"hs": hs, "description": "goods", "mass_g": 10 * T} for hs in (WHEAT, "720810")]
+    return p.declare(20, goods=goods[::order], **CITES)
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_goods_that_need_no_certificate_leave_it_to_those_that_do(p, order):
+    certificate = p.issue("phytosanitary", "1", PLANTS, holders=[AGRO], mass_g=10 * T)
+    u = wheat_and_steel(p, order)
+    for used in (5, 10):
+        p.trip(u, "handed_over", mass=25)
+        assert p.used(certificate) == used
+
+
+def test_goods_that_need_no_certificate_use_one_that_names_them(p):
+    certificate = p.certificate(20, goods=[{"hs": "1001"}, {"hs": "7208"}])
+    p.trip(wheat_and_steel(p), "handed_over", mass=35)
+    assert p.used(certificate) == 20
