@@ -152,3 +152,18 @@ def crossing_certificate(post, mrn, **options):
     with tempfile.TemporaryDirectory() as folder:
         post.book.export(Path(folder) / "archive")
         return certificate_of_archive(Path(folder) / "archive", POLICY, mrn, **options)
+
+
+def shares(masses):
+    return [{"ucr": ucr, "mass_g": tonnes * T} for ucr, tonnes in masses.items()]
+
+
+def mixed_load():
+    p = Border(phytosanitary="10")
+    certificate, wheat, machines = p.certificate(20), p.wheat(20), p.declare(30)
+    truck = p.trip([wheat, machines], "handed_over", load={"shares": shares({wheat: 20, machines: 10})})
+    return p, certificate, wheat, machines, truck
+
+
+def unweighed(p, mrn):
+    return {"seals": p.weighed(mrn, 0)["seals"], "not_weighed": "no scale"}

@@ -6,8 +6,16 @@ from comity.contracts.escort._v5 import queries
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.record import load_document
 from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box
-from tests.contracts.escort.v5.border_support import CITES, PLANTS, UNWEIGHED, WHEAT, Border
-from tests.contracts.escort.v5.test_what_crossed import mixed_load, shares, unweighed
+from tests.contracts.escort.v5.border_support import (
+    CITES,
+    PLANTS,
+    UNWEIGHED,
+    WHEAT,
+    Border,
+    mixed_load,
+    shares,
+    unweighed,
+)
 
 ONE_LINE = {"mass_g": 200 * T, "goods": [{"hs": "1001", "mass_g": 60 * T}]}
 

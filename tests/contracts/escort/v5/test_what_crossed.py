@@ -3,24 +3,9 @@
 import pytest
 
 from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, GATE, KZ, MINUTE, WHY, T, box
-from tests.contracts.escort.v5.border_support import PLANTS, UNWEIGHED, Border
+from tests.contracts.escort.v5.border_support import PLANTS, UNWEIGHED, Border, mixed_load, shares, unweighed
 
 NEEDS_RULING = "movement_transition_not_allowed"
-
-
-def shares(masses):
-    return [{"ucr": ucr, "mass_g": tonnes * T} for ucr, tonnes in masses.items()]
-
-
-def mixed_load():
-    p = Border(phytosanitary="10")
-    certificate, wheat, machines = p.certificate(20), p.wheat(20), p.declare(30)
-    truck = p.trip([wheat, machines], "handed_over", load={"shares": shares({wheat: 20, machines: 10})})
-    return p, certificate, wheat, machines, truck
-
-
-def unweighed(p, mrn):
-    return {"seals": p.weighed(mrn, 0)["seals"], "not_weighed": "no scale"}
 
 
 def test_only_a_ruling_shifts_goods_between_declarations():
