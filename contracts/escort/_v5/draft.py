@@ -17,6 +17,8 @@ from comity.contracts.escort.v4._readings import find_violations
 from comity.contracts.kernel.machine import TERMINAL, Context
 from comity.contracts.registry.record import load_participant
 
+_RESTATING_THE_LOAD = ("load", "amend", "resume", "send_back")
+
 
 def _total_g(lots: tuple[Lot, ...]) -> int:
     return sum(lot.mass_g for lot in lots)
@@ -58,7 +60,9 @@ class MovementDraft5(MovementDraft):
                 self.amend_extension(containers_g=max(1, min(most_g, mass_g - extension.tare_g)))
 
     def after_reading(self, reading: Reading) -> None:
-        timeline, issuer = self.timeline, self._ctx.issuer
+        timeline, issuer, signed_s = self.timeline, self._ctx.issuer, self._ctx.statement.iat_s
+        if timeline.measures is not self.before.measures and self.event not in _RESTATING_THE_LOAD:
+            scales.keep_newer_findings(self, signed_s)
         is_counted = self.has_crossed and (self.before.count_is_final or self.before.phase == ENDED)
         if is_counted and _total_g(timeline.lots) < _total_g(self._lots_before_weighing):
             # After a ruling on the count, or after unloading, a first weighing does not show that less has crossed.
@@ -67,7 +71,7 @@ class MovementDraft5(MovementDraft):
             return
         is_scale = timeline.findings and TERMINAL in issuer.roles and terminal_is_on_route(self._ctx) is None
         if is_scale and self.parameters.second_scale:
-            self.outvoted = scales.outvote(self, reading)
+            self.outvoted = scales.outvote(self, reading, signed_s)
         if timeline.lots is not self.before.lots and self.has_crossed:
             crossed_ms = crossed_at_ms(self.plan, timeline) or self.time_ms
             find_violations(self, uncovered_gain(self, crossed_ms))

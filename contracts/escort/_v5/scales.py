@@ -49,7 +49,27 @@ def _agrees(draft: MovementDraft, weighing: Reading) -> bool:
     return _differs_from(draft, GRAMS, goods_g, (weighing.mass_g or 0) - goods_g) is None
 
 
-def outvote(draft: MovementDraft, reading: Reading) -> str | None:
+def was_signed_before(signed_s: int, other: Finding | Reading) -> bool:
+    """Return whether a statement is older than a reading on record. Within one second, the ledger's order decides.
+
+    The statement's own `happened_ms` cannot tell: it is the block time, or at least that of the last milestone.
+    """
+    return (signed_s + 1) * 1000 <= other.happened_ms
+
+
+def keep_newer_findings(draft: MovementDraft, signed_s: int) -> None:
+    """A reading does not replace those of findings that are newer, so the record follows these once confirmed."""
+    newer = [each.number for each in draft.before.open_findings() if was_signed_before(signed_s, each)]
+    if not newer:
+        return
+    replaced = {each.unit: each.findings_before for each in draft.before.measures}
+    draft.timeline.measures = tuple(
+        each._replace(findings_before=min(each.findings_before, max(replaced.get(each.unit, 0), min(newer) - 1)))
+        for each in draft.timeline.measures
+    )
+
+
+def outvote(draft: MovementDraft, reading: Reading, signed_s: int) -> str | None:
     """Close the mass findings that a terminal's weighing contradicts, and return the scale that made them.
 
     It is two against one only if the weighing agrees with a mass that is not this scale's word alone, and no third
@@ -62,8 +82,9 @@ def outvote(draft: MovementDraft, reading: Reading) -> str | None:
     # The weighings vote, not the findings: a difference that is open already gets no second finding.
     votes = [(each, _agrees(draft, each)) for each in timeline.readings if each.goods_g is not None]
     since = [(each, agrees) for each, agrees in votes if each.recorded_ms >= masses[0].recorded_ms]
-    against = {each.by for each, agrees in since if not agrees and each.authority == reading.authority}
-    against |= {each.by for each in masses}
+    doubted: list[Finding | Reading] = [*masses]
+    doubted += [each for each, agrees in since if not agrees and each.authority == reading.authority]
+    against = {each.by for each in doubted}
     if len(against) != 1 or reading.by in against or {each.by for each, agrees in votes[:-1] if agrees} == {reading.by}:
         return None
     scale = load_participant(draft.working, masses[0].by)
@@ -72,7 +93,7 @@ def outvote(draft: MovementDraft, reading: Reading) -> str | None:
     # Both must have weighed the same load, and this one later.
     changed_ms = max([timeline.supplement.load_changed_ms, *(each.recorded_ms for each in timeline.amendments[-1:])])
     changed_ms = draft.time_ms if draft.event == "load" else changed_ms
-    if changed_ms >= masses[0].recorded_ms or reading.happened_ms < masses[-1].happened_ms:
+    if changed_ms >= masses[0].recorded_ms or any(was_signed_before(signed_s, each) for each in doubted):
         return None
     statements = {each.statement for each in masses}
     excesses = [each for each in found if each.kind == "excess" and each.statement in statements and each.seen]
