@@ -1,7 +1,7 @@
-"""Moves a document's shortfall to the trucks that came after a crossing which a joint ruling has recorded late.
+"""Moves a shortfall to the trucks that came after a crossing which a joint ruling has recorded late.
 
-The ruled crossing takes what the document had left at its time. The last trucks to use the document then lack it: one
-that has crossed gets a breach, and one that has not is stopped by the rule for crossing.
+The ruled crossing takes what a document or declaration had left at its time. The last trucks to use that then lack it:
+one that has crossed gets a breach, and one that has not is stopped by the rule for crossing.
 """
 
 from __future__ import annotations
@@ -9,13 +9,26 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import cast
 
+from comity.contracts.declaration.record import Declaration, load_declaration
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._v5.crossing import missing_documents
 from comity.contracts.escort._v5.documents import carried_g, matches
-from comity.contracts.escort._v5.precedence import NEVER, dates_the_crossing, later_trucks
+from comity.contracts.escort._v5.precedence import (
+    EXCESS,
+    NEVER,
+    abroad_g,
+    came_after,
+    crossing_ms,
+    dates_the_crossing,
+    exceeds,
+    later_trucks,
+    movements_of,
+    yielded_g,
+)
 from comity.contracts.escort._v5.settlement import commit, is_under_way, used_g, write_off
 from comity.contracts.escort.record import movement_key
 from comity.contracts.escort.v4._draft import MovementDraft, RecordContext, Violation
+from comity.contracts.escort.v4._invariants import excesses
 from comity.contracts.escort.v4._rulings import record_breaches
 from comity.contracts.kernel.machine import Context
 from comity.contracts.kernel.working_set import WorkingSet
@@ -85,3 +98,37 @@ def _match_again(draft: MovementDraft, document: str, held: Allocation, lacked: 
     write_off(draft)
     if draft.breaches:
         draft.working.put(movement_key(draft.plan.mrn), commit(draft))
+
+
+def contested_declarations(draft: MovementDraft) -> list[tuple[str, int]]:
+    """Return the declarations that a ruled crossing takes from later trucks, each with the time of the crossing."""
+    crossed_ms = crossed_at_ms(draft.plan, draft.timeline)
+    if crossed_ms is None or not draft.has_crossed or not dates_the_crossing(draft, EXCESS):
+        return []
+    # A draft of version 4 lets no truck that has crossed give way.
+    alone = MovementDraft(RecordContext(draft.working, draft.parameters, draft.time_ms, draft.preview()))
+    return [(each.subject, crossed_ms) for each in excesses(alone, alone.aboard()) if each.subject]
+
+
+class _DisplacedDraft(MovementDraft):
+    def yielded_g(self, declaration: Declaration) -> int:
+        return yielded_g(self, declaration)
+
+
+def pass_on_excess(ctx: Context, contested: Iterable[tuple[str, int]]) -> None:
+    """Give a breach to the last trucks that crossed on each contested declaration, until the others fit."""
+    earliest_ms = dict(sorted(contested, reverse=True))
+    for ucr, crossed_ms in earliest_ms.items():
+        users = movements_of(ctx.working, cast(Declaration, load_declaration(ctx.working, ucr)))
+        later = [each for each in users if abroad_g(each, ucr) and came_after(each, crossed_ms)]
+        for record in sorted(later, key=lambda each: (crossing_ms(each), each.plan.mrn), reverse=True):
+            if exceeds(record, ucr):
+                continue
+            draft = _DisplacedDraft(RecordContext(ctx.working, ctx.parameters, ctx.time_ms, record))
+            lots = [lot for lot in draft.timeline.lots if lot.booked_g]
+            found = [each for each in excesses(draft, lots) if each.subject == ucr]
+            if not found:
+                break
+            draft.happened_ms = crossing_ms(record)
+            record_breaches(draft, found)
+            ctx.working.put(movement_key(record.plan.mrn), commit(draft))

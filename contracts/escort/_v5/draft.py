@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import crossed_at_ms
-from comity.contracts.escort._v5 import amendments, reports, scales, settlement
+from comity.contracts.escort._v5 import amendments, precedence, reports, scales, settlement
 from comity.contracts.escort._v5.crossing import uncovered_gain
 from comity.contracts.escort._v5.handover import is_late, lapse_of
 from comity.contracts.escort.record import Movement
@@ -50,6 +51,9 @@ class MovementDraft5(MovementDraft):
         record, trailer = self.record, self.before.trailer
         exchanged = (record.vehicle, record.plan.containers) != (self.vehicle, self.plan.containers)
         return "mass_g" in self.payload and (exchanged or trailer not in ("", self.timeline.trailer))
+
+    def yielded_g(self, declaration: Declaration) -> int:
+        return precedence.yielded_g(self, declaration)
 
     def before_weighing(self, mass_g: int) -> None:
         """The tare of a container type is an upper bound, so the first weighing tells what empty containers weigh."""

@@ -1,4 +1,4 @@
-"""Which of two trucks comes first on a document, if a crossing is recorded after the other truck has started.
+"""Which of two trucks comes first on a document or a declaration, if a crossing is recorded late.
 
 Goods that have crossed come before a truck that started after that crossing and is still at home. If a joint ruling
 dates the crossing, they also come before such a truck that has crossed since.
@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import cast
 
+from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Plan, load_movement
@@ -20,6 +21,7 @@ from comity.contracts.official_documents._allocation import OVERDRAWN, TOTAL, Al
 from comity.contracts.official_documents.record import OfficialDocument, load_document
 
 NEVER = 2**64  # as the time of a crossing
+EXCESS = "excess"
 
 
 def started_ms(plan: Plan, timeline: Timeline) -> int:
@@ -33,22 +35,67 @@ def _users(working: WorkingSet, documents: Iterable[str]) -> Iterator[Movement]:
         yield cast(Movement, load_movement(working, mrn))
 
 
+def movements_key(ucr: str) -> str:
+    """Return the key of the row that lists a declaration's movements which needed documents or ended in a breach."""
+    return f"documents/movements/{ucr}"
+
+
+def movements_of(working: WorkingSet, declaration: Declaration) -> Iterator[Movement]:
+    """Yield the movements in that row, and those that the declaration itself still names."""
+    count = declaration.consignment
+    counted = () if count is None else (*count.gone, *count.under_way)
+    for mrn in dict.fromkeys((*(working.row(movements_key(declaration.ucr)) or ()), *(mrn for mrn, _ in counted))):
+        if (record := load_movement(working, str(mrn))) is not None:
+            yield record
+
+
+def crossing_ms(record: Movement) -> int:
+    return crossed_at_ms(record.plan, timeline_of(record)) or NEVER
+
+
+def came_after(other: Movement, crossed_ms: int) -> bool:
+    """Return whether a truck took its place after a crossing: at its start, or without one at its own crossing."""
+    timeline = timeline_of(other)
+    # A record from before version 4 has no step for its start, and its plan's step names no sender.
+    steps = {step.what for step in timeline.steps if step.by and not step.void}
+    never_started = "planned" in steps and "started" not in steps
+    # A movement from a time on paper may have been started on the ledger after it had crossed.
+    return crossed_ms < crossing_ms(other) and (never_started or crossed_ms < started_ms(other.plan, timeline))
+
+
 def later_trucks(working: WorkingSet, documents: Iterable[str], crossed_ms: int) -> Iterator[Movement]:
-    """Yield the users of these documents that started after a crossing."""
-    for other in _users(working, documents):
-        timeline = timeline_of(other)
-        # A movement from a time on paper may have been started on the ledger after it had crossed.
-        if crossed_ms < started_ms(other.plan, timeline) and crossed_ms < (
-            crossed_at_ms(other.plan, timeline) or NEVER
-        ):
-            yield other
+    """Yield the users of these documents that came after a crossing."""
+    return (other for other in _users(working, documents) if came_after(other, crossed_ms))
 
 
-def dates_the_crossing(draft: MovementDraft) -> bool:
-    """Return whether the statement gives the crossing a new time, and leaves no breach about documents standing."""
-    stands = any(each.kind == "document" for each in draft.before.breaches) and not draft.payload.get("lift_breaches")
+def dates_the_crossing(draft: MovementDraft, kind: str = "document") -> bool:
+    """Return whether the statement gives the crossing a new time, and leaves no breach of this kind standing."""
+    stands = any(each.kind == kind for each in draft.before.breaches) and not draft.payload.get("lift_breaches")
     is_new = crossed_at_ms(draft.plan, draft.timeline) != crossed_at_ms(draft.plan, draft.before)
     return is_new and not stands
+
+
+def abroad_g(record: Movement, ucr: str) -> int:
+    """Return what a declaration counts for a movement that is with the destination side."""
+    is_abroad = record.custody.authority == record.plan.destination
+    return sum(lot.booked_g for lot in timeline_of(record).lots if lot.ucr == ucr) if is_abroad else 0
+
+
+def exceeds(record: Movement, ucr: str) -> bool:
+    return any(each[:2] == (EXCESS, ucr) for each in timeline_of(record).breaches)
+
+
+def yielded_g(draft: MovementDraft, declaration: Declaration) -> int:
+    """Return the mass that crossed after these goods and bears the declaration's excess, or will after this ruling."""
+    crossed_ms, ucr = crossed_at_ms(draft.plan, draft.timeline) or NEVER, declaration.ucr
+    all_give_way = draft.is_ruling and dates_the_crossing(draft, EXCESS)
+    return sum(
+        abroad_g(other, ucr)
+        for other in movements_of(draft.working, declaration)
+        if other.plan.mrn != draft.plan.mrn
+        and (crossed_ms, draft.plan.mrn) < (crossing_ms(other), other.plan.mrn)
+        and (exceeds(other, ucr) or (all_give_way and came_after(other, crossed_ms)))
+    )
 
 
 def held_by_later_trucks(draft: MovementDraft, documents: Iterable[str], crossed_ms: int) -> Allocation:

@@ -11,9 +11,10 @@ from comity.contracts.declaration.required_documents import declared_goods
 from comity.contracts.escort._account import account, crossed_at_ms
 from comity.contracts.escort._v5.crossing import DOCUMENT, missing_documents, obstacles
 from comity.contracts.escort._v5.documents import carried_g, matches
-from comity.contracts.escort._v5.settlement import movements_key, used_g, write_off
+from comity.contracts.escort._v5.precedence import movements_of
+from comity.contracts.escort._v5.settlement import used_g, write_off
 from comity.contracts.escort.changeover import timeline_of
-from comity.contracts.escort.record import Movement, load_movement
+from comity.contracts.escort.record import Movement
 from comity.contracts.escort.required_documents import _REFUSALS, movement_coverage
 from comity.contracts.escort.timeline import DEPARTING, OFFERED
 from comity.contracts.escort.v4._draft import MovementDraft, RecordContext, Violation
@@ -56,14 +57,11 @@ def required_documents(working: WorkingSet, parameters: Parameters, time_ms: int
 
 
 def _all_movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft]:
-    working, count = ctx.working, declaration.consignment
+    working = ctx.working
     if not is_in_force(working) or not documents_matter(working, declaration.home, declaration.partner):
         return
-    # The declaration's own lists add the movements from before this version.
-    counted = () if count is None else (*count.gone, *count.under_way)
-    for mrn in dict.fromkeys((*(working.row(movements_key(declaration.ucr)) or ()), *(mrn for mrn, _ in counted))):
-        if (record := load_movement(working, str(mrn))) is not None:
-            yield MovementDraft(RecordContext(working, ctx.parameters, ctx.time_ms, record))
+    for record in movements_of(working, declaration):
+        yield MovementDraft(RecordContext(working, ctx.parameters, ctx.time_ms, record))
 
 
 def _goods(declaration: Declaration, content: Content) -> DeclaredGoods:

@@ -10,7 +10,12 @@ from comity.contracts.escort import record as states
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort._v5.amendments import replace_removals
 from comity.contracts.escort._v5.crossing import INSPECTION, OPEN_FINDING, obstacles, uncovered_gain
-from comity.contracts.escort._v5.displacement import contested_documents, pass_on_shortfall
+from comity.contracts.escort._v5.displacement import (
+    contested_declarations,
+    contested_documents,
+    pass_on_excess,
+    pass_on_shortfall,
+)
 from comity.contracts.escort._v5.draft import MovementDraft5, commit
 from comity.contracts.escort._v5.inspections import take_up_inspections
 from comity.contracts.escort._v5.settlement import number_the_load
@@ -190,14 +195,17 @@ def rule(ctx: Context) -> Movement:
     signatures = v4._sign(draft, [record for record, _ in entries])
     if signatures is None:
         return commit(draft)
-    contested: list[tuple[str, int]] = []
+    documents: list[tuple[str, int]] = []
+    declarations: list[tuple[str, int]] = []
     for record, entry in entries:
         ruled = _draft_for(ctx, record)
         _apply(ruled, entry, signatures)
-        contested += contested_documents(ruled)
+        documents += contested_documents(ruled)
+        declarations += contested_declarations(ruled)
         # The next movement may need what this one has released.
         ctx.working.put(movement_key(record.plan.mrn), commit(ruled))
-    pass_on_shortfall(ctx, contested)
+    pass_on_shortfall(ctx, documents)
+    pass_on_excess(ctx, declarations)
     return cast(Movement, load_movement(ctx.working, draft.plan.mrn))
 
 

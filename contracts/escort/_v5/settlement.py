@@ -15,9 +15,11 @@ from comity.contracts.escort import record as states
 from comity.contracts.escort._account import CROSSED, account, crossed_at_ms
 from comity.contracts.escort._v5.crossing import DOCUMENT, uncovered_gain
 from comity.contracts.escort._v5.documents import Match, matches
+from comity.contracts.escort._v5.precedence import movements_key
 from comity.contracts.escort.record import Movement, Plan
 from comity.contracts.escort.timeline import (
     ABOARD,
+    BREACHED,
     CLOSED,
     DESTROYED,
     FINDING,
@@ -81,6 +83,9 @@ def commit(draft: MovementDraft) -> Movement:
 def settle(draft: MovementDraft) -> None:
     """Bring every balance in line with the lots. Nothing else changes one."""
     book_lots(draft, _due_booking)
+    for lot in draft.timeline.lots:
+        if lot.booked == BREACHED:  # the declaration has only their total
+            _list_movement(draft, lot.ucr)
     write_off(draft)
     if draft.timeline.supplement.request:
         _follow_request(draft)
@@ -124,9 +129,10 @@ def _due_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:
     return due_booking(draft, lot)
 
 
-def movements_key(ucr: str) -> str:
-    """Return the key of the row that lists the movements which have needed documents for a declaration."""
-    return f"documents/movements/{ucr}"
+def _list_movement(draft: MovementDraft, ucr: str) -> None:
+    listed = draft.working.row(movements_key(ucr)) or ()
+    if draft.plan.mrn not in listed:
+        draft.working.put(movements_key(ucr), (*listed, draft.plan.mrn)[-MAX_MOVEMENTS_FOLLOWED:])
 
 
 def used_g(draft: MovementDraft) -> dict[str, int]:
@@ -167,9 +173,7 @@ def write_off(draft: MovementDraft) -> None:
         allocation = {share: amount for share, amount in allocation.items() if share.ucr}
     store_allocation(working, plan.mrn, allocation, under_way=under_way)
     for ucr in masses_g:
-        listed = working.row(movements_key(ucr)) or ()
-        if plan.mrn not in listed:
-            working.put(movements_key(ucr), (*listed, plan.mrn)[-MAX_MOVEMENTS_FOLLOWED:])
+        _list_movement(draft, ucr)
 
 
 def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int]) -> Allocation:

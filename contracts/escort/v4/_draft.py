@@ -158,6 +158,10 @@ class MovementDraft:
         before = (self.record.vehicle, self.before.trailer, self.record.plan.containers)
         return before != (self.vehicle, self.timeline.trailer, self.plan.containers)
 
+    def yielded_g(self, declaration: Declaration) -> int:
+        """Return the mass of a declaration that has crossed on other trucks, and must give way to these goods."""
+        return 0
+
     def before_weighing(self, mass_g: int) -> None:
         """Prepare for the comparison of a weighing."""
 

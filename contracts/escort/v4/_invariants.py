@@ -92,7 +92,7 @@ def excesses(draft: MovementDraft, lots: list[Lot]) -> Iterator[Violation]:
             continue
         declaration = draft.declaration(lot.ucr)
         if draft.has_crossed:
-            left_g += _still_at_home_g(draft, declaration)
+            left_g += _still_at_home_g(draft, declaration) + draft.yielded_g(declaration)
         # The scale errs by a share of the whole vehicle, and each lot bears its part of that.
         total_g = sum(each.mass_g for each in lots)
         gross_g = total_g + (draft.extension.tare_g or draft.timeline.assumed_tare_g or 0)

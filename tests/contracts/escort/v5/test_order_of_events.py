@@ -51,3 +51,85 @@ def test_a_confirmed_count_is_not_replaced_by_an_older_one():
         p.do("read", GATE, truck, {"quantities": [{"unit": "H87", "amount": amount}]}, age_s=age_s)
     p.answer(KZ, truck)
     assert p.movement(truck).timeline.measure("H87").latest == 90_000_000
+
+
+# Crossings.
+
+LOAD = {"goods_g": 30 * T}
+
+
+def on_paper(p, ucr):
+    return p.trip(ucr, "planned", on_paper=True)
+
+
+def a_moment(p):
+    """Return a time that is a minute from what happened before it, and from what happens next."""
+    p.wait(2 * MINUTE)
+    return p.now_ms - MINUTE * 1000
+
+
+@pytest.mark.parametrize("until", ["handed_over", "discharged"])
+@pytest.mark.parametrize("is_certified", [False, True])
+def test_the_truck_that_crossed_later_exceeds_the_declaration(is_certified, until):
+    p = Border(phytosanitary="10")
+    p.certificate(30)
+    ucr = p.wheat(30) if is_certified else p.declare(30)
+    first, crossed_ms = on_paper(p, ucr), a_moment(p)
+    second = p.trip(ucr, until)
+    breaches = [[], ["document", "excess"] if is_certified else ["excess"]]
+    p.rule(first, "handed_over", happened_ms=crossed_ms, **LOAD)
+    assert [p.breaches(first), sorted(p.breaches(second))] == breaches
+    assert (p.view(second)["breaches"][-1]["statement"], p.exported(ucr)) == (None, 0)
+    for truck in (first, second, first):
+        p.rule(truck, "delivered", lift_breaches=True)
+        assert [p.breaches(first), sorted(p.breaches(second))] == breaches
+    assert p.exported(ucr) == 30
+
+
+def test_only_the_last_trucks_exceed_a_declaration_and_the_others_unload_as_usual():
+    p = Border()
+    ucr = p.declare(60)
+    first, crossed_ms = on_paper(p, ucr), a_moment(p)
+    third, second = p.trip(ucr, "at_border"), p.trip(ucr, "handed_over")
+    p.cross(third, 45)
+    p.rule(first, "handed_over", happened_ms=crossed_ms, **LOAD)
+    assert p.unload(second, 45.02) == "discharged"
+    p.rule(second, "delivered", lift_breaches=True)
+    assert [p.breaches(each) for each in (first, second, third)] == [[], [], ["excess"]]
+
+
+def test_a_truck_that_had_started_keeps_its_part_of_the_declaration():
+    p = Border()
+    ucr = p.declare(30)
+    first, second = on_paper(p, ucr), p.trip(ucr, "at_border")
+    crossed_ms = a_moment(p)
+    p.cross(second, 45)
+    p.rule(first, "handed_over", happened_ms=crossed_ms, **LOAD)
+    assert [p.breaches(first), p.breaches(second)] == [["excess"], []]
+
+
+@pytest.mark.parametrize("lifts", [False, True])
+def test_a_corrected_time_moves_an_excess_only_if_the_ruling_lifts_it(lifts):
+    p = Border()
+    ucr = p.declare(30)
+    first, crossed_ms = on_paper(p, ucr), a_moment(p)
+    second = p.trip(ucr, "discharged")
+    p.rule(first, "delivered", **LOAD)
+    p.rule(first, "delivered", handed_over_ms=crossed_ms, lift_breaches=lifts)
+    assert (bool(p.breaches(first)), bool(p.breaches(second))) == (not lifts, lifts)
+
+
+def paper_trucks(short_of):
+    """Two trucks of 30 t have crossed on paper, with 45 t between them. Return them with their times."""
+    p = Border(phytosanitary="10")
+    p.certificate(45)
+    ucrs = [p.wheat(30), p.wheat(30)] if short_of == "document" else [p.declare(45)] * 2
+    return p, *(on_paper(p, each) for each in ucrs), a_moment(p), a_moment(p)
+
+
+@pytest.mark.parametrize("short_of", ["document", "excess"])
+def test_paper_trucks_keep_their_order_if_the_later_one_is_ruled_first(short_of):
+    p, first, second, first_ms, second_ms = paper_trucks(short_of)
+    p.rule(second, "delivered", happened_ms=second_ms, **LOAD)
+    p.rule(first, "delivered", happened_ms=first_ms, **LOAD)
+    assert [p.breaches(first), p.breaches(second)] == [[], [short_of]]
