@@ -10,8 +10,9 @@ from collections.abc import Callable
 
 from comity.contracts.declaration.record import RECOGNISED, declaration_key, decode_declaration
 from comity.contracts.escort._v5.queries import crossing_obstacles, is_in_force
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Plan, decode_movement, movement_key
-from comity.contracts.escort.timeline import FINDING_KINDS
+from comity.contracts.escort.timeline import BREACH, FINDING_KINDS
 from comity.contracts.kernel.parameters import parameter_value, read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.trusted import trusted_status
@@ -60,11 +61,16 @@ def pass_facts(
 def _obstacles(get: Callable[[str], bytes | None], movement: Movement, time_ms: int) -> tuple[str, ...]:
     """Return why the goods may not cross, in words that the truck and every party may read."""
     working = WorkingSet(TrackedState(get))
-    found = crossing_obstacles(working, read_parameters(get), time_ms, movement) if is_in_force(working) else []
-    return tuple(
+    if not is_in_force(working):
+        return ()
+    found = [
         f"{FINDING_KINDS.get(each.kind, 'a finding is open')}: {each.subject} {each.summary}".strip(": ")
-        for each in found
-    )
+        for each in crossing_obstacles(working, read_parameters(get), time_ms, movement)
+    ]
+    timeline = timeline_of(movement)
+    # A ruling that the goods never crossed clears the flag, and keeps the breaches as history.
+    breaches = timeline.breaches if BREACH in timeline.flags else ()
+    return (*found, *(f"a breach is on record: {each.kind} {each.subject}".strip() for each in breaches))
 
 
 def _dangerous(

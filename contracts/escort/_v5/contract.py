@@ -100,7 +100,7 @@ def goods_may_start(ctx: Context) -> Outcome | None:
 
 @refuses(*refusals(v4.no_breach_follows))
 def no_breach_follows(ctx: Context) -> Outcome | None:
-    """A handover that ends a dispute meets no obstacle. Only `rule` can record a breach."""
+    """A handover that ends a dispute meets no obstacle. To record one that did, as a breach, use `rule`."""
     return _refusal(ctx, list(v4._drafted(ctx, rulings.resolve, MovementDraft5).breaches))
 
 

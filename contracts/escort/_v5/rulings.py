@@ -18,6 +18,7 @@ from comity.contracts.escort._v5.displacement import (
 )
 from comity.contracts.escort._v5.draft import MovementDraft5, commit
 from comity.contracts.escort._v5.inspections import take_up_inspections
+from comity.contracts.escort._v5.precedence import crossing_ms
 from comity.contracts.escort._v5.settlement import number_the_load
 from comity.contracts.escort.record import Movement, load_movement, movement_key
 from comity.contracts.escort.timeline import (
@@ -197,7 +198,7 @@ def rule(ctx: Context) -> Movement:
         return commit(draft)
     documents: list[tuple[str, int]] = []
     declarations: list[tuple[str, int]] = []
-    for record, entry in entries:
+    for record, entry in sorted(entries, key=lambda each: _place_in_order(ctx, *each)):
         ruled = _draft_for(ctx, record)
         _apply(ruled, entry, signatures)
         documents += contested_documents(ruled)
@@ -207,6 +208,11 @@ def rule(ctx: Context) -> Movement:
     pass_on_shortfall(ctx, documents)
     pass_on_excess(ctx, declarations)
     return cast(Movement, load_movement(ctx.working, draft.plan.mrn))
+
+
+def _place_in_order(ctx: Context, record: Movement, entry: Terms) -> int:
+    """Return when a movement of the ruling crossed. An earlier truck comes first on documents and declarations."""
+    return v4._crossed_ms(MovementDraft(ctx, record), entry) or crossing_ms(record)
 
 
 def _draft_for(ctx: Context, record: Movement) -> MovementDraft:

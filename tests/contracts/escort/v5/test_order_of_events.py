@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import GATE, KZ, MINUTE, T
-from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, MINUTE, WHY, T
+from tests.contracts.escort.v5.border_support import PLANTS, Border
 
 # Weighings.
 
@@ -133,3 +133,35 @@ def test_paper_trucks_keep_their_order_if_the_later_one_is_ruled_first(short_of)
     p.rule(second, "delivered", happened_ms=second_ms, **LOAD)
     p.rule(first, "delivered", happened_ms=first_ms, **LOAD)
     assert [p.breaches(first), p.breaches(second)] == [[], [short_of]]
+
+
+@pytest.mark.parametrize("short_of", ["document", "excess"])
+@pytest.mark.parametrize("is_signed_on_first", [False, True])
+def test_a_list_is_ruled_in_the_order_of_crossing(short_of, is_signed_on_first):
+    p, first, second, first_ms, second_ms = paper_trucks(short_of)
+    started = {"started_ms": first_ms - 1000, **LOAD}  # so neither gives way to the other
+    entries = [{"mrn": first, "happened_ms": first_ms, **started}, {"mrn": second, "happened_ms": second_ms, **started}]
+    own, listed = entries if is_signed_on_first else reversed(entries)
+    p.rule(own.pop("mrn"), "handed_over", **own, also=[listed])
+    assert [p.breaches(first), p.breaches(second)] == [[], [short_of]]
+
+
+def test_a_truck_with_a_breach_gets_no_pass_until_that_is_lifted():
+    p = Border(phytosanitary="10")
+    certificate, wheat = p.certificate(30), p.wheat(30)
+    truck = p.trip(wheat, "at_border")
+    p.do("document.suspend", PLANTS, certificate, {"reason": "doubt"})
+    p.rule(truck, "handed_over")
+    assert p.objections(truck) == [f"a breach is on record: document {wheat}"]
+    p.certificate(30, "2", ucr=wheat)
+    p.rule(truck, "handed_over", lift_breaches=True)
+    assert p.objections(truck) == []
+
+
+def test_a_truck_with_a_breach_gets_a_pass_to_go_back():
+    p = Border()
+    truck = p.trip(p.declare(), "at_border")
+    p.rule(truck, "handed_over", breach="uncontrolled")
+    assert p.objections(truck) == ["a breach is on record: uncontrolled"]
+    p.do("send_back", CN, truck, WHY)
+    assert p.objections(truck) == []
