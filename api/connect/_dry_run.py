@@ -14,7 +14,7 @@ from comity.api.connect._inputs.decider import Judge
 from comity.api.connect._review import Progress, scratch_store
 from comity.api.connect._session import Session
 from comity.api.connect._store import FILE_NAME, Store
-from comity.api.connect._transports.folders import read_limited, waiting_files
+from comity.api.connect._transports.folder_reader import read_limited, waiting_files
 from comity.api.connect._workers import start_outputs
 
 

@@ -25,9 +25,12 @@ from comity.api.connect._session import Secrets, Session
 from comity.api.connect._status import StatusCollector
 from comity.api.connect._store import Store
 from comity.api.connect._tables import TablesKeeper
-from comity.api.connect._transports.amqp import AmqpReader, AmqpSender
-from comity.api.connect._transports.folders import FolderReader, FolderWriter
-from comity.api.connect._transports.webhooks import WebhookListener, WebhookSender
+from comity.api.connect._transports.amqp import AmqpSender
+from comity.api.connect._transports.amqp_reader import AmqpReader
+from comity.api.connect._transports.folder_reader import FolderReader
+from comity.api.connect._transports.folders import FolderWriter
+from comity.api.connect._transports.webhook_listener import WebhookListener
+from comity.api.connect._transports.webhooks import WebhookSender
 from comity.api.connect._workers import LedgerWorker, Part, Worker
 from comity.ledger.atomic_files import lock_exclusively
 

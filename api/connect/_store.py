@@ -24,9 +24,10 @@ from typing import Any
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 
 FILE_NAME = "connector.sqlite"
-_FORMAT = 1
+_FORMAT = 2
 _BUSY_TIMEOUT_S = 120.0
-_SCHEMA = f"""
+# As release 0.3.0 wrote it. A new store is upgraded like an old one, so that the two cannot differ.
+_FORMAT_1 = """
 BEGIN IMMEDIATE;
 CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS state (key TEXT PRIMARY KEY, value BLOB NOT NULL);
@@ -46,9 +47,9 @@ CREATE TABLE IF NOT EXISTS inbox (
     ctis BLOB NOT NULL DEFAULT x'', body BLOB);
 CREATE INDEX IF NOT EXISTS inbox_open ON inbox (status, record);
 CREATE TABLE IF NOT EXISTS links (reference TEXT, other TEXT, PRIMARY KEY (reference, other)) WITHOUT ROWID;
-PRAGMA user_version = {_FORMAT};
 COMMIT;
 """
+_UPGRADE_TO_2: tuple[str, ...] = ("ALTER TABLE inbox ADD COLUMN sender_id TEXT NOT NULL DEFAULT ''",)
 
 
 class DataMismatchError(Exception):
@@ -69,7 +70,15 @@ class Store:
         if found > _FORMAT:
             raise DataMismatchError(f"{self.path}: expected format {_FORMAT}, got {found}: use the later release")
         if found < _FORMAT:
-            self._connection.executescript(_SCHEMA)
+            self._upgrade()
+
+    def _upgrade(self) -> None:
+        self._connection.executescript(_FORMAT_1)
+        with self.transaction():
+            if self.value("PRAGMA user_version") < _FORMAT:  # another process may have been first
+                for statement in _UPGRADE_TO_2:
+                    self.run(statement)
+                self.run(f"PRAGMA user_version = {_FORMAT}")
 
     @property
     def _connection(self) -> sqlite3.Connection:

@@ -1,9 +1,9 @@
-"""AMQP 0-9-1 as a transport: persistent messages with publisher confirms, and acknowledgements after storing."""
+"""AMQP 0-9-1 as a transport: connections, and persistent messages with publisher confirms."""
 
 from __future__ import annotations
 
 import ssl
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -11,18 +11,15 @@ import pika
 from pika.exceptions import AMQPError, ChannelClosedByBroker, NackError, UnroutableError
 
 from comity.api.connect._config import Amqp
-from comity.api.connect._dead_letters import DeadLetters
 from comity.api.connect._errors import BadMessageError, NotTakenError
 from comity.api.connect._message import Message
-from comity.api.formats.interface import MAX_FILE_BYTES
 
 _TIMEOUT_S = 30.0
 _PREFETCH = 16
-_IDLE_S = 0.25
 _NOT_FOUND, _PRECONDITION_FAILED = 404, 406
 
 
-class _Session:
+class AmqpSession:
     """One connection, opened on first use and again after any failure. For one thread."""
 
     def __init__(self, broker: Amqp, *, creates_queue: bool = True) -> None:
@@ -83,12 +80,12 @@ class _Session:
 
 def probe(broker: Amqp) -> None:
     """Raise ConnectionError unless the broker lets us in and has the exchange. Nothing is created or consumed."""
-    session = _Session(broker, creates_queue=False)
+    session = AmqpSession(broker, creates_queue=False)
     with session.channel():
         session.close()
 
 
-class AmqpSender(_Session):
+class AmqpSender(AmqpSession):
     """Publishes to a queue, or to an exchange with the event's kind as the routing key."""
 
     def send(self, message: Message) -> None:
@@ -111,35 +108,3 @@ class AmqpSender(_Session):
                 if error.reply_code != _PRECONDITION_FAILED:
                     raise
                 raise BadMessageError(f"the broker refused it: {error.reply_text}") from error
-
-
-class AmqpReader(_Session):
-    """Moves messages from a queue into the inbox."""
-
-    def __init__(self, name: str, broker: Amqp, accept: Callable[[str, bytes], object], dead: DeadLetters) -> None:
-        super().__init__(broker)
-        self._name = name
-        self._accept = accept
-        self._dead_letters = dead
-
-    def step(self) -> bool:
-        """Take one message, and return whether there was one."""
-        with self.channel() as channel:
-            method, properties, body = next(
-                channel.consume(self._broker.queue, inactivity_timeout=_IDLE_S), (None,) * 3
-            )
-            if method is None or properties is None or body is None:
-                return False
-            name = str(properties.message_id or "message")
-            try:
-                if len(body) > MAX_FILE_BYTES:
-                    self._dead_letters.put(
-                        self._name, name, body, f"too large: expected at most {MAX_FILE_BYTES} bytes"
-                    )
-                else:
-                    self._accept(name, body)
-            except BaseException:
-                self.close()  # so that the broker delivers it again
-                raise
-            channel.basic_ack(method.delivery_tag)
-            return True

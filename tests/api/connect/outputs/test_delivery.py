@@ -18,7 +18,8 @@ from comity.api.connect._outputs.delivery import Delivery
 from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._store import Store
 from comity.api.connect._transports.folders import FolderWriter
-from comity.api.connect._transports.webhooks import WebhookListener, WebhookSender
+from comity.api.connect._transports.webhook_listener import WebhookListener
+from comity.api.connect._transports.webhooks import WebhookSender
 from comity.api.connect._workers import Worker
 from tests.api.connect.receiver_support import SECRET, receiver
 from tests.api.connect.world_support import free_port, until

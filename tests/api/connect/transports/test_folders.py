@@ -7,7 +7,7 @@ import pytest
 from comity.api.connect._config import Folder
 from comity.api.connect._dead_letters import DeadLetters, plain_file_name
 from comity.api.connect._inputs.documents import is_incomplete
-from comity.api.connect._transports.folders import FolderReader
+from comity.api.connect._transports.folder_reader import FolderReader
 from comity.api.formats.interface import MAX_FILE_BYTES
 
 XML = '<?xml version="1.0" encoding="{}"?>\n<DEC_RESULT><NOTE>放行</NOTE></DEC_RESULT>'
