@@ -165,3 +165,5 @@ class GatewayConfig:
     # Web origins whose pages may call the gateway from a browser.
     cors_origins: tuple[str, ...] = ()
     map: MapSettings = field(default_factory=MapSettings)
+    # The names that the console shows for countries and territories, by language and ISO 3166 code.
+    country_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)

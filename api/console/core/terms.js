@@ -1,7 +1,10 @@
 // Names, in the user's language, for what the ledger and the gateway call by codes.
 
+import { countryName } from "./countries.js";
 import { countryOf } from "./gateway.js";
 import { hasWord, t, word } from "./i18n.js";
+
+export { countryName };
 
 /** @type {Record<string, string>} */
 const POSTS = { "KZ/BAKHTY": "bakhty", CNBKT: "baketu" };
@@ -27,12 +30,6 @@ export const eventName = (kind) => word("event", kind);
 export function postName(place) {
   const [code] = place.split("@");
   return Object.hasOwn(POSTS, code) ? t(`post.${POSTS[code]}`) : code;
-}
-
-/** @param {string} code ISO 3166 */
-export function countryName(code) {
-  if (hasWord(`country.${code}`) || !/^[A-Z]{2}$/.test(code)) return word("country", code);
-  return new Intl.DisplayNames([document.documentElement.lang, "en"], { type: "region" }).of(code) ?? code;
 }
 
 /**

@@ -5,6 +5,7 @@ import { dateTime, time } from "../core/format.js";
 import { authorities, health } from "../core/gateway.js";
 import { language, t, word } from "../core/i18n.js";
 import { wrappedKeyOf } from "../core/keyring.js";
+import { namesLoaded } from "../core/names.js";
 import { useObservable } from "../core/observable.js";
 import { href, navigate, route } from "../core/router.js";
 import { callerOf, lockDesk, session, signOut } from "../core/session.js";
@@ -191,6 +192,7 @@ function Workspace({ caller, person, expires_ms }) {
 export function App() {
   const { phase, person, caller, expires_ms } = useObservable(session);
   const { name } = useObservable(route);
+  useObservable(namesLoaded);
   document.documentElement.lang = useObservable(language);
   if (phase === "active" && !demoLink()) {
     return html`<${Workspace} key=${person?.id} caller=${caller} person=${person} expires_ms=${expires_ms} />`;

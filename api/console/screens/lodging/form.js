@@ -1,11 +1,11 @@
 // Lodges, copies or amends a declaration: from a file or by hand, through a goods table, to a review.
 
+import { countryOptions } from "../../core/countries.js";
 import { useData } from "../../core/data.js";
 import { mass, money, ownCountry } from "../../core/format.js";
 import { authorities, countryOf, GatewayError, get, query } from "../../core/gateway.js";
-import { language, t } from "../../core/i18n.js";
+import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { countryName } from "../../core/terms.js";
 import {
   Button,
   Card,
@@ -51,26 +51,6 @@ const UCR_PATTERN = "^[A-Z0-9/-]{1,35}$";
 export const CONTAINER_PATTERN = "^[A-Z]{3}[UJZR][0-9]{7}$";
 export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
 const FREQUENT_CURRENCIES = [DEFAULT_CURRENCY, "CNY", "KZT", "EUR", "RUB"];
-// Codes that browsers know, but that name no country or a former one.
-const NOT_COUNTRIES = /^(AN|BU|CS|DD|DY|EU|EZ|FX|HV|NH|QO|RH|SU|TP|UK|UN|VD|X[AB]|YD|YU|ZR|ZZ)$/;
-const countryLists = new Map();
-
-function countryOptions() {
-  if (!countryLists.has(language.value)) {
-    const names = new Intl.DisplayNames([language.value, "en"], { type: "region", fallback: "none" });
-    const letters = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
-    const codes = letters
-      .flatMap((one) => letters.map((other) => one + other))
-      .filter((code) => !NOT_COUNTRIES.test(code) && names.of(code));
-    const near = authorities().map(({ country }) => country);
-    const others = codes
-      .filter((code) => !near.includes(code))
-      .map((value) => ({ value, label: names.of(value) ?? value }));
-    others.sort((one, other) => one.label.localeCompare(other.label, language.value));
-    countryLists.set(language.value, [...near.map((value) => ({ value, label: countryName(value) })), ...others]);
-  }
-  return countryLists.get(language.value);
-}
 
 function FromFile({ form, kind }) {
   const [reading, setReading] = useState(/** @type {any} */ (null));
