@@ -1,11 +1,12 @@
 """The SQLite file that holds the tables, the ledger's state and the position in the log, in step with each other.
 
-Every write of a row gives it a new, higher `_change`, by which a copy finds what it lacks. Deleted and replaced values
-are overwritten on the disk.
+Every write of a row gives it a new, higher `_change`, by which a copy finds what it lacks, and `_deletions` says what
+a copy must remove. Deleted and replaced values are overwritten on the disk.
 """
 
 from __future__ import annotations
 
+import json
 import secrets
 import sqlite3
 from collections.abc import Iterable, Iterator, Mapping
@@ -24,7 +25,12 @@ from comity.ledger.errors import Misuse
 _APPLICATION_ID = 0x436D7954
 _BUSY_TIMEOUT_S = 30.0
 _SQL_TYPES = {Kind.TEXT: "TEXT", Kind.INTEGER: "INTEGER", Kind.TIME: "TEXT"}
+DELETIONS = "_deletions"
+_CREATE_DELETIONS = (
+    f"CREATE TABLE IF NOT EXISTS {DELETIONS} (_change INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT, key TEXT)"
+)
 _INTERNAL = (
+    _CREATE_DELETIONS,
     "CREATE TABLE _settings (name TEXT PRIMARY KEY, value)",
     "CREATE TABLE _state (key TEXT PRIMARY KEY, value BLOB NOT NULL)",
     # The signed contents that name files. `pending` is set while a file is still to be tried.
@@ -72,6 +78,8 @@ class TablesDatabase:
             # With a write-ahead log, an analyst's long query does not hold up the next update.
             for pragma in ("journal_mode = WAL", "synchronous = NORMAL", "secure_delete = ON", "cache_size = -32768"):
                 self.sql.execute(f"PRAGMA {pragma}")
+            if not is_new:
+                self.sql.execute(_CREATE_DELETIONS)
         if is_new or self.setting("layout") != LAYOUT:
             with self.transaction():
                 if is_new or self.setting("layout") not in (1, LAYOUT):
@@ -91,7 +99,7 @@ class TablesDatabase:
 
     def _create(self) -> None:
         """Create empty tables. Those of another layout are dropped: everything can be rebuilt from the log."""
-        for name in (*TABLES, "_settings", "_state", "_contents"):
+        for name in (*TABLES, "_settings", "_state", "_contents", DELETIONS):
             self.sql.execute(f'DROP TABLE IF EXISTS "{name}"')
         for statement in _INTERNAL:
             self.sql.execute(statement)
@@ -154,6 +162,19 @@ class TablesDatabase:
         statement = f'INSERT OR REPLACE INTO "{table.name}" ({quoted(names)}) VALUES ({", ".join("?" * len(names))})'
         self.sql.executemany(statement, (tuple(map(row.get, names)) for row in rows))
 
+    def delete(self, table: Table, **key: int | str) -> None:
+        """Delete the rows that have these values in some columns of their key, here and later in a copy."""
+        if not key or not key.keys() <= set(table.key):
+            raise ValueError(f"expected columns of the key of {table.name}, got {sorted(key)}")
+        condition = " AND ".join(f'"{name}" = :{name}' for name in key)
+        if self.sql.execute(f'DELETE FROM "{table.name}" WHERE {condition}', key).rowcount:
+            self.sql.execute(f"INSERT INTO {DELETIONS} (name, key) VALUES (?, ?)", (table.name, json.dumps(key)))
+
+    def deletions(self, after: int) -> Iterator[tuple[str, Row]]:
+        """Yield the table and the key of each deletion after a change. Rows that match now were written later."""
+        for name, key in self.sql.execute(f"SELECT name, key FROM {DELETIONS} WHERE _change > ?", (after,)):
+            yield name, json.loads(key)
+
     def rows(self, table: Table, first: str = "", before: str = "~") -> Iterator[tuple[Any, ...]]:
         """Yield the rows whose time is in a range, in the order of their keys. A table without a time is whole."""
         period = f'WHERE "{table.time}" >= :first AND "{table.time}" < :before' if table.time else ""
@@ -164,6 +185,6 @@ class TablesDatabase:
         """Yield the rows that were written after a change."""
         return self.sql.execute(f'SELECT {quoted(table.names)} FROM "{table.name}" WHERE _change > ?', (after,))
 
-    def last_change(self, table: Table) -> int:
-        row = self.sql.execute("SELECT seq FROM sqlite_sequence WHERE name = ?", (table.name,)).fetchone()
+    def last_change(self, name: str) -> int:
+        row = self.sql.execute("SELECT seq FROM sqlite_sequence WHERE name = ?", (name,)).fetchone()
         return 0 if row is None else int(row[0])

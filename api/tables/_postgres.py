@@ -14,7 +14,7 @@ import psycopg
 from psycopg import sql
 from psycopg.conninfo import conninfo_to_dict
 
-from comity.api.tables._database import TablesDatabase
+from comity.api.tables._database import DELETIONS, TablesDatabase
 from comity.api.tables._schema import TABLES, Kind, Table
 
 Connection = psycopg.Connection[tuple[Any, ...]]
@@ -79,9 +79,13 @@ def _copy(database: TablesDatabase, connection: Connection, schema: str) -> int:
     with database.transaction(write=False), connection.transaction():
         connection.execute("SELECT pg_advisory_xact_lock(hashtext(%s))", (f"comity {schema}",))
         instance = database.setting("instance")
-        reached = {table.name: database.last_change(table) for table in TABLES.values()}
+        reached = {name: database.last_change(name) for name in (*TABLES, DELETIONS)}
         reached |= {"entries": database.position.size, "removals": database.setting("removals", 0)}
         done = _prepare(connection, schema, instance, reached | {_VACUUMED: reached["removals"]})
+        for name, key in database.deletions(done.get(DELETIONS, 0)):
+            values = sql.SQL(", ").join(map(sql.Literal, key.values()))
+            delete = sql.SQL("DELETE FROM {} WHERE ({}) = ({})")
+            connection.execute(delete.format(sql.Identifier(schema, name), _names(key), values))
         for table in TABLES.values():
             if reached[table.name] > done.get(table.name, 0):
                 sent += _send(connection, schema, table, database.changes(table, done.get(table.name, 0)))

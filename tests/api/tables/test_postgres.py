@@ -15,7 +15,7 @@ from comity.api.tables._postgres import PostgresCopy
 from comity.api.tables._schema import TABLES
 from comity.api.tables._updater import TablesTarget, TablesUpdater
 from tests.api.tables.gateway_support import StoreClient
-from tests.api.tables.log_support import KEYS, QUERIES, SECRET_NAME, archive, built, entries_of, lodged, played
+from tests.api.tables.log_support import KEYS, QUERIES, SECRET_NAME, archive, built, entries_of, lodged, played, rows
 from tests.api.tables.postgres_support import running_postgres
 
 pytestmark = pytest.mark.processes
@@ -70,6 +70,20 @@ def test_the_copy_follows_through_an_outage_and_answers_the_example_queries_alik
             for theirs, ours in zip(query(server, path.read_text()), expected, strict=True):
                 numbers = [float(value) if isinstance(value, Decimal) else value for value in theirs]
                 assert numbers == pytest.approx(list(ours), abs=0.11), path.name
+
+
+def test_deleted_rows_leave_the_copy_and_those_written_again_stay(server, tmp_path):
+    with built(tmp_path, entries_of(played())) as database, closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        copy.update(database)
+        reading, loads = rows(database, "readings")[0], rows(database, "loads")
+        with database.transaction():
+            database.delete(TABLES["readings"], mrn=reading["mrn"])
+            database.delete(TABLES["loads"], mrn=loads[0]["mrn"], ucr=loads[0]["ucr"])
+            database.write(TABLES["readings"], [reading])
+        copy.update(database)
+        assert rows(database, "loads") == loads[1:]
+        assert query(server, f"SELECT count(*) FROM readings WHERE mrn = '{reading['mrn']}'") == [(1,)]
+        assert_same_rows(server, database)
 
 
 def test_an_erasure_reaches_the_database(server, tmp_path):
