@@ -122,3 +122,7 @@ class ConnectorConfig:
     poll_s: float = 0.5
     # How long an early answer, or a message whose envelope has not arrived, waits before it is a dead letter.
     patience_s: float = 72 * 3600.0
+
+    @property
+    def tables_file(self) -> Path:
+        return self.data / "tables.sqlite"

@@ -51,20 +51,24 @@ def quoted(names: Iterable[str]) -> str:
 
 
 class TablesDatabase:
-    """Opens or creates the file. Use it from one thread. Raises Misuse for another file, and OSError for the disk."""
+    """Opens or creates the file. Use it from one thread. Raises Misuse for another file, and OSError for the disk.
 
-    def __init__(self, path: Path) -> None:
+    With `read_only`, an existing file stays as it is, in whichever layout.
+    """
+
+    def __init__(self, path: Path, *, read_only: bool = False) -> None:
         self.path = path
-        path.touch(PRIVATE_FILE_MODE)
+        if not read_only:
+            path.touch(PRIVATE_FILE_MODE)
         with self._as_os_errors():
             self.sql = sqlite3.connect(path, isolation_level=None, timeout=_BUSY_TIMEOUT_S)
         try:
-            self._prepare()
+            self._prepare(read_only)
         except BaseException:
             self.sql.close()
             raise
 
-    def _prepare(self) -> None:
+    def _prepare(self, read_only: bool) -> None:
         try:
             is_new = self.sql.execute("SELECT count(*) FROM sqlite_schema").fetchone() == (0,)
             is_ours = self.sql.execute("PRAGMA application_id").fetchone() == (_APPLICATION_ID,)
@@ -74,6 +78,8 @@ class TablesDatabase:
             is_new = is_ours = False
         if not is_new and not is_ours:
             raise Misuse(f"{self.path}: is not a file of Comity's tables: name another")
+        if read_only and not is_new:
+            return
         with self._as_os_errors():
             # With a write-ahead log, an analyst's long query does not hold up the next update.
             for pragma in ("journal_mode = WAL", "synchronous = NORMAL", "secure_delete = ON", "cache_size = -32768"):
@@ -110,6 +116,17 @@ class TablesDatabase:
         self.sql.execute(f"PRAGMA application_id = {_APPLICATION_ID}")
         # Tells a copy that its `_change` numbers are those of another file.
         self.set(layout=LAYOUT, instance=secrets.token_hex(16))
+
+    def invalidate(self) -> None:
+        """Ask the process that updates the tables to build them again."""
+        with self.transaction():
+            self.set(is_invalid=1)
+
+    def clear_if_invalid(self) -> None:
+        if self.setting("is_invalid"):
+            with self.transaction():
+                self._create()
+                self.set(needs_scrub=1)
 
     def close(self) -> None:
         self.sql.close()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import ssl
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 from comity.api.client.errors import ClientError
@@ -22,6 +22,7 @@ from comity.api.connect._config import (
 from comity.api.connect._session import Secrets, Session
 from comity.api.connect._transports import amqp as _amqp
 from comity.api.connect._transports.webhooks import WebhookSender
+from comity.api.tables._database import TablesDatabase
 from comity.contracts.catalogue import contract_of, kind_parts
 from comity.contracts.kernel.machine import OFFICER, SYSTEM
 from comity.contracts.payloads import SCHEMAS
@@ -38,18 +39,22 @@ def check_connector(config: ConnectorConfig, secrets: Secrets) -> list[Result]:
     results += _ledger(config, secrets)
     results += (_transport(f"out.{each.name}", each.transport) for each in config.outputs)
     results += (_transport(f"in.{each.name}", each.transport) for each in config.inputs)
-    if config.tables is not None and config.tables.postgres:
-        results.append(_postgres(config.tables))
+    if config.tables is not None:
+        results.append(_tables(config.tables, config.tables_file))
     return results
 
 
-def _postgres(tables: Tables) -> Result:
-    from comity.api.tables._postgres import PostgresCopy
+def _tables(tables: Tables, path: Path) -> Result:
+    from comity.api.tables._postgres import PostgresCopy, writer_name
 
-    what = "tables: PostgreSQL"
+    what = f"tables: {path}"
     try:
-        with closing(PostgresCopy(tables.postgres, tables.schema)) as copy:
-            copy.check()
+        with ExitStack() as stack:
+            database = stack.enter_context(closing(TablesDatabase(path, read_only=True))) if path.exists() else None
+            if tables.postgres:
+                what = "tables: PostgreSQL"
+                with closing(PostgresCopy(tables.postgres, tables.schema, writer_name(path))) as copy:
+                    copy.check(database)
     except (OSError, LedgerError) as error:
         return Result(what, str(error), unavailable=isinstance(error, OSError))
     return Result(what)

@@ -183,14 +183,16 @@ def _printable(text: str) -> str:
 
 @contextmanager
 def _logging() -> Iterator[None]:
-    handler, log = logging.StreamHandler(), logging.getLogger("comity.api.connect")
+    handler, logs = logging.StreamHandler(), [logging.getLogger(f"comity.api.{name}") for name in ("connect", "tables")]
     handler.setFormatter(_OneLine("%(asctime)s %(levelname)s %(message)s", "%Y-%m-%dT%H:%M:%SZ"))
-    log.setLevel(logging.INFO)
-    log.addHandler(handler)
+    for log in logs:
+        log.setLevel(logging.INFO)
+        log.addHandler(handler)
     try:
         yield
     finally:
-        log.removeHandler(handler)
+        for log in logs:
+            log.removeHandler(handler)
 
 
 def _dry_run(config: ConnectorConfig, loaded: Secrets, as_json: bool) -> int:
