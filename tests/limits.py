@@ -43,6 +43,7 @@ SUBJECTS: dict[str, str] = {
     " api.gateway.routes._files.official_documents",
     "phytosanitary certificate": "contracts.phytosanitary.*",
     "participant": "contracts.registry.*",
+    "corridor": "contracts.kernel._corridor contracts._corridors.file",
     "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time"
     " contracts.kernel.goods_tolerances",
     "record in the state": "ledger.state.statemap:MAX_STATE_KEY_BYTES,MAX_STATE_VALUE_BYTES",

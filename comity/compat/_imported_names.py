@@ -65,6 +65,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "course_of": "contracts.escort.changeover:course_of",
         "course_view": "contracts.escort._timeline_views:timeline_view",
     },
+    "contracts.kernel.parameters": {
+        "parse_place": "contracts.kernel.identifiers:parse_place",
+    },
     "contracts.proofs.certificate_check": {
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
     },

@@ -1,5 +1,6 @@
 // The application's frame: navigation by role, search, the network's health, and the current screen.
 
+import { corridor } from "../core/corridor.js";
 import { STALE_AFTER_MS, staleSince } from "../core/data.js";
 import { dateTime, time } from "../core/format.js";
 import { authorities, health } from "../core/gateway.js";
@@ -194,6 +195,7 @@ export function App() {
   const { name } = useObservable(route);
   useObservable(namesLoaded);
   document.documentElement.lang = useObservable(language);
+  useObservable(corridor);
   if (phase === "active" && !demoLink()) {
     return html`<${Workspace} key=${person?.id} caller=${caller} person=${person} expires_ms=${expires_ms} />`;
   }

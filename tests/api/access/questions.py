@@ -88,6 +88,7 @@ def _of_everybody() -> Iterator[Question]:
         "/v1/outcomes/0",
         "/v1/schemas/escort.plan",
         "/v1/parameters",
+        "/v1/corridor",
         "/v1/document-kinds",
         "/v1/governance",
         f"/v1/governance/{s.PROPOSAL}",

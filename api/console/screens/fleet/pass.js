@@ -2,7 +2,7 @@
 
 import { useData } from "../../core/data.js";
 import { saveBlob } from "../../core/files.js";
-import { dateTime, ownCountry, utcOffsetMin } from "../../core/format.js";
+import { dateTime, zoneName } from "../../core/format.js";
 import { englishOf, language, t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { Button, Card, Empty, Facts, html, Loaded, Page } from "../../ui/index.js";
@@ -35,9 +35,8 @@ const label = (key) =>
 
 function Ticket({ pass }) {
   const list = (values) => values.length > 0 && values.map((each) => html`<div class="mono">${each}</div>`);
-  const zone = `UTC+${utcOffsetMin(ownCountry()) / 60}`;
   const facts = [
-    [label("pass.valid_until"), html`<strong>${dateTime(pass.until_ms)}</strong> ${zone}`],
+    [label("pass.valid_until"), html`<strong>${dateTime(pass.until_ms)}</strong> ${zoneName()}`],
     [label("movement.route"), wayOf(pass)],
     [label("movement"), list([pass.mrn])],
     [label("field.declarations"), list(pass.declarations)],
