@@ -89,6 +89,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "nodes.cli.declarations.imports": {
         "LodgedDeclaration": "api.formats._already_lodged:Candidate",
     },
+    "nodes.cli.proofs.verify": {
+        "policy_option": "nodes.cli.offline:policy_option",
+    },
     "nodes.config": {
         "KeyLocation": "ledger.keys.loader:KeyLocation",
         "Malformed": "ledger.errors:Malformed",

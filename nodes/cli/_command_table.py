@@ -42,6 +42,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "inbound": CommandEntry(
             "declarations.inbound:inbound", "Record and compare the importing side's declarations."
         ),
+        "journey": CommandEntry("proofs._journey:journey", "Join the certificates of several borders into one file."),
         "keys": CommandEntry("keys:keys", "Create, show and test keys."),
         "pass": CommandEntry(
             "proofs.crossing_pass:crossing_pass", "Fetch, show and verify passes for the border gate."
@@ -66,7 +67,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
             "archives.trade:trade_command", "Show what was declared and recognised, from an archive."
         ),
         "trust": CommandEntry("proofs.trust:trust", "Create, update and show the trust file for --policy."),
-        "verify": CommandEntry("proofs.verify:verify", "Verify a proof, pass, certificate or evidence offline."),
+        "verify": CommandEntry("proofs.verify:verify", "Verify a proof, pass, certificate, journey or evidence."),
     },
     "Operator commands": {
         "backup": CommandEntry("servers._backup:backup", "Back up the ledger and the attachments."),
