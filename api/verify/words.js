@@ -374,6 +374,7 @@ export const WORDS = {
   "health.waiting": ["Confirmations are paused", "Записи сейчас не подтверждаются", "Жазбалар қазір расталмай тұр", "暂停确认"],
   "health.faulty": ["Online, with faults", "Работает со сбоями", "Іркіліспен жұмыс істейді", "部分节点异常"],
   "health.kept": ["You can keep working. What you sign is saved here and sent when the connection returns.", "Можно продолжать. Подписанное хранится здесь и будет отправлено, как только появится связь.", "Жұмысты жалғастыра беріңіз. Қол қойылғаны осында сақталады және байланыс болғанда жіберіледі.", "您可以继续处理。已签名的内容保存在本机，恢复后自动发送。"],
+  "health.keep_open": ["Do not close or reload this tab: it cannot open again without a connection.", "Не закрывайте и не обновляйте эту вкладку: без связи она снова не откроется.", "Бұл қойындыны жаппаңыз және жаңартпаңыз: байланыссыз ол қайта ашылмайды.", "请勿关闭或刷新此标签页：断网时无法重新打开。"],
   "health.stale": ["Last updated at {time}.", "Данные на {time}.", "Деректер уақыты: {time}.", "数据时间：{time}。"],
   "gate.lane": ["lane {lane}", "полоса {lane}", "{lane}-жолақ", "{lane} 号通道"],
   "gate.there": ["Read", "Считано", "Оқылды", "已读取"],

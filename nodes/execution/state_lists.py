@@ -55,7 +55,7 @@ from comity.nodes.execution.log_index import IndexIncomplete
 from comity.nodes.execution.record_index import RecordIndex
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 9
+VERSION = 10
 PREFIX = b"listed/"
 AT = PREFIX + b"at"
 ROW = PREFIX + b"r/"

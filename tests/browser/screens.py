@@ -235,7 +235,7 @@ def designed_forms(computers: Computers, corridor: Corridor, **options: Any) -> 
     page.route("**/v1/view/**", _offer_everything)
     for contract, event in page.evaluate(DESIGNED_FORMS):
         go(page, address("sign", f"{contract}.{event}", "new" if event == "issue" else subjects[contract]))
-        expect(page.locator("[data-review]")).to_be_visible()
+        expect(page.locator("[data-review], [data-sign]")).to_be_visible()
         if event == "issue":
             page.select_option("[name='#kind']", "origin")
         settled(page)

@@ -12,6 +12,8 @@ const MAX_NAMES = 10_000;
 const CONCURRENT_REQUESTS = 3;
 // A record that is missing may be created later, and a gateway that is down comes back.
 const RETRY_MS = 30_000;
+// A registrar can change a name.
+const REFRESH_MS = 600_000;
 
 /** Changes whenever names have arrived. */
 export const namesLoaded = new Observable(0);
@@ -34,13 +36,14 @@ session.subscribe(({ person }) => {
 async function load({ path, member }) {
   // An answer to an earlier user goes into that user's map.
   const names = known;
+  const before = names.get(path)?.text ?? "";
   try {
     const text = (await get(path)).record[member] ?? "";
-    names.set(path, { text, retry_ms: Number.POSITIVE_INFINITY });
-    return Boolean(text);
+    names.set(path, { text, retry_ms: Date.now() + REFRESH_MS });
+    return text !== before;
   } catch (error) {
     if (!(error instanceof GatewayError)) reportError(error);
-    names.set(path, { text: "", retry_ms: Date.now() + RETRY_MS });
+    names.set(path, { text: before, retry_ms: Date.now() + RETRY_MS });
     return false;
   }
 }
@@ -54,19 +57,19 @@ async function loadWaiting() {
 }
 
 /**
- * Return a member of a record that never changes, or "" until it is known.
+ * Return a member of a record, or "" until it is known.
  * @param {string} path
  * @param {string} member
  */
 function lookUp(path, member) {
   const entry = known.get(path);
-  if (session.value.phase !== "active" || (entry && entry.retry_ms > Date.now())) return entry?.text ?? "";
-  if (known.size >= MAX_NAMES) return "";
-  known.set(path, { text: "", retry_ms: Number.POSITIVE_INFINITY });
+  const text = entry?.text ?? "";
+  if (session.value.phase !== "active" || (entry ? entry.retry_ms > Date.now() : known.size >= MAX_NAMES)) return text;
+  known.set(path, { text, retry_ms: Number.POSITIVE_INFINITY });
   waiting.push({ path, member });
   if (!isLoading) setTimeout(loadWaiting);
   isLoading = true;
-  return "";
+  return text;
 }
 
 /**

@@ -4,9 +4,9 @@ import { fromHex } from "../../core/bytes.js";
 import { fileSize } from "../../core/format.js";
 import { authorities, countryOf } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { PARTICIPANT_ID } from "../../core/parse.js";
 import { FileField, FormError, html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
 import { checkFile, sealFile } from "../lodging/sealing.js";
+import { FirmField, ROLES_OF_FIELD } from "../records/named-fields.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { Inspection } from "./inspection.js";
 import { documentId, kindTitle, useKinds } from "./kinds.js";
@@ -43,7 +43,7 @@ function CoveredGoods({ form, schema }) {
 function Holders({ form, kind }) {
   const isOptional = kind.applies_to === "producer" || Boolean(form.get("ucr"));
   const row = (name, at) =>
-    html`<${TextField} form=${form} name=${name} label="${t("field.holders")} ${at + 1}" hideLabel pattern=${PARTICIPANT_ID} optional=${isOptional} />`;
+    html`<${FirmField} form=${form} name=${name} label="${t("field.holders")} ${at + 1}" hideLabel roles=${ROLES_OF_FIELD.holders} optional=${isOptional} />`;
   return html`<${ListField} form=${form} name="holders" label=${t("field.holders")} hint=${t("certificate.holders.hint")}
     addLabel=${t("form.add_row")} newItem=${() => ""} optional=${isOptional}>${row}<//>`;
 }

@@ -3,6 +3,7 @@
 import { preload, useSource } from "../../core/data.js";
 import { age } from "../../core/format.js";
 import { hasWord, t } from "../../core/i18n.js";
+import { participantLabel, participantName } from "../../core/names.js";
 import { postName } from "../../core/terms.js";
 import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/index.js";
 import { preloadMap, vehicleName } from "../../ui/map.js";
@@ -66,7 +67,11 @@ export const tripColumns = () => ({
   },
   progress: { title: t("fleet.progress"), value: wayOf, cell: (trip) => html`<${ProgressLine} trip=${trip} />` },
   way: { title: t("movement.route"), value: wayOf },
-  carrier: { title: t("role.carrier"), value: (trip) => trip.carrier },
+  carrier: {
+    title: t("role.carrier"),
+    value: (trip) => participantLabel(trip.carrier),
+    cell: (trip) => participantName(trip.carrier),
+  },
   mass: {
     title: t("field.mass_g"),
     type: "number",
@@ -90,6 +95,9 @@ export function matches(trip, text) {
       .replace(/[^\p{L}\p{N}]/gu, "");
   const wanted = bare(text);
   return (
-    !wanted || [trip.vehicle, trip.mrn, trip.carrier, ...trip.declarations].some((each) => bare(each).includes(wanted))
+    !wanted ||
+    [trip.vehicle, trip.mrn, participantLabel(trip.carrier), ...trip.declarations].some((each) =>
+      bare(each).includes(wanted),
+    )
   );
 }

@@ -5,6 +5,7 @@ import { useData } from "../../core/data.js";
 import { age, duration, lastDays } from "../../core/format.js";
 import { query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
 import { useObservable } from "../../core/observable.js";
 import { isUnsettled, outbox } from "../../core/outbox.js";
 import { sound } from "../../core/preferences.js";
@@ -80,7 +81,10 @@ function Figures({ items }) {
 
 function Subject({ item }) {
   const { contract, subject, summary, record } = item;
-  const note = contract === "document" ? kindTitle(summary.category) : vehicleName(summary.vehicle) || record.declarant;
+  const note =
+    contract === "document"
+      ? kindTitle(summary.category)
+      : vehicleName(summary.vehicle) || participantName(record.declarant);
   return html`
     <div class="queue-subject tone-${isUrgent(item) ? "danger" : "neutral"}">
       <span class="queue-icon"><${Icon} name=${ICONS[contract] ?? "clipboard-check"} /></span>

@@ -10,6 +10,7 @@ import { progress } from "../../core/outbox.js";
 import { href, recordHref } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import { alertCount, stateName } from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
 import { mayErase } from "../erasures/index.js";
 import { cachedView, profileOf, viewPath } from "../records/profiles.js";
 import { gateTitle } from "./gates.js";
@@ -82,7 +83,7 @@ function alertsOf({ items, gates, erasures }) {
     })),
     ...items.map((item) => ({
       key: revisionOf(item),
-      title: `${stateName(item.contract, item.summary.state)} · ${item.summary.vehicle || item.summary.title || item.subject}`,
+      title: `${stateName(item.contract, item.summary.state)} · ${vehicleName(item.summary.vehicle) || item.summary.title || item.subject}`,
       body: profileOf(item.contract).headline?.(item),
       href: recordHref(item.contract, item.subject),
       isUrgent: isUrgent(item),

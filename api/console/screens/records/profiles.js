@@ -17,6 +17,10 @@ import { href } from "../../core/router.js";
  * @property {(subject: string, context: any) => Promise<object>} [upload] stores files, and returns the fields that name them
  * @property {(payload: any, context: any) => object} [review] the payload with references spelled out for the review
  * @property {(context: any) => boolean} [isComplete] whether the other fields of the schema are left out
+ * @property {(payload: any, context: any) => Promise<object>} [complete] returns the payload with what had to be looked
+ *   up, or throws a `FormError` for what the ledger is known to reject
+ * @property {"typing" | "review"} [opensAt] for routine steps: in the first empty field, or at the review if nothing
+ *   has to be entered
  * @property {boolean} [danger]
  *
  * @typedef {object} Profile
