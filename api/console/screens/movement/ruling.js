@@ -54,6 +54,18 @@ function Shares(context) {
   return lotsOf(record).map(share);
 }
 
+const hasRemovals = ({ schema, record }) =>
+  "removed" in schema.properties &&
+  record.amendments.some(({ changes }) => changes.some(({ field }) => field === "removed_g"));
+
+/** A form leaves out an empty list, but here it says that nothing was removed. */
+async function withEmptyRemovals(payload, context) {
+  const isEmpty = isCountersigning(context)
+    ? theirTerms(context).removed?.length === 0
+    : context.form.get("#none_removed");
+  return isEmpty ? { removed: [], ...payload } : payload;
+}
+
 function OwnTerms(context) {
   const { form, schema, record } = context;
   const results = schema.properties.result.enum.map((value) => ({ value, label: valueName("result", value) }));
@@ -65,6 +77,7 @@ function OwnTerms(context) {
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
     ${mayDivide(context) && html`<${CheckboxField} form=${form} name="#divided" label=${t("ruling.divided")} />`}
     ${isDivided(context) ? html`<${Shares} ...${context} />` : total}
+    ${hasRemovals(context) && html`<${CheckboxField} form=${form} name="#none_removed" label=${t("ruling.none_removed")} />`}
     ${reports.length > 0 && html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${reports} optional />`}
     ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
   `;
@@ -101,5 +114,6 @@ export const RULING = {
     return isDivided(context) ? { shares: sharesOf(context) } : {};
   },
   review: (payload, { record }) => spelledTerms(payload, record),
+  complete: withEmptyRemovals,
   isComplete: isCountersigning,
 };
