@@ -32,6 +32,7 @@ class Webhook:
     url: str
     secrets: tuple[str, ...] = field(repr=False)
     ca_certificate: Path | None = None
+    delivered_on_409: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +55,7 @@ class Amqp:
     queue: str = ""
     exchange: str = ""
     ca_certificate: Path | None = None
+    creates_queue: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +69,7 @@ class Output:
     first: int | None = 0  # None: from where the ledger ends when this output is first used
     opens: bool = True
     profiles: Path | None = None  # an importer's profile, or a folder of them, which complete drafts
+    trusts_refusals: bool = False  # a refused message is a dead letter at once, even if every message is refused
 
 
 @dataclass(frozen=True, slots=True)

@@ -62,13 +62,21 @@ class Session:
     def reads_whole_log(self) -> bool:
         return reads_whole_log(self.me)
 
-    def claim(self, store: Store) -> None:
+    @property
+    def _reads(self) -> str:
+        return "the whole log" if self.reads_whole_log else "its own statements"
+
+    def verify_store(self, store: Store) -> None:
         """Raises DataMismatchError if the store was filled for another ledger or participant, or with other rights."""
-        store.claim(self.ledger.genesis_sha256, self.me.id)
-        reads = "the whole log" if self.reads_whole_log else "its own statements"
-        if (before := store.meta("reads", reads)) != reads:
+        store.verify_owner(self.ledger.genesis_sha256, self.me.id)
+        if (before := store.meta("reads", reads := self._reads)) != reads:
             raise DataMismatchError(f"{self.me.id} read {before}, and now reads {reads}: use a new folder for `data`")
-        store.set_meta("reads", reads)
+
+    def claim(self, store: Store) -> None:
+        """Verify a store, and bind a new one to this ledger and participant."""
+        self.verify_store(store)
+        store.claim(self.ledger.genesis_sha256, self.me.id)
+        store.set_meta("reads", self._reads)
 
     def follower(self, store: Store, sink: EventSink) -> LogFollower | StreamFollower:
         if self.reads_whole_log:

@@ -26,6 +26,7 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 FILE_NAME = "connector.sqlite"
 _FORMAT = 2
 _BUSY_TIMEOUT_S = 120.0
+_SCRUB_TIMEOUT_MS = 100
 # As release 0.3.0 wrote it. A new store is upgraded like an old one, so that the two cannot differ.
 _FORMAT_1 = """
 BEGIN IMMEDIATE;
@@ -49,7 +50,10 @@ CREATE INDEX IF NOT EXISTS inbox_open ON inbox (status, record);
 CREATE TABLE IF NOT EXISTS links (reference TEXT, other TEXT, PRIMARY KEY (reference, other)) WITHOUT ROWID;
 COMMIT;
 """
-_UPGRADE_TO_2: tuple[str, ...] = ("ALTER TABLE inbox ADD COLUMN sender_id TEXT NOT NULL DEFAULT ''",)
+_UPGRADE_TO_2: tuple[str, ...] = (
+    "ALTER TABLE outbox ADD COLUMN refused_at INTEGER",
+    "ALTER TABLE inbox ADD COLUMN sender_id TEXT NOT NULL DEFAULT ''",
+)
 
 
 class DataMismatchError(Exception):
@@ -57,9 +61,12 @@ class DataMismatchError(Exception):
 
 
 class Store:
-    """Opens the file in `folder`, creating it if necessary. A store that is not `durable` is only scratch space."""
+    """Opens the file in `folder`, creating it if necessary. A store that is not `durable` is only scratch space.
 
-    def __init__(self, folder: Path, *, durable: bool = True) -> None:
+    Without `upgrade`, a file of an earlier release stays usable by that release, and only `meta` may be used.
+    """
+
+    def __init__(self, folder: Path, *, durable: bool = True, upgrade: bool = True) -> None:
         folder.mkdir(mode=PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
         self.path = folder / FILE_NAME
         self._durable = durable
@@ -69,7 +76,7 @@ class Store:
         found = self.value("PRAGMA user_version")
         if found > _FORMAT:
             raise DataMismatchError(f"{self.path}: expected format {_FORMAT}, got {found}: use the later release")
-        if found < _FORMAT:
+        if found < _FORMAT and (upgrade or not found):
             self._upgrade()
 
     def _upgrade(self) -> None:
@@ -156,11 +163,22 @@ class Store:
     def claim(self, ledger: bytes, participant: str) -> None:
         """Bind a new store to a ledger and a participant. Raises DataMismatchError if it is bound to others."""
         with self.transaction():
-            for name, ours in (("ledger", ledger.hex()), ("participant", participant)):
-                theirs = self.meta(name, ours)
-                if theirs != ours:
-                    raise DataMismatchError(f"{self.path} is for the {name} {theirs}, not {ours}: use a new folder")
-                self.set_meta(name, ours)
+            self.verify_owner(ledger, participant)
+            self.set_meta("ledger", ledger.hex())
+            self.set_meta("participant", participant)
+
+    def verify_owner(self, ledger: bytes, participant: str) -> None:
+        for name, ours in (("ledger", ledger.hex()), ("participant", participant)):
+            if (theirs := self.meta(name, ours)) != ours:
+                raise DataMismatchError(f"{self.path} is for the {name} {theirs}, not {ours}: use a new folder")
+
+    def scrub(self) -> None:
+        """Empty the write-ahead log, which still has deleted messages. A long reader puts that off to the next call."""
+        self.run(f"PRAGMA busy_timeout = {_SCRUB_TIMEOUT_MS}")  # writers wait meanwhile
+        try:
+            self.rows("PRAGMA wal_checkpoint(TRUNCATE)")
+        finally:
+            self.run(f"PRAGMA busy_timeout = {int(_BUSY_TIMEOUT_S * 1000)}")
 
     def copy_into(self, other: Store) -> None:
         """Replace the contents of another store with ours, as of one moment."""

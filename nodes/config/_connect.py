@@ -177,7 +177,7 @@ def _optional_file(table: ConfigTable, key: str) -> Path | None:
 def _webhook(table: ConfigTable) -> Webhook:
     url = read_url(table, "webhook", "https://", "http://")
     _require_tls(table, "webhook", url, url.lower().startswith("https:"))
-    return Webhook(url, _secrets(table), _optional_file(table, "ca_certificate"))
+    return Webhook(url, _secrets(table), _optional_file(table, "ca_certificate"), table.flag("delivered_on_409"))
 
 
 def _listener(table: ConfigTable) -> Listener:
@@ -200,7 +200,14 @@ def _amqp(table: ConfigTable, *destinations: str) -> Amqp:
     key = _transport_key(table, *destinations)
     name, password = table.text(key), _secret_text(table, "password_file")
     queue, exchange = (name, "") if key == "queue" else ("", name)
-    return Amqp(url, password, queue, exchange, _optional_file(table, "ca_certificate"))
+    return Amqp(
+        url,
+        password,
+        queue,
+        exchange,
+        _optional_file(table, "ca_certificate"),
+        bool(queue) and table.flag("create_queue"),
+    )
 
 
 # ---- outputs
@@ -231,6 +238,7 @@ def _output(name: str, table: ConfigTable, taken: set[str | Path]) -> Output:
         first=_first(table) if "from" in table else 0,
         opens=table.flag("open") if chosen == CLOUDEVENTS and "open" in table else True,
         profiles=table.file("profiles") if chosen in format_names() and "profiles" in table else None,
+        trusts_refusals=key != "folder" and table.flag("trust_refusals"),
     )
     table.end()
     return output

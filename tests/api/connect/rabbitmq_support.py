@@ -22,6 +22,7 @@ class RabbitMq:
         (folder / "rabbitmq.conf").write_text(
             f"listeners.tcp.default = 127.0.0.1:{self.port}\ndistribution.listener.interface = 127.0.0.1\n"
             f"default_user = {USER}\ndefault_pass = {PASSWORD}\ndisk_free_limit.absolute = 1MB\n"
+            "default_permissions.write = ^(?!amq.direct)\ndefault_permissions.read = ^(?!unreadable)\n"
         )
         (folder / "plugins").write_text("[].")
         path = f"{SERVER.parents[3] / 'bin'}:{os.environ['PATH']}"
