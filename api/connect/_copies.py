@@ -38,7 +38,7 @@ def find_copies(session: Session, store: Store, ucr: str, progress: Progress) ->
         read_again(session, store, scratch, keep, progress)
     if not events:
         return None
-    config, copies = session.config, []
+    config, copies = session.config, list[ContentCopy]()
     for output in config.outputs:
         if output.opens and output.format != CERTIFICATE_FILE:
             copies += _sent(config, output, Outbox(store, output.name), events)

@@ -91,6 +91,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
     },
     "Demo commands": {
         "demo": CommandEntry("demo:demo", "Run a corridor once: two authorities, trucks, a proof."),
+        "examples": CommandEntry("_examples:examples", "Copy the example files, queries and systemd units."),
         "up": CommandEntry("up:up", "Run two authorities with live traffic, and a console for each."),
     },
 }

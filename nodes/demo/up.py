@@ -69,6 +69,7 @@ class UpOptions:
     quiet: bool = False
     bridge: bool = False
     history_days: int = 0
+    validators: int = 2  # of each authority, in a new network
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +102,7 @@ async def demonstration(
     *,
     bridged: bool = False,
     history_days: int = 0,
+    validators: int = 2,
 ) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
 
@@ -108,7 +110,7 @@ async def demonstration(
     """
     scenario = load_scenario(shipped_scenario())
     history_days = 0 if (root / "network").exists() else history_days
-    network = _network(root, scenario, history_days)
+    network = _network(root, scenario, history_days, validators)
     # A network that an earlier release made rejects the fields of newer contract versions.
     versions = cast(Genesis, parse_entry(network.genesis.read_bytes())).contracts
     scenario = replace(scenario, contracts=(f"declaration:{versions.get('declaration', 1)}",))
@@ -202,11 +204,18 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
     root = options.keep.resolve() if options.keep is not None else Path(tempfile.mkdtemp(prefix="comity-up-"))
     try:
         root.mkdir(parents=True, exist_ok=True)
-        say("Two authorities start: four validators and two gateways.")
+        say("Two authorities start, each with its validators and a gateway.")
         changed = (lambda _: None) if options.quiet else _teller(say)
         if options.history_days and not (root / "network").exists():
             say(f"They first verify and execute {options.history_days} days of simulated traffic.")
-        starting = demonstration(root, options.pace, changed, bridged=options.bridge, history_days=options.history_days)
+        starting = demonstration(
+            root,
+            options.pace,
+            changed,
+            bridged=options.bridge,
+            history_days=options.history_days,
+            validators=options.validators,
+        )
         async with starting as started:
             for name in started.clients:
                 say(f"\n{started.scenario.authority(name).title}")
@@ -241,7 +250,7 @@ def _teller(say: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
     return tell
 
 
-def _network(root: Path, scenario: Scenario, history_days: int = 0) -> Network:
+def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: int = 2) -> Network:
     folder = root / "network"
     if folder.exists():
         return load_network(folder)
@@ -249,6 +258,7 @@ def _network(root: Path, scenario: Scenario, history_days: int = 0) -> Network:
         folder,
         origin=scenario.origin,
         authorities=[(each.name, each.country) for each in scenario.authorities],
+        validators_per_authority=validators,
         parameters=scenario.parameters,
         documents=True,
         time_ms=int(time.time() - history_days * DAY_S) * 1000,

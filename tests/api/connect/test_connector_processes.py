@@ -348,14 +348,15 @@ def names_and_rights_are_checked(world, broker, tmp_path):
     with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", broker.port, "/", credentials)) as link:
         channel = link.channel()
         channel.confirm_delivery()
-        for queue in ("unreadable", "full"):
+        for queue in ("Zoll", "full"):
             channel.queue_declare(queue, durable=True)
+        channel.exchange_declare("Zoll")
         channel.basic_publish("", "full", b"one")
         channels = {
             "out.typo": 'queue = "ledgr"',
-            "out.closed": 'exchange = "amq.direct"',
+            "out.closed": 'exchange = "Zoll"',
             "out.open": 'queue = "full"',
-            "in.secret": 'queue = "unreadable"',
+            "in.secret": 'queue = "Zoll"',
             "in.readable": 'queue = "full"',
         }
         tables = "".join(f"[{name}]\n{common}{line}\n" for name, line in channels.items())
