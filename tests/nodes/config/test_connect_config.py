@@ -58,6 +58,16 @@ def test_a_mistake_is_named(tmp_path, tables, complaint):
     assert "hunter2" not in str(raised.value)
 
 
+@pytest.mark.parametrize("is_set", [False, True])
+def test_the_behaviour_of_release_0_3_0_is_a_choice(tmp_path, is_set):
+    hook = '[out.a]\nwebhook = "https://customs.example/"\nsecret_file = "secret"\n'
+    queue = '[in.b]\namqp = "amqps://me@mq.example"\npassword_file = "amqp.password"\nqueue = "q"\n'
+    hook += "delivered_on_409 = true\ntrust_refusals = true\n" * is_set
+    config = load(tmp_path, HEAD + hook + queue + "create_queue = true\n" * is_set)
+    (output,), (source,) = config.outputs, config.inputs
+    assert [output.transport.delivered_on_409, output.trusts_refusals, source.transport.creates_queue] == [is_set] * 3
+
+
 def test_the_examples_of_the_manual_make_one_valid_file(tmp_path):
     page = (Path(__file__).parents[3] / "docs" / "connect.md").read_text(encoding="utf-8")
     config = load(tmp_path, "\n".join(re.findall(r"(?s)```toml\n(.*?)```", page)))

@@ -1,6 +1,7 @@
 """Delivery keeps each record's order, and gives a folder each message once, wherever it is interrupted."""
 
 import itertools
+import sqlite3
 import subprocess
 import threading
 import time
@@ -16,8 +17,8 @@ from comity.api.connect._errors import BadMessageError, GoneError, NotTakenError
 from comity.api.connect._followers.events import RecordEvent
 from comity.api.connect._message import Message
 from comity.api.connect._outputs.delivery import Delivery
-from comity.api.connect._outputs.outbox import Outbox
-from comity.api.connect._store import Store
+from comity.api.connect._outputs.outbox import Fate, Outbox
+from comity.api.connect._store import _FORMAT_1, FILE_NAME, Store
 from comity.api.connect._transports.folders import FolderWriter
 from comity.api.connect._transports.webhook_listener import WebhookListener
 from comity.api.connect._transports.webhooks import WebhookSender
@@ -131,6 +132,21 @@ def test_a_folder_gets_each_message_once_wherever_the_connector_dies(tmp_path):
         assert sorted(consumed) == sorted(names), fatal
         assert list(folder.glob(".*")) == []
     assert fatal > 30
+
+
+def test_the_queue_of_release_0_3_0_is_delivered(tmp_path):
+    queued, sent, dead = (RecordEvent("declaration.lodge", name[0], name, 0, 0) for name in ("a1", "b1", "c1"))
+    with closing(sqlite3.connect(tmp_path / FILE_NAME)) as database, database:
+        database.executescript(_FORMAT_1 + "PRAGMA user_version = 1;")
+        row = (queued.id, queued.key, queued.encode())
+        database.execute("INSERT INTO outbox VALUES (1, 'out', ?, ?, 0, 0, 2, '', 'answered 503', ?)", row)
+        database.executemany("INSERT INTO delivered VALUES ('out', ?, ?)", [(sent.id, False), (dead.id, True)])
+    with closing(Store(tmp_path, upgrade=False)) as checked:
+        assert checked.value("PRAGMA user_version") == 1
+    with closing(Store(tmp_path, durable=False)) as store:
+        delivery(store, sender := ListSender()).step()
+        fates = [Outbox(store, "out").fate(each) for each in (queued, sent, dead)]
+    assert (sender.taken, fates) == (["a1"], [Fate.DELIVERED, Fate.DELIVERED, Fate.DEAD])
 
 
 def test_a_record_that_waits_keeps_its_order_and_holds_no_other_up(store, clock):
