@@ -12,6 +12,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.gateway._shared_storage import SharedStorage
 from comity.api.runtime.tracing import TracingTarget
 from comity.ledger.algorithms import PrivateKey
 
@@ -64,13 +65,14 @@ class RequestLimits:
 
 @dataclass(frozen=True, slots=True)
 class AttachmentLimits:
-    """The attachments folder, its quotas and its retention times."""
+    """The attachments folder, its quotas and its retention times. With `shared`, nothing is stored in the folder."""
 
     directory: Path
     quota_bytes: int = 8 * 1024**3
     participant_quota_bytes: int = 512 * 1024**2
     telemetry_days: int = 400
     envelope_days: int = 5 * 366
+    shared: SharedStorage | None = None
 
 
 class CopySource(NamedTuple):

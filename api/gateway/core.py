@@ -15,6 +15,7 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import cached_property
 from hashlib import sha256
 
 from nacl.secret import SecretBox
@@ -121,8 +122,7 @@ class Gateway:
         # The store comes first: it creates the folder and locks other gateways out.
         store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
         folder = None if config.attachments is None else config.attachments.directory
-        self.notices = NoticeStore(folder, config.authority)
-        self.cursors = SecretBox(self.notices.cursor_key)
+        self.notices = NoticeStore(folder, config.authority, None if store is None else store.shared)
         self.asking = EnrolmentQueue(notices=self.notices)
         self.attended = GateAlerts(notices=self.notices)
         access, binding = self.access, self.binding
@@ -160,6 +160,10 @@ class Gateway:
         self._stream_places = SlotCounter()
         self.customs = CustomsCheck(self.access)
         self.stopping = asyncio.Event()
+
+    @cached_property
+    def cursors(self) -> SecretBox:
+        return SecretBox(self.notices.cursor_key)
 
     def _create_copier(self, store: AttachmentStore | None) -> AttachmentCopier | None:
         config = self.config

@@ -45,6 +45,7 @@ _EXTRA_OF_MODULE: Final[dict[str, str]] = {
     "pylopdf_fonts_zh_cn": "certificate",
     "distributed": "dask",
     "dask": "dask",
+    "boto3": "storage",
     "pika": "connect",
     "standardwebhooks": "connect",
     "paho": "bridge",

@@ -135,16 +135,6 @@ def _folder(table: ConfigTable, taken: set[str | Path]) -> Folder:
     return Folder(path)
 
 
-def _secret_text(table: ConfigTable, key: str) -> str:
-    path = table.file(key)
-    try:
-        return path.read_text(encoding="utf-8-sig").strip()
-    except (OSError, UnicodeError) as error:
-        raise table.fault(
-            key, f"{path} cannot be read: {getattr(error, 'strerror', None) or 'it is not text'}"
-        ) from error
-
-
 def _secret_bytes(secret: str) -> int:
     digits = secret.removeprefix("whsec_")
     try:
@@ -154,7 +144,7 @@ def _secret_bytes(secret: str) -> int:
 
 
 def _secrets(table: ConfigTable) -> tuple[str, ...]:
-    secrets = tuple(_secret_text(table, "secret_file").split())
+    secrets = tuple(table.secret("secret_file").split())
     if min(map(_secret_bytes, secrets), default=0) < _LEAST_SECRET_BYTES:
         expected = f"on each line whsec_ and at least {_LEAST_SECRET_BYTES} bytes in base64"
         raise table.fault("secret_file", f"expected {expected}: `comity connect secret FILE` makes one")
@@ -198,7 +188,7 @@ def _amqp(table: ConfigTable, *destinations: str) -> Amqp:
         raise table.fault("amqp", "expected amqps://USER@HOST:PORT/VHOST, with the password in password_file")
     _require_tls(table, "amqp", url, parts.scheme == "amqps")
     key = _transport_key(table, *destinations)
-    name, password = table.text(key), _secret_text(table, "password_file")
+    name, password = table.text(key), table.secret("password_file")
     queue, exchange = (name, "") if key == "queue" else ("", name)
     return Amqp(
         url,

@@ -36,14 +36,17 @@ def _code_tables(table: ConfigTable) -> Path:
     return folder
 
 
-def _attachment_settings(table: ConfigTable) -> dict[str, Any]:
+def _attachment_settings(table: ConfigTable, owner: str) -> dict[str, Any]:
     """Read `[attachments]` into the members of `GatewayConfig` that it sets."""
     from comity.api.attachments.envelope import EnvelopePrivateKey
     from comity.api.gateway.config import AttachmentLimits
+    from comity.nodes.config._shared_storage import read_shared_storage
 
-    numbers = [item.name for item in fields(AttachmentLimits) if item.name in table and item.name != "directory"]
+    numbers = [item.name for item in fields(AttachmentLimits) if item.name in table and isinstance(item.default, int)]
     limits = AttachmentLimits(
-        table.file("directory"), **{name: table.number(name, 1, MAX_ATTACHMENT_LIMIT) for name in numbers}
+        table.file("directory"),
+        shared=read_shared_storage(table, owner),
+        **{name: table.number(name, 1, MAX_ATTACHMENT_LIMIT) for name in numbers},
     )
     paths = table.files("envelope_keys") if "envelope_keys" in table else ()
     keys = tuple(_key_in(table, "envelope_keys", path, EnvelopePrivateKey.from_pem) for path in paths)
@@ -135,7 +138,9 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         names = [item.name for item in fields(gateway.RequestLimits) if item.name in given]
         limits = gateway.RequestLimits(**{name: given.number(name, 1, MAX_GATEWAY_LIMIT) for name in names})
         given.end()
-    attachments = _attachment_settings(table.subtable("attachments")) if "attachments" in table else {}
+    authority, origin = table.text("authority"), table.text("origin")
+    owner = f"{authority} of {origin}"
+    attachments = _attachment_settings(table.subtable("attachments"), owner) if "attachments" in table else {}
     reference = None
     if "reference" in table:
         given = table.subtable("reference")
@@ -147,8 +152,8 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         given.end()
     config = gateway.GatewayConfig(
         name=table.text("name"),
-        authority=table.text("authority"),
-        origin=table.text("origin"),
+        authority=authority,
+        origin=origin,
         validators=tuple(validators),
         http_host=http.host,
         http_port=http.port,

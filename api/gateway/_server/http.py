@@ -26,6 +26,8 @@ from comity.api.gateway._models.records import ProblemDocument
 from comity.api.gateway._server.admission import RequestAdmission, needs_slot
 from comity.api.gateway._server.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.routes._files import attachments, documents, erasures, holds
 from comity.api.gateway.routes._files import official_documents as _official_documents
 from comity.api.gateway.routes._files import sealing as _sealing
@@ -216,6 +218,10 @@ def create_app(gateway: Gateway) -> FastAPI:
     async def on_problem(request: Request, problem: Problem) -> Response:
         return problem_response(problem, instance_of(request.scope))
 
+    @app.exception_handler(StorageUnavailable)
+    async def on_outage(request: Request, error: StorageUnavailable) -> Response:
+        return problem_response(disk_problem(error), instance_of(request.scope))
+
     @app.exception_handler(RequestValidationError)
     async def on_invalid(request: Request, error: RequestValidationError) -> Response:
         first = error.errors()[0]
@@ -250,7 +256,7 @@ def create_metrics_app(gateway: Gateway) -> Starlette:
     """Create an application that serves only `/metrics`, for a separate listener."""
 
     async def metrics(request: Request) -> Response:
-        return Response(gateway.metrics.exposition(), headers={"Content-Type": CONTENT_TYPE_LATEST})
+        return Response(await gateway.metrics.scrape(), headers={"Content-Type": CONTENT_TYPE_LATEST})
 
     return Starlette(routes=[Route("/metrics", metrics)])
 

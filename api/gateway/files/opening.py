@@ -3,7 +3,7 @@
 The gateway opens for the officers and the customs system of its own authority, and for the declarant. The other
 authority's officers use their own gateway. Auditors, registrars and carriers are refused.
 
-Guarantees: every opening is in the log on the disk before the caller gets anything; if the log cannot be written,
+Guarantees: every opening is durably logged before the caller gets anything; if the log cannot be written,
 nothing is returned. A file is opened only for the declaration that it is about, and only if a statement about that
 declaration names it. Callers who may not see the declaration get `not_found`, whatever is stored here.
 
@@ -35,6 +35,7 @@ from comity.api.attachments.sealing import unseal_content, unseal_figures
 from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.service import AttachmentService
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -61,6 +62,7 @@ PROBLEMS = (
     "attachments_not_kept",
     "not_final",
     "overloaded",
+    "storage_unavailable",
     "validators_unreachable",
 )
 _LOG_FILE = "openings.sqlite"
@@ -117,7 +119,8 @@ class SealedDataOpener:
         self._openings = openings
         self._keys = config.envelope_keys
         limits = config.attachments
-        self._log = None if limits is None else OpeningLog(limits.directory / _LOG_FILE)
+        shared = None if attachments.kept is None else attachments.kept.shared
+        self._log = None if limits is None else OpeningLog(shared or limits.directory / _LOG_FILE)
         self._decrypting = asyncio.Semaphore(_CONCURRENT_DECRYPTIONS)
 
     def close(self) -> None:
@@ -199,7 +202,7 @@ class SealedDataOpener:
             raise Problem("not_yours_to_open", "documents are for the two authorities and the declarant")
         may_open = bool(self._keys) and await self._is_entitled(caller, record)
         files = await self._files(record)
-        listed = await asyncio.to_thread(lambda: [self._inspect(each, ucr, may_open) for each in files])
+        listed = await in_storage_thread(lambda: [self._inspect(each, ucr, may_open) for each in files])
         if any(each.description is not None for each in listed):
             await self._record(caller, ucr, "names", None, "list")
         return record, listed
@@ -213,7 +216,7 @@ class SealedDataOpener:
         if self._log is None:
             raise Problem("attachments_not_kept")
         try:
-            return await asyncio.to_thread(self._log.page, subject, after, limit)
+            return await in_storage_thread(self._log.page, subject, after, limit)
         except OSError as error:
             raise disk_problem(error) from error
 
@@ -310,10 +313,10 @@ class SealedDataOpener:
 
     async def _read(self, sha256: bytes, kind: AttachmentKind, ucr: str) -> bytes:
         store = self._attachments.store
-        data = await asyncio.to_thread(store.get, sha256)
+        data = await in_storage_thread(store.get, sha256)
         if data is not None:
             return data
-        if await asyncio.to_thread(store.is_deleted, sha256):
+        if await in_storage_thread(store.is_deleted, sha256):
             raise Problem("attachment_deleted", f"{kind.name} {sha256.hex()} was erased, or has expired")
         raise await self._attachments.not_copied(sha256, kind, ucr)
 
@@ -340,7 +343,7 @@ class SealedDataOpener:
             raise Problem("attachments_not_kept")
         opening = LoggedOpening(time.time_ns() // 1_000_000, caller.id, caller.kid, ucr, kind, sha256, purpose)
         try:
-            await asyncio.to_thread(self._log.append, opening)
+            await in_storage_thread(self._log.append, opening)
         except OSError as error:
             log.error("opening_not_logged", error=str(error))
             raise disk_problem(error) from error

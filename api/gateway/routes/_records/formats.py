@@ -33,6 +33,7 @@ from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.records import GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files import opening
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.routes._final_movement import final_movement
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
@@ -287,8 +288,8 @@ async def get_goods_items(
             for item in declaration_view(record)["content"]["goods"]
         ]
     else:
-        data = await asyncio.to_thread(gateway.attaching.store.get, listed.sha256)
-        if data is None and not await asyncio.to_thread(gateway.attaching.store.is_deleted, listed.sha256):
+        data = await in_storage_thread(gateway.attaching.store.get, listed.sha256)
+        if data is None and not await in_storage_thread(gateway.attaching.store.is_deleted, listed.sha256):
             raise await gateway.attaching.not_copied(listed.sha256, GOODS, ucr)
         if data is None:
             raise Problem("not_found", f"goods list {listed.sha256.hex()} was deleted at this gateway")
