@@ -70,6 +70,7 @@ class UpOptions:
     bridge: bool = False
     history_days: int = 0
     validators: int = 2  # of each authority, in a new network
+    clerks: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -223,12 +224,12 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
                     say(f"  {title:<13} {started.entrance(name, role)}")
             say("\nOpen one in a browser and press the button. Two browsers show both sides. Ctrl-C ends all of it.")
             traffic, stopped = asyncio.create_task(started.traffic.run()), asyncio.create_task(stop.wait())
-            clerks = asyncio.create_task(Clerks(started.traffic, started.clients).run())
+            clerks = [asyncio.create_task(Clerks(started.traffic, started.clients).run())] if options.clerks else []
             done, _ = await asyncio.wait([stopped, traffic], return_when=asyncio.FIRST_COMPLETED)
             say("Ending.")
-            for task in (traffic, stopped, clerks):
+            for task in (traffic, stopped, *clerks):
                 task.cancel()
-            await asyncio.gather(traffic, stopped, clerks, return_exceptions=True)
+            await asyncio.gather(traffic, stopped, *clerks, return_exceptions=True)
             if traffic in done:
                 traffic.result()
     finally:
