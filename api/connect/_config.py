@@ -93,6 +93,7 @@ class Input:
     declarants: Mapping[str, str] = field(default_factory=dict)  # participant ids by business number; `*` for others
     carrier: str = ""
     amends: bool = False
+    has_unique_ids: bool = True  # whether the sender gives no two messages the same id
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
     sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`

@@ -20,7 +20,7 @@ from comity.api.connect._data_mark import DataMark
 from comity.api.connect._dead_letters import DeadLetters
 from comity.api.connect._errors import backoff_s
 from comity.api.connect._inputs.decider import Decider
-from comity.api.connect._inputs.inbox import Inbox
+from comity.api.connect._inputs.inbox import NO_IDS, Inbox, SenderIds
 from comity.api.connect._outputs.delivery import Delivery, Sender
 from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._session import Secrets, Session
@@ -176,8 +176,8 @@ class Connector:
             if (worker := self._workers.get(name)) is not None:
                 worker.wake()
 
-    def _accept(self, source: str, name: str, body: bytes) -> None:
-        Inbox(self.store).accept(source, name, body)
+    def _accept(self, source: str, name: str, body: bytes, ids: SenderIds = NO_IDS) -> None:
+        Inbox(self.store).accept(source, name, body, ids)
         self._wake(_DECISIONS)
 
     def _start_input(self, source: Input, stack: ExitStack) -> None:
@@ -189,9 +189,13 @@ class Connector:
             stack.callback(listener.close)
             listener.start()
         elif isinstance(transport, Amqp):
-            self._start(f"in/{source.name}", AmqpReader(source.name, transport, accept, self._dead_letters))
+            reader = AmqpReader(source.name, transport, accept, self._dead_letters, Inbox(self.store).check_writable)
+            self._start(f"in/{source.name}", reader)
         else:
-            self._start(f"in/{source.name}", FolderReader(source.name, transport, accept, self._dead_letters))
+            report = partial(Inbox(self.store).note_left_files, source.name)
+            self._start(
+                f"in/{source.name}", FolderReader(source.name, transport, accept, self._dead_letters, report=report)
+            )
 
     def _start_ledger_parts(self, session: Session, once: bool) -> None:
         config, store = self._config, self.store

@@ -15,6 +15,7 @@ from comity.api.connect._followers.records import Records
 from comity.api.connect._followers.stream_follower import StreamFollower
 from comity.api.connect._inputs.decider import Judge
 from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.identity import Identifier
 from comity.api.connect._inputs.inbox import Inbox
 from comity.api.connect._inputs.planning import Planner
 from comity.api.connect._inputs.signing import Signer
@@ -110,6 +111,6 @@ class Session:
         links, tables = Links(store), CodeTables(self.config.code_tables)
         secret = _secret_of(self.secrets.key)
         exports = ExportPlanner(records, links, self._opener(), self.ledger.genesis, tables, self.ledger.client, secret)
-        return Judge(
-            records, Planner(records, links, exports), Signer(self.ledger, self.me.id, self.secrets.key), tables
-        )
+        signer = Signer(self.ledger, self.me.id, self.secrets.key)
+        identifier = Identifier(Inbox(store), [each.name for each in self.config.inputs])
+        return Judge(records, Planner(records, links, exports), signer, tables, identifier)

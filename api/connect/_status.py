@@ -14,7 +14,7 @@ from prometheus_client.registry import Collector
 from comity.api.connect._config import ConnectorConfig
 from comity.api.connect._data_mark import recorded_loss
 from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._inputs.inbox import DONE, WAITING
+from comity.api.connect._inputs.inbox import DONE, WAITING, Inbox
 from comity.api.connect._store import Store
 
 _SHOWN_REASONS = 10
@@ -56,6 +56,12 @@ def _channel(config: ConnectorConfig, store: Store, direction: str, name: str) -
     rows, since, what = (_OUTBOX, "queued_s", "record") if direction == "out" else (_INBOX, "received_s", "name")
     ((waiting, oldest_s),) = store.rows(f"SELECT count(*), min({since}) {rows}", name)
     reasons = f"SELECT {what}, reason {rows} AND reason != '' ORDER BY seq LIMIT {_SHOWN_REASONS}"
+    held_up = store.rows(reasons, name)
+    if direction == "in":
+        left = Inbox(store).left_files(name)
+        times_s = [each.since_s for each in left if each.since_s is not None]
+        waiting, oldest_s = waiting + len(times_s), min(filter(None, (oldest_s, *times_s)), default=None)
+        held_up += [(each.name, each.reason) for each in left[:_SHOWN_REASONS]]
     return {
         "name": name,
         "direction": direction,
@@ -63,7 +69,7 @@ def _channel(config: ConnectorConfig, store: Store, direction: str, name: str) -
         "waiting": waiting,
         "oldest_waiting_s": 0.0 if oldest_s is None else round(max(0.0, time.time() - oldest_s), 3),
         "dead_letters": DeadLetters(config.dead_letters).count(name),
-        "held_up": [{"what": each, "reason": reason} for each, reason in store.rows(reasons, name)],
+        "held_up": [{"what": each, "reason": reason} for each, reason in held_up],
     }
 
 

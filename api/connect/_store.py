@@ -6,6 +6,7 @@
     outbox     events that an output has still to deliver; they are opened and formatted only then
     delivered  ids of the events that an output has delivered, or given up as dead letters
     inbox      received messages; the body is deleted when the message is settled
+    claims     hashes of the senders' ids, each with a hash of the content that it first came with
     links      which references of national systems belong to which declaration
 
 A transaction is on disk when it returns. Commands such as `replay` use the file while the connector runs.
@@ -52,7 +53,12 @@ COMMIT;
 """
 _UPGRADE_TO_2: tuple[str, ...] = (
     "ALTER TABLE outbox ADD COLUMN refused_at INTEGER",
-    "ALTER TABLE inbox ADD COLUMN sender_id TEXT NOT NULL DEFAULT ''",
+    "ALTER TABLE inbox ADD COLUMN transport_id TEXT NOT NULL DEFAULT ''",
+    "ALTER TABLE inbox ADD COLUMN event_id TEXT NOT NULL DEFAULT ''",
+    "ALTER TABLE inbox ADD COLUMN format INTEGER NOT NULL DEFAULT 1",
+    "CREATE INDEX inbox_format_1 ON inbox (input, name) WHERE format = 1",
+    "CREATE TABLE claims (key BLOB PRIMARY KEY, content BLOB NOT NULL, seq INTEGER NOT NULL) WITHOUT ROWID",
+    "CREATE INDEX claims_message ON claims (seq)",
 )
 
 

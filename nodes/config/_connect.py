@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import parse_qsl, urlsplit
 
 from comity.api.connect._config import (
     CERTIFICATE_FILE,
@@ -176,6 +176,17 @@ def _listener(table: ConfigTable) -> Listener:
     return Listener(address.host, address.port, _secrets(table), certificate, _optional_file(table, "certificate_key"))
 
 
+def _check_amqp_options(table: ConfigTable, query: str) -> None:
+    import pika
+
+    try:
+        pika.URLParameters(f"amqp://localhost/?{query}")
+    except Exception as error:  # pika evaluates some values, which can fail in any way
+        names = ", ".join(name for name, _ in parse_qsl(query))
+        advice = "TLS always verifies the broker, and ca_certificate names a private CA"
+        raise table.fault("amqp", f"expected options such as heartbeat=60, got {names:.100}: {advice}") from error
+
+
 def _amqp(table: ConfigTable, *destinations: str) -> Amqp:
     url = table.text("amqp")
     try:
@@ -186,6 +197,7 @@ def _amqp(table: ConfigTable, *destinations: str) -> Amqp:
     if not is_valid or parts.password is not None or not url.startswith("amqp"):
         # The URL is not repeated: it may have a password.
         raise table.fault("amqp", "expected amqps://USER@HOST:PORT/VHOST, with the password in password_file")
+    _check_amqp_options(table, parts.query)
     _require_tls(table, "amqp", url, parts.scheme == "amqps")
     key = _transport_key(table, *destinations)
     name, password = table.text(key), table.secret("password_file")
@@ -268,6 +280,7 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
         declarants=_optional_table(table, "declarants", _participant),
         carrier=_participant(table, "carrier") if "carrier" in table else "",
         amends=table.flag("amend"),
+        has_unique_ids=table.flag("unique_ids") if "unique_ids" in table else True,
         openings=table.file("openings") if "openings" in table else None,
         mappings=table.file("mappings") if "mappings" in table else None,
         sheet_fields=_optional_table(table, "sheet_fields", ConfigTable.text),

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import base64
+import codecs
 import json
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Any, cast
@@ -76,6 +79,44 @@ def is_incomplete(data: bytes) -> bool:
     return False
 
 
+def canonical_form(data: bytes) -> bytes:
+    """Return the same bytes for a message in any encoding, with any line ends, indentation or order of members."""
+    with suppress(FormatError, UnparsableInput, ValueError):
+        if _looks_like_json(data):
+            return json.dumps(parse_json_text(data), sort_keys=True, default=repr).encode()
+        if xml.looks_like_xml(data):
+            outline = [
+                (each.name, each.text, sorted((one.name, one.text) for one in each.attributes), len(each.children))
+                for each in xml.parse(data, Report()).walk()
+            ]
+            return json.dumps(outline).encode()
+    return data.removeprefix(codecs.BOM_UTF8).replace(b"\r\n", b"\n")
+
+
+def open_event(data: bytes) -> tuple[str, bytes]:
+    """Return the source and id of a structured CloudEvent, if this is one, and the message to read.
+
+    Data in JSON stay in their event. Raises BadMessageError.
+    """
+    event = None
+    with suppress(UnparsableInput, ValueError):  # reading the message reports it
+        event = parse_json_text(data) if _looks_like_json(data) else None
+    if not isinstance(event, dict) or "specversion" not in event:
+        return "", data
+    if event.get("data_base64") is not None:
+        try:
+            data = base64.b64decode("".join(str(event["data_base64"]).split()), validate=True)
+        except ValueError as error:
+            raise BadMessageError(f"data_base64: expected base64: {error}") from error
+    elif isinstance(event.get("data"), str):
+        data = event["data"].encode(errors="replace")
+    return _event_id(event), data
+
+
+def _event_id(event: Mapping[str, Any]) -> str:
+    return "" if event.get("id") in (None, "") else f"{event.get('source')} {event['id']}"
+
+
 def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) -> list[Document]:
     """Return what a message has: usually one document. Raises BadMessageError."""
     file = InputFile(data, name)
@@ -123,8 +164,7 @@ def _json_decision(source: Input, data: bytes) -> Decision:
         raise BadMessageError(f"too large: expected JSON of at most {MAX_DECISION_BYTES} bytes")
     document = parse_json_text(data)
     if isinstance(document, dict) and "specversion" in document and isinstance(document.get("data"), dict):
-        has_id = document.get("id") not in (None, "")
-        identity = {"id": f"{document.get('source')} {document['id']}"} if has_id else {}
+        identity = {"id": event_id} if (event_id := _event_id(document)) else {}
         document = identity | _without_nulls(document["data"])
     if not isinstance(document, dict):
         raise BadMessageError("expected one JSON object, got a list: send each decision as a message of its own")

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import socket
+import sqlite3
 import threading
 from collections.abc import Callable
 
@@ -15,10 +17,14 @@ from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 from comity.api.connect._config import Listener
+from comity.api.connect._inputs.inbox import SenderIds
 from comity.api.formats.interface import MAX_FILE_BYTES
 
 MAX_WEBHOOK_CONNECTIONS = 32
 _TIMEOUT_S = 30.0
+_BATCH_MEDIA_TYPE = "application/cloudevents-batch"
+
+_log = logging.getLogger(__name__)
 
 
 def _problem(status: int, detail: str) -> Response:
@@ -26,13 +32,13 @@ def _problem(status: int, detail: str) -> Response:
 
 
 class WebhookListener:
-    """Answers 202 once `accept` has stored a message. Creating it raises OSError if it cannot listen."""
+    """Answers 202, at any path, once `accept` has stored a message. Creating it raises OSError if it cannot listen."""
 
-    def __init__(self, listener: Listener, accept: Callable[[str, bytes], object]) -> None:
+    def __init__(self, listener: Listener, accept: Callable[[str, bytes, SenderIds], object]) -> None:
         self._verifiers = [standardwebhooks.Webhook(secret) for secret in listener.secrets]
         self._accept = accept
         config = uvicorn.Config(
-            Starlette(routes=[Route("/", self._receive, methods=["POST"])]),
+            Starlette(routes=[Route("/{path:path}", self._receive, methods=["POST"])]),
             loop="asyncio",
             lifespan="off",
             log_config=None,
@@ -70,9 +76,17 @@ class WebhookListener:
                         return _problem(413, f"expected at most {MAX_FILE_BYTES} bytes")
         except (TimeoutError, ClientDisconnect):
             return _problem(408, "the body did not arrive")
-        if fault := self._signature_fault(bytes(body), dict(request.headers)):
+        headers = dict(request.headers)
+        if fault := self._signature_fault(bytes(body), headers):
             return _problem(401, fault)
-        await asyncio.to_thread(self._accept, request.headers["webhook-id"], bytes(body))
+        if request.headers.get("content-type", "").lower().startswith(_BATCH_MEDIA_TYPE):
+            return _problem(415, "expected one CloudEvent, got a batch: post each as a message of its own")
+        ids = SenderIds.of(headers["webhook-id"], headers)
+        try:
+            await asyncio.to_thread(self._accept, ids.transport, bytes(body), ids)
+        except (OSError, sqlite3.Error) as error:
+            _log.error("a webhook cannot be stored, and is answered with 503: %s", error)
+            return _problem(503, "the message cannot be stored now: send it again")
         return Response(status_code=202)
 
     def _signature_fault(self, body: bytes, headers: dict[str, str]) -> str:

@@ -251,8 +251,12 @@ def test_webhooks_survive_a_receiver_that_is_down_and_messages_that_it_chokes_on
 
     def post(message, secret=SECRET, age_s=0):
         body, when = json.dumps(message), datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=age_s)
-        signature = standardwebhooks.Webhook(secret).sign("m1", when, body)
-        headers = {"webhook-id": "m1", "webhook-timestamp": str(int(when.timestamp())), "webhook-signature": signature}
+        signature = standardwebhooks.Webhook(secret).sign(message["subject"], when, body)
+        headers = {
+            "webhook-id": message["subject"],
+            "webhook-timestamp": str(int(when.timestamp())),
+            "webhook-signature": signature,
+        }
         return httpx.post(f"http://127.0.0.1:{listen}/", content=body, headers=headers, trust_env=False).status_code
 
     def metric(name, **labels):

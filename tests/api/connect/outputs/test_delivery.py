@@ -207,7 +207,7 @@ def test_webhooks_over_tls_need_the_receivers_ca(tmp_path):
     port, taken = free_port(), []
     settings = Listener("127.0.0.1", port, (SECRET,), tmp_path / "certificate", tmp_path / "key")
     message, url = PlainRenderer().unopened(RecordEvent("escort.plan", "a", "a1", 0, 0)), f"https://127.0.0.1:{port}/"
-    with closing(WebhookListener(settings, lambda *each: taken.append(each))) as listener:
+    with closing(WebhookListener(settings, lambda *each: taken.append(each[:2]))) as listener:
         listener.start()
         with closing(WebhookSender(Webhook(url, (SECRET,)))) as sender, pytest.raises(ConnectionError, match="VERIFY"):
             sender.send(message)
