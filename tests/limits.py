@@ -85,7 +85,7 @@ SUBJECTS: dict[str, str] = {
     "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",
     "crossing certificate (beyond this it is abridged)": "contracts.proofs.certificate:MAX_CERTIFICATE_BYTES"
     " contracts.proofs.certificate_selection",
-    "journey file": "contracts.proofs._journey.file",
+    "journey file": "contracts.proofs._journey.file contracts.declaration._citations",
     "crossing pass": "contracts.proofs.crossing_pass contracts.proofs.pass_code",
     "proof and receipt": "ledger.tlog.proof ledger.tlog.receipt ledger.state.status_proof:MAX_STATUS_PROOF_BYTES",
     "checkpoint": "ledger.tlog.note",

@@ -10,6 +10,7 @@ from functools import cached_property
 from typing import Any
 
 from comity.api._messages import Message, message_json, plain
+from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._profiles.completion import FilledField
 from comity.api.formats._profiles.profile import Profile, ProfileForm
 from comity.api.formats.codes import CodeTables
@@ -43,6 +44,7 @@ class ReadOptions:
     columns: Mapping[str, Any] = field(default_factory=dict)  # a saved column mapping, for spreadsheets
     sheet: str = ""  # the sheet to read, if a workbook has several
     saved: Sequence[Mapping[str, Any]] = ()  # mappings, of which the one that has the sheet's headings applies
+    previous: PreviousLeg = field(default_factory=PreviousLeg)  # for crossing certificates
 
 
 @dataclass(frozen=True, slots=True)

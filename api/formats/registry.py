@@ -26,7 +26,6 @@ _WEB_PAGE = re.compile(
     r"\s*(MIME-Version:|(<[?!][^>]*>\s*)*<(!doctype html|html|table|meta|head|body)\b)", re.IGNORECASE
 )
 _UNSUPPORTED_XML: dict[str, tuple[str, Message]] = {
-    "TransitDeclaration": (Message("import.transit_declaration"), Message("import.use_r055")),
     "ESADout_CU": (Message("import.russian_declaration"), Message("import.save_as_r055")),
     "ASYCUDA": (Message("import.asycuda_declaration"), Message("import.save_as_r055")),
     "Manifest": (Message("import.manifest"), Message("import.use_decmessage")),

@@ -167,5 +167,7 @@ class GatewayConfig:
     # Web origins whose pages may call the gateway from a browser.
     cors_origins: tuple[str, ...] = ()
     map: MapSettings = field(default_factory=MapSettings)
+    # Trust files of the ledgers whose crossing certificates this gateway checks when declarations cite them.
+    other_ledgers: tuple[Path, ...] = field(default=(), kw_only=True)
     # The names that the console shows for countries and territories, by language and ISO 3166 code.
     country_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)

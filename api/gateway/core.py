@@ -26,6 +26,7 @@ from comity.api.gateway._access.access import CACHE_TTL_S, AccessControl, Princi
 from comity.api.gateway._access.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway._citations.checker import CitationChecker
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
 from comity.api.gateway._work_queues import MAX_CONCURRENT_DOCUMENTS, WorkQueues
 from comity.api.gateway.cache._reports import ReportCache
@@ -150,6 +151,7 @@ class Gateway:
         self.opener = SealedDataOpener(
             config, pool=pool, access=access, attachments=self.attaching, openings=self.metrics.openings
         )
+        self.citations = CitationChecker(config, pool, self.opener)
         self.listing = ReferenceChecker(config.reference, self._is_on_log, self.metrics.registry)
         self.work = WorkQueues()
         self.heartbeat_s = HEARTBEAT_S

@@ -92,6 +92,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "nodes.cli.proofs.verify": {
         "policy_option": "nodes.cli.offline:policy_option",
     },
+    "nodes.cli.registrar.proposal_review": {
+        "SCHEMAS_4": "contracts.governance.payloads:SCHEMAS_4",
+    },
     "nodes.config": {
         "KeyLocation": "ledger.keys.loader:KeyLocation",
         "Malformed": "ledger.errors:Malformed",

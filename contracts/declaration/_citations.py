@@ -11,9 +11,15 @@ No contract checks a citation: a ledger has no keys of another one.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, NamedTuple
+from hashlib import sha256
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+if TYPE_CHECKING:
+    from comity.contracts.declaration.record import Declaration
 
 CITATION_KIND = "crossing certificate"
+# Of one declaration, that gateways check. More than one is a merged load, and a difference in any case.
+MAX_CITATIONS = 16
 
 
 class Citation(NamedTuple):
@@ -28,6 +34,11 @@ class Citation(NamedTuple):
     def number(self) -> str:
         return f"{self.mrn} {self.ucr}".strip()
 
+    @property
+    def key(self) -> str:
+        """What validators index. It is the same for every certificate of these goods, and for any text."""
+        return sha256(self.number.encode()).hexdigest()[:32]
+
 
 def is_citation(document: Mapping[str, Any]) -> bool:
     return document.get("kind") == CITATION_KIND
@@ -38,9 +49,15 @@ def citations_of(content: Mapping[str, Any]) -> tuple[Citation, ...]:
     found: dict[tuple[str, bytes], Citation] = {}
     for document in filter(is_citation, content.get("documents", ())):
         mrn, _, ucr = document["number"].partition(" ")
-        sha256 = document.get("sha256", b"")
-        found.setdefault((document["number"], sha256), Citation(mrn, ucr, sha256, document.get("name", "")))
+        digest = document.get("sha256", b"")
+        found.setdefault((document["number"], digest), Citation(mrn, ucr, digest, document.get("name", "")))
     return tuple(found.values())
+
+
+def recorded_citations(record: Declaration) -> tuple[Citation, ...]:
+    """Return the citations in a declaration's present content, which is decoded only if it has any."""
+    has_any = any(each.kind == CITATION_KIND for each in record.content.documents)
+    return citations_of(record.content.payload()) if has_any else ()
 
 
 def noted_citation(note: Mapping[str, Any]) -> Citation | None:

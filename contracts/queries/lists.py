@@ -17,6 +17,7 @@ them. Declarations, movements and participants have lists with further facets; a
     trade          month, heading, home, partner, whether recognised   by time of lodging
     trips          viewer (carrier, receiver, declarants)              by time of planning
     crossings      authority of departure                              by time of handover
+    citations      the goods of another ledger that are cited, or `open`  by UCR
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ from functools import cache, lru_cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
+from comity.contracts.declaration._citations import MAX_CITATIONS, recorded_citations
 from comity.contracts.declaration.record import ACCEPTED, CLEARED, RELEASED, UNDER_CONTROL, Declaration
 from comity.contracts.declaration.v3.net_mass import net_masses
 from comity.contracts.escort.record import DISCHARGED, REFUSED, Movement, active_terminal_authorities, movement_parties
@@ -45,6 +47,7 @@ DUE = "due"
 TRADE = "trade"
 TRIPS = "trips"
 CROSSINGS = "crossings"
+_CITATIONS = "citations"
 # The facets of each list, in the order in which a row has them.
 FACETS: dict[str, tuple[str, ...]] = {
     DECLARATIONS: ("viewer", "home", "partner", "status", "recognition"),
@@ -55,6 +58,7 @@ FACETS: dict[str, tuple[str, ...]] = {
     DUE: ("custody",),
     TRADE: ("month", "heading", "home", "partner", "recognised"),
     TRIPS: ("viewer",),
+    _CITATIONS: ("cited",),
     CROSSINGS: ("departure",),
 }
 # Lists sorted by a number and then by record key. The others are sorted by key alone.
@@ -67,6 +71,7 @@ OPEN, OVER = "open", "over"
 NUMBER_BYTES = 8
 HEADING_DIGITS = 4
 _DAY_S = 86_400
+_VOID = ("rejected", "refused", "invalidated")
 _IN_TRADE = (ACCEPTED, UNDER_CONTROL, RELEASED, CLEARED)
 
 # In the work list, the rank is stored above the time in the sort number.
@@ -144,10 +149,19 @@ def _declaration_rows(record: Declaration) -> Iterator[Row]:
     facets = (record.home, record.partner, record.status, record.recognition.state)
     for viewer in filter(None, (ALL, record.declarant, record.carrier)):
         yield Row(DECLARATIONS, (viewer, *facets), _number(since_ms))
+    yield from _citation_rows(record)
     for share in shares_of(record):
         recognised = "" if share.recognised_g is None else RECOGNISED
         group = (share.month, share.heading, share.home, share.partner, recognised)
         yield Row(TRADE, group, _number(record.lodged_ms))
+
+
+def _citation_rows(record: Declaration) -> Iterator[Row]:
+    citations = recorded_citations(record)
+    if citations and record.status not in _VOID:
+        yield from (Row(_CITATIONS, (each.key,)) for each in citations[:MAX_CITATIONS])
+        if record.status != CLEARED:
+            yield Row(_CITATIONS, (OPEN,))
 
 
 def _record_rows(contract: Contract, record: Any) -> Iterator[Row]:

@@ -38,7 +38,9 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "identify": CommandEntry(
             "declarations.identify:identify_command", "Detect and check the kind of an identifier."
         ),
-        "import": CommandEntry("declarations.imports:import_", "Import declarations: R.055, DecMessage, WCO, Excel."),
+        "import": CommandEntry(
+            "declarations.imports:import_", "Import declarations: R.055, R.048, DecMessage, WCO, Excel."
+        ),
         "inbound": CommandEntry(
             "declarations.inbound:inbound", "Record and compare the importing side's declarations."
         ),

@@ -89,6 +89,18 @@ def _key_in(table: ConfigTable, setting: str, path: Path, parse: Callable[[bytes
         raise table.fault(setting, f"{path}: {error.args[0]}") from error
 
 
+def _trust_files(table: ConfigTable, key: str) -> tuple[Path, ...]:
+    from comity.ledger.tlog.policy import parse_policy
+
+    paths = table.files(key)
+    for path in paths:
+        try:
+            parse_policy(path.read_bytes())
+        except (OSError, Malformed) as error:
+            raise table.fault(key, f"{path}: {error}") from error
+    return tuple(paths)
+
+
 def _networks(table: ConfigTable, key: str) -> tuple[str, ...]:
     networks = table.texts(key)
     for each in networks:
@@ -168,6 +180,7 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         reference=reference,
         code_tables=_code_tables(table) if "code_tables" in table else None,
         policy=table.file("policy") if "policy" in table else None,
+        other_ledgers=_trust_files(table, "other_ledgers") if "other_ledgers" in table else (),
         unbound_tokens=table.flag("unbound_tokens", True),
         console=table.flag("console", True),
         trusted_proxies=_networks(table, "trusted_proxies") if "trusted_proxies" in table else gateway.LOOPBACK,

@@ -40,6 +40,7 @@ from comity.api.gateway.routes._pages import console, verify
 from comity.api.gateway.routes._proofs import bundles as _bundles
 from comity.api.gateway.routes._proofs import certificates, proofs
 from comity.api.gateway.routes._records import any_contract as _any_contract
+from comity.api.gateway.routes._records import citations as _citations
 from comity.api.gateway.routes._records import contracts, formats, gates, inbound, lookup, profiles, records, work
 from comity.api.gateway.routes._records import fleet as _fleet
 from comity.api.gateway.routes._reports import figures as _figures
@@ -61,6 +62,7 @@ ROUTES = (
     profiles,
     formats,  # before `records`: a UCR may contain slashes, so those routes match any suffix
     inbound,
+    _citations,
     work,
     records,
     lookup,

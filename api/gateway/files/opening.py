@@ -176,6 +176,14 @@ class SealedDataOpener:
         await self._record(caller, ucr, DOCUMENT.name, sha256, purpose)
         return document
 
+    async def document_to_check(self, reader: str, ucr: str, sha256: bytes, *, purpose: str) -> Document:
+        """Decrypt a document of a declaration for the gateway's own checks. The log names `reader`."""
+        if not self._keys:
+            raise Problem("envelope_key_not_held", "this gateway has no envelope key")
+        document = await self._run(open_document, await self._read(sha256, DOCUMENT, ucr), self._keys, ucr)
+        await self._append(LoggedOpening(time.time_ns() // 1_000_000, reader, b"", ucr, DOCUMENT.name, sha256, purpose))
+        return document
+
     async def original(self, caller: Principal, document_id: str, sha256: bytes) -> Document:
         """Return a file of an official document, decrypted."""
         key = OfficialDocument.key(document_id)
@@ -339,15 +347,19 @@ class SealedDataOpener:
             raise Problem(code, str(error)) from error
 
     async def _record(self, caller: Principal, ucr: str, kind: str, sha256: bytes | None, purpose: str) -> None:
+        await self._append(
+            LoggedOpening(time.time_ns() // 1_000_000, caller.id, caller.kid, ucr, kind, sha256, purpose)
+        )
+
+    async def _append(self, opening: LoggedOpening) -> None:
         if self._log is None:
             raise Problem("attachments_not_kept")
-        opening = LoggedOpening(time.time_ns() // 1_000_000, caller.id, caller.kid, ucr, kind, sha256, purpose)
         try:
             await in_storage_thread(self._log.append, opening)
         except OSError as error:
             log.error("opening_not_logged", error=str(error))
             raise disk_problem(error) from error
-        self._openings.labels(kind).inc()
+        self._openings.labels(opening.kind).inc()
 
 
 def _lacks_key(error: LedgerError) -> bool:

@@ -88,7 +88,7 @@ class CheckedLeg:
     mrn: str = ""
     leg: Leg | None = None
     not_checked: tuple[str, ...] = ()
-    policy: bytes = b""  # under which it holds
+    policy: bytes = b""  # under which its certificate is valid
 
 
 def declared_goods(record: Declaration) -> DeclaredGoods:
@@ -191,7 +191,7 @@ def check_leg(raw: bytes, trusted: TrustFiles) -> CheckedLeg:
             if check.verdict is not Verdict.HOLDS:
                 return CheckedLeg(digest, FAILS, f"{check.name}: {check.detail}", ledger, mrn)
     if certificate.states is None or report.record is None or report.quorum is None:
-        return CheckedLeg(digest, NOT_CHECKED, "needs a movement of escort 4 or later", ledger, mrn)
+        return CheckedLeg(digest, NOT_CHECKED, "needs a movement of escort 4 or later", ledger, mrn, policy=policy)
     found = Verification("crossing", report.checks, report.not_checked, tree=report.checkpoint, pin=report.quorum.pin)
     not_checked = check_against_pin(found, Context(policy, 0)).not_checked
     leg = leg_of(raw, certificate, report.record)

@@ -113,10 +113,11 @@ def _of_everybody() -> Iterator[Question]:
 
 
 def _of_records() -> Iterator[Question]:
-    for path in ("", "/status-proof", "/notifications", "/goods", "/comparison"):
+    for path in ("", "/status-proof", "/notifications", "/goods", "/comparison", "/citations"):
         yield Question(f"/v1/declarations/{s.UCR}{path}")
     for path in ("", "/status-proof", "/events", "/pass", "/pass/code"):
         yield Question(f"/v1/movements/{s.MRN}{path}")
+    yield Question("/v1/citations")
     yield Question(f"/v1/movements/{s.WAITING_MRN}", "that waits for a terminal of departure")
     yield Question(f"/v1/movements/{s.MRN}/certificate", found=_certified)
     yield Question(f"/v1/participants/{s.DECLARANT}")

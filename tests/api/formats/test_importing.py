@@ -109,7 +109,6 @@ def test_other_samples_are_refused_by_name(pattern, name):
 @pytest.mark.parametrize(
     ("data", "code", "words"),
     [
-        (b'<TransitDeclaration xmlns="urn:EEC:R:048:TransitDeclaration:v1.0.0"/>', "unsupported_format", "R.048"),
         (b"%PDF-1.7\n", "unsupported_format", "PDF"),
         (b"<html><body>Please log in</body></html>", "unknown_format", "save it as .xlsx"),
         (wheat(("<gd:GoodsDeclaration ", '<!DOCTYPE x [<!ENTITY a "b">]><gd:GoodsDeclaration ')), "doctype", "line 3"),

@@ -21,6 +21,7 @@ from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
 from comity.api.formats import exporting
 from comity.api.formats._already_lodged import Candidate, derived_subjects, fingerprints, is_same_declaration
+from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._questions import with_answers
 from comity.api.formats.epcis import document as epcis
 from comity.api.formats.errors import FormatError
@@ -35,6 +36,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.files import opening
 from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.routes._final_movement import final_movement
+from comity.api.gateway.routes._records import onward_request as _onward
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -349,11 +351,13 @@ async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: s
     openapi_extra={
         "requestBody": {
             "required": True,
-            "description": "EAEU R.055, China's DecMessage, WCO Data Model 3.6 XML, or a goods list.",
+            "description": "EAEU R.055 or R.048, DecMessage, WCO Data Model 3.6 XML, a goods list, or a "
+            "crossing certificate.",
             "content": {
                 XML: {"schema": {"type": "string"}, "example": "<md:MetaData>…</md:MetaData>"},
                 _CSV: {"schema": {"type": "string"}, "example": "HS code,Description\n100199,wheat\n"},
                 _XLSX: {"schema": {"type": "string", "format": "binary"}},
+                _onward.MEDIA_TYPE: {"schema": _onward.OnwardRequest.model_json_schema()},
             },
         }
     },
@@ -393,7 +397,7 @@ async def post_import(
     ] = None,
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
-    if media_type not in _IMPORT_MEDIA_TYPES:
+    if media_type not in (*_IMPORT_MEDIA_TYPES, _onward.MEDIA_TYPE):
         raise Problem("unsupported_media_type", f"expected {', '.join(_IMPORT_MEDIA_TYPES)}, got {media_type[:80]!r}")
     if not all("=" in each for each in answers or ()):
         raise Problem("bad_request", "answer: expected KEY=VALUE")
@@ -409,6 +413,10 @@ async def post_import(
         raw = await read_body(request, IMPORT_MAX_BYTES)
         if not raw:
             raise Problem("empty_body")
+        policies = await gateway.citations.policies()
+        previous = PreviousLeg(policies)
+        if media_type == _onward.MEDIA_TYPE:
+            raw, previous = await gateway.work.imports.run(caller, _onward.parse_onward_request, raw, policies)
         status = gateway.pool.best_status()
         options = ImportOptions(
             home=home,
@@ -416,7 +424,7 @@ async def post_import(
             carrier=carrier,
             ucr=ucr,
             overrides=dict(each.split("=", 1) for each in overrides or ()),
-            read=read,
+            read=replace(read, previous=previous),
             authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
             contract_version=await _contract_version(gateway),
             ucr_secret=hmac.digest(gateway.notices.cursor_key, f"comity.ucr.secret.v1 {caller.id}".encode(), "sha256"),
