@@ -428,6 +428,14 @@ class Client:
         """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""
         return self._run(self._driver.comparison(ucr))
 
+    def citations(self, ucr: str) -> dict[str, Any]:
+        """Compare an onward declaration with the leg that it cites on another ledger. For customs and auditors."""
+        return self._run(self._driver.citations(ucr))
+
+    def citation_queue(self) -> dict[str, Any]:
+        """Return the onward declarations that need an officer, and their number."""
+        return self._run(self._driver.citation_queue())
+
     def open_content(self, ucr: str) -> dict[str, Any]:
         """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
         return self._run(self._driver.open_content(ucr))

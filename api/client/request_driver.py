@@ -260,6 +260,12 @@ class RequestDriver:
     def comparison(self, ucr: str) -> Conversation[dict[str, Any]]:
         return self.document(f"/v1/declarations/{exchange.segment(ucr)}/comparison", authenticated=True)
 
+    def citations(self, ucr: str) -> Conversation[dict[str, Any]]:
+        return self.document(f"/v1/declarations/{exchange.segment(ucr)}/citations", authenticated=True)
+
+    def citation_queue(self) -> Conversation[dict[str, Any]]:
+        return self.document("/v1/citations", authenticated=True)
+
     def open_content(self, ucr: str) -> Conversation[dict[str, Any]]:
         return self.document(f"/v1/declarations/{exchange.segment(ucr)}/content", authenticated=True)
 

@@ -116,7 +116,7 @@ def test_other_samples_are_refused_by_name(pattern, name):
         (wheat().decode().encode("cp1251", "replace"), "encoding", "R.055: line .* is not UTF-8"),
         (b"", "malformed", "empty"),
     ],
-    ids=["transit", "pdf", "html", "doctype", "truncated", "wrong encoding", "empty"],
+    ids=["pdf", "html", "doctype", "truncated", "wrong encoding", "empty"],
 )
 def test_a_wrong_file_is_refused_with_what_it_is(data, code, words):
     with pytest.raises(FormatError, match=words) as refused:
