@@ -37,7 +37,7 @@ class CitedCertificate(Model):
     mrn: str
     ucr: str = Field(description="The declaration on that ledger.")
     sha256: str = Field(description="Of the certificate file.")
-    reason: str | None = Field(description=f"Why it was not checked, or is invalid: {', '.join(REASONS)}.")
+    reason: str | None = Field(None, description=f"Why it was not checked, or is invalid: {', '.join(REASONS)}.")
     detail: str
     border: str | None = Field(description="The two countries. This and the following are null unless it holds.")
     crossed_ms: int | None
@@ -64,7 +64,7 @@ class Citations(Model):
     movements: list[str]
     differences: list[LegDifference]
     digest: str = Field(description="A `declaration.note` with this `sha256` takes this result off the queue.")
-    answered_by: str | None = Field(description="Who signed such a note for this gateway's authority.")
+    answered_by: str | None = Field(None, description="Who signed such a note for this gateway's authority.")
 
 
 class CitationQueue(Model):
