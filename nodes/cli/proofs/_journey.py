@@ -1,4 +1,4 @@
-"""The commands `comity journey`: join crossing certificates into one journey file, and print it as a PDF."""
+"""The commands `comity journey`: join crossing certificates into one journey file."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _policies_option = click.option(
 
 @click.group()
 def journey() -> None:
-    """Join the crossing certificates of a journey into one file, and print it."""
+    """Join the crossing certificates of a journey into one file."""
 
 
 @journey.command("make")
