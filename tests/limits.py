@@ -55,7 +55,7 @@ SUBJECTS: dict[str, str] = {
     "queries": "api.gateway.routes._records.records api.gateway.routes._network.reference"
     " api.gateway.routes._records.contracts api.gateway.routes._reports.statistics contracts.identify",
     "boards and downloads of the console": "api.gateway.routes._records.fleet api.gateway.routes._proofs.bundles"
-    " api.gateway.routes._reports.figures api.gateway.routes._log.browser api.gateway.routes._files.sealing",
+    " api.gateway.routes._reports.filters api.gateway.routes._log.browser api.gateway.routes._files.sealing",
     "list of participants to enrol": "api.formats._enrolment_list",
     "look-up": "api.gateway._records.lookup",
     "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",

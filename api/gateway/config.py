@@ -171,3 +171,5 @@ class GatewayConfig:
     other_ledgers: tuple[Path, ...] = field(default=(), kw_only=True)
     # The names that the console shows for countries and territories, by language and ISO 3166 code.
     country_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    # By post: an earlier median time at the border in ms, and its source.
+    baselines: Mapping[str, tuple[int, str]] = field(default_factory=dict, kw_only=True)

@@ -15,9 +15,8 @@ from errno import EIO
 from pathlib import Path
 from typing import Any
 
-from comity.api.tables._movement_rows import account_columns
-from comity.api.tables._schema import ACCOUNT_COLUMNS, LAYOUT, TABLES, Kind, Row, Table
-from comity.contracts.escort.record import decode_movement, movement_key
+from comity.api.tables._migration import migrate_rows
+from comity.api.tables._schema import LAYOUT, TABLES, Kind, Row, Table
 from comity.ledger.archive._verified_blocks import LogPosition
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import Misuse
@@ -91,16 +90,16 @@ class TablesDatabase:
                 if is_new or self.setting("layout") not in (1, LAYOUT):
                     self._create()
                 elif self.setting("layout") == 1:
-                    self._add_accounts()
+                    self._migrate()
 
-    def _add_accounts(self) -> None:
-        """Migrate layout 1 in place, because a rebuild would lose what came from files that are no longer at hand."""
-        for name in ACCOUNT_COLUMNS:
-            self.sql.execute(f'ALTER TABLE loads ADD COLUMN "{name}" INTEGER')
-        update = f"UPDATE loads SET {', '.join(f'{name} = :{name}' for name in ACCOUNT_COLUMNS)}"
-        for (mrn,) in self.sql.execute("SELECT mrn FROM movements").fetchall():
-            for ucr, columns in account_columns(decode_movement(self.state(movement_key(mrn)) or b"")).items():
-                self.sql.execute(f"{update} WHERE mrn = :mrn AND ucr = :ucr", {**columns, "mrn": mrn, "ucr": ucr})
+    def _migrate(self) -> None:
+        for table in TABLES.values():
+            self._create_table(table)
+            present = {row[1] for row in self.sql.execute(f'PRAGMA table_info("{table.name}")')}
+            for name, kind in table.columns:
+                if name not in present:
+                    self.sql.execute(f'ALTER TABLE "{table.name}" ADD COLUMN "{name}" {_SQL_TYPES[kind]}')
+        migrate_rows(self)
         self.set(layout=LAYOUT, instance=secrets.token_hex(16))  # a copy is filled again, with the new columns
 
     def _create(self) -> None:
@@ -110,12 +109,15 @@ class TablesDatabase:
         for statement in _INTERNAL:
             self.sql.execute(statement)
         for table in TABLES.values():
-            columns = ", ".join(f'"{column.name}" {_SQL_TYPES[column.kind]}' for column in table.columns)
-            change = "_change INTEGER PRIMARY KEY AUTOINCREMENT"
-            self.sql.execute(f'CREATE TABLE "{table.name}" ({columns}, {change}, UNIQUE ({quoted(table.key)}))')
+            self._create_table(table)
         self.sql.execute(f"PRAGMA application_id = {_APPLICATION_ID}")
         # Tells a copy that its `_change` numbers are those of another file.
         self.set(layout=LAYOUT, instance=secrets.token_hex(16))
+
+    def _create_table(self, table: Table) -> None:
+        columns = ", ".join(f'"{column.name}" {_SQL_TYPES[column.kind]}' for column in table.columns)
+        keys = f"_change INTEGER PRIMARY KEY AUTOINCREMENT, UNIQUE ({quoted(table.key)})"
+        self.sql.execute(f'CREATE TABLE IF NOT EXISTS "{table.name}" ({columns}, {keys})')
 
     def invalidate(self) -> None:
         """Ask the process that updates the tables to build them again."""
@@ -193,8 +195,13 @@ class TablesDatabase:
             yield name, json.loads(key)
 
     def rows(self, table: Table, first: str = "", before: str = "~") -> Iterator[tuple[Any, ...]]:
-        """Yield the rows whose time is in a range, in the order of their keys. A table without a time is whole."""
+        """Yield the rows whose time is in a range, in the order of their keys. A table without a time is whole.
+
+        A declaration of the period comes with all its versions, goods and imports, so that joins find them.
+        """
         period = f'WHERE "{table.time}" >= :first AND "{table.time}" < :before' if table.time else ""
+        if table.name in ("versions", "goods", "imports"):
+            period += " OR ucr IN (SELECT ucr FROM declarations WHERE lodged_at >= :first AND lodged_at < :before)"
         query = f'SELECT {quoted(table.names)} FROM "{table.name}" {period} ORDER BY {quoted(table.key)}'
         return self.sql.execute(query, {"first": first, "before": before})
 

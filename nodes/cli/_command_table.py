@@ -68,6 +68,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "trade": CommandEntry(
             "archives.trade:trade_command", "Show what was declared and recognised, from an archive."
         ),
+        "traffic": CommandEntry("archives._traffic:traffic_command", "Show trucks and tonnes by day, from an archive."),
         "trust": CommandEntry("proofs.trust:trust", "Create, update and show the trust file for --policy."),
         "verify": CommandEntry("proofs.verify:verify", "Verify a proof, pass, certificate, journey or evidence."),
     },

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Malformed
+from comity.nodes.config._baselines import read_baselines
 from comity.nodes.config._country_names import read_country_names
 from comity.nodes.config._map import read_map_settings
 from comity.nodes.config._observability import read_log_level, read_tracing
@@ -187,6 +188,7 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         cors_origins=_origins(table, "cors_origins") if "cors_origins" in table else (),
         map=read_map_settings(table.subtable("map")) if "map" in table else gateway.MapSettings(),
         country_names=read_country_names(table.subtable("country_names")) if "country_names" in table else {},
+        baselines=read_baselines(table.tables("baselines")) if "baselines" in table else {},
         tracing=read_tracing(table.subtable("tracing")) if "tracing" in table else None,
         log_level=read_log_level(table),
     )

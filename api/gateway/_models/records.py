@@ -559,6 +559,8 @@ class TradeStatistics(Model):
     size: int
     first: str = Field(alias="from")
     to: str
+    post: str | None = None
+    transit: bool = False
     figures: list[TradeFigure]
 
 

@@ -43,8 +43,9 @@ from comity.api.gateway.routes._records import any_contract as _any_contract
 from comity.api.gateway.routes._records import citations as _citations
 from comity.api.gateway.routes._records import contracts, formats, gates, inbound, lookup, profiles, records, work
 from comity.api.gateway.routes._records import fleet as _fleet
-from comity.api.gateway.routes._reports import figures as _figures
+from comity.api.gateway.routes._reports import mirror as _mirror
 from comity.api.gateway.routes._reports import statistics
+from comity.api.gateway.routes._reports import traffic as _traffic
 from comity.api.gateway.routes.common import NO_STORE, instance_of, problem_response
 from comity.api.problems import Problem
 
@@ -67,7 +68,8 @@ ROUTES = (
     records,
     lookup,
     statistics,
-    _figures,
+    _traffic,
+    _mirror,
     _fleet,
     _bundles,
     _sealing,

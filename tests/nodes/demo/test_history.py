@@ -75,7 +75,9 @@ async def test_the_days_add_up_to_the_handovers_in_the_log(border):
     expected = Counter()
     async for record in border.clients[KZ].movements(state="discharged"):
         handover = datetime.datetime.fromtimestamp(record["custody"]["since_ms"] / 1000 + 8 * 3600, datetime.UTC)
-        expected[str(handover.date()), record["departure"]] += record["masses_g"]["accepted"]
+        expected[str(handover.date()), record["departure"]] += sum(
+            each["mass_g"] for each in record["account"] if each["crossed"]
+        )
     assert len(expected) > 2
     assert {(each["day"], each["departure"]): each["mass_g"] for each in figures["figures"]} == expected
 

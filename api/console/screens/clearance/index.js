@@ -26,6 +26,7 @@ import { RecordPage } from "../records/record.js";
 import { FORMS, loadBasis } from "./forms.js";
 import { Confidential, DangerNotice, Documents, GoodsTable, totalValue, useContent } from "./goods.js";
 import { Imports } from "./imports.js";
+import { hasGoodsLeft } from "./remainder.js";
 
 // Members of the content that have a place of their own on the page, or that mean nothing to people.
 const LAID_OUT =
@@ -138,13 +139,14 @@ function Side({ view: { record } }) {
   const trucks = consignment.under_way.map(
     ({ mrn }) => html`<div><${RecordLink} contract="escort" subject=${mrn} /></div>`,
   );
+  const isScaleDifference = consignment.to_come_g > 0 && !hasGoodsLeft(record);
   const facts = [
     [
       t("declaration.gone"),
       html`<a class="entry-link" href=${href("search", record.ucr)}>${mass(consignment.gone_g)}</a>`,
     ],
     [t("declaration.under_way"), html`${mass(consignment.under_way_g)}${trucks}`],
-    [t("declaration.to_come"), mass(consignment.to_come_g)],
+    [t(isScaleDifference ? "declaration.mass_difference" : "declaration.to_come"), mass(consignment.to_come_g)],
   ];
   return html`<${Card} title=${t("nav.movements")}><${Facts} items=${facts} /><//>`;
 }

@@ -5,10 +5,12 @@ import { download } from "../../core/files.js";
 import { decimal, duration } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { chosenPost, usePost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import { ActionButton, Button, Card, Empty, html, Loaded, Notice, Page, Table, Tabs } from "../../ui/index.js";
 import { CorridorMap } from "../../ui/map.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
+import { PostPicker } from "../../ui/post.js";
 import { mayPass } from "./pass.js";
 import { matches, STAGES, tripColumns, useFleet } from "./trips.js";
 
@@ -39,6 +41,7 @@ const TripFilter = ({ text }) => html`
 
 function Actions({ caller }) {
   return html`
+    <${PostPicker} />
     ${caller.isCarrier && html`<${Button} variant="primary" icon="plus" href=${href("request")}>${t("trip.do.request")}<//>`}
     ${caller.isOfficer && html`<${Button} variant="primary" icon="plus" href=${href("plan")}>${t("movement.do.plan")}<//>`}
   `;
@@ -85,7 +88,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
     <${Tabs} label=${t("fleet.stages")} tabs=${tabs} />
     <div class="filters"><${TripFilter} text=${text} /></div>
     <${Card} flush>
-      <${Table} label=${t("fleet.title")} csv="fleet" columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
+      <${Table} label=${t("fleet.title")} csv="fleet" more=${!complete} columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
         rowKey=${(trip) => trip.mrn} rowTone=${(trip) => trip.trouble && "danger"} />
     <//>
   `;
@@ -104,23 +107,28 @@ export function Fleet({ params: [state = ""], query, caller }) {
   return html`<${LiveBoard} filter=${query.show ?? state} query=${query} caller=${caller} />`;
 }
 
-const tripsSource = (times) => ({
-  key: withQuery("trips", times),
-  load: () => getAll("v1/trips", "trips", times, MAX_LISTED_TRIPS + 1),
+const tripsSource = (filter) => ({
+  key: withQuery("trips", filter),
+  load: () => getAll("v1/trips", "trips", filter, MAX_LISTED_TRIPS + 1),
 });
 
-export const preloadTrips = ({ query }) => preload(tripsSource(timesOf(periodOf(query, HISTORY_DAYS))));
+export const preloadTrips = ({ query }) =>
+  preload(tripsSource({ ...timesOf(periodOf(query, HISTORY_DAYS)), post: chosenPost.value }));
 
 export function Trips({ query, caller }) {
   const period = periodOf(query, HISTORY_DAYS);
   const times = timesOf(period);
-  const result = useSource(tripsSource(times), 30_000);
-  const saveAll = () => download(withQuery("v1/certificates", times), `certificates-${period.from}-${period.to}.zip`);
+  const filter = { ...times, post: usePost() };
+  const result = useSource(tripsSource(filter), 30_000);
+  const isWanted = (trip) => matches(trip, query.q ?? "");
+  const loadAll = async () => (await getAll("v1/trips", "trips", filter)).filter(isWanted);
+  const saveAll = () => download(withQuery("v1/certificates", filter), `certificates-${period.from}-${period.to}.zip`);
   const action = html`
+    <${PostPicker} />
     <${ActionButton} id="certificates" icon="download" action=${saveAll} disabled=${!result.data?.length}>${t("trips.certificates")}<//>
   `;
   const list = (trips) => {
-    const rows = trips.filter((trip) => matches(trip, query.q ?? ""));
+    const rows = trips.filter(isWanted);
     const { vehicle, mrn, planned, way, status, carrier, mass } = tripColumns();
     const total = decimal(Math.round(rows.reduce((sum, trip) => sum + (trip.mass_g ?? 0), 0) / 1000));
     const columns = [
@@ -136,6 +144,7 @@ export function Trips({ query, caller }) {
       ${trips.length > MAX_LISTED_TRIPS && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
       <${Card} flush>
         <${Table} label=${t("trips.title")} csv="trips-${period.from}-${period.to}" columns=${columns} rows=${rows} pageSize=${25}
+          more=${trips.length > MAX_LISTED_TRIPS} loadAll=${loadAll}
           rowKey=${(trip) => trip.mrn} empty=${html`<${Empty} icon="calendar" title=${t("trips.empty")}>${t("period.advice")}<//>`} />
       <//>
     `;

@@ -27,6 +27,7 @@ import {
   useForm,
   VehicleField,
 } from "../../ui/index.js";
+import { hasGoodsLeft } from "../clearance/remainder.js";
 import { newReference } from "../lodging/content.js";
 import { CONTAINER_PATTERN, PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { loadDeclarations } from "../lodging/list.js";
@@ -37,7 +38,6 @@ const PLACE_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+@-?[0-9]+,-?[0-9]+)$";
 const MRN_VALUES = "0123456789A?BCDEFGHIJK?LMNOPQRSTU?VWXYZ";
 const NEW_ROUTE = "new";
 const DEFAULT_ROUTE = { corridor_m: 500, limit_to_border_s: 7_200, limit_to_destination_s: 7_200 };
-const LEFTOVER_SHARE = 0.03;
 const RECENT_TRIPS = 200;
 
 /** A new movement reference number: year, country, twelve random characters, the procedure, and a check digit. */
@@ -50,10 +50,6 @@ function newMrn() {
 const unique = (values) => [...new Set(values.filter(Boolean))];
 const trimmed = (values) =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== null));
-
-// A little always seems to be left, because trucks weigh slightly less than was declared.
-const hasGoodsLeft = ({ consignment, content }) =>
-  !consignment || consignment.to_come_g > LEFTOVER_SHARE * content.gross_mass_g;
 
 /** What the form offers: goods that may travel, and the vehicles and routes of recent trips. */
 async function loadChoices(caller) {

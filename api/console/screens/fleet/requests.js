@@ -98,7 +98,7 @@ export function Requests({ caller }) {
   return html`
     <${Page} title=${t("requests.title")} actions=${add}>
       <${Loaded} result=${result}>
-        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv="requests" columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
+        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv="requests" more=${rows.length >= RECENT_REQUESTS} loadAll=${() => getAll("v1/records/trip", "records")} columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
       <//>
     <//>
   `;

@@ -2,21 +2,23 @@
 
 import { preload, useSource } from "../../core/data.js";
 import { age } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { participantLabel, participantName } from "../../core/names.js";
+import { chosenPost, usePost } from "../../core/post.js";
 import { postName } from "../../core/terms.js";
 import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/index.js";
 import { preloadMap, vehicleName } from "../../ui/map.js";
 
 export const STAGES = ["preparing", "to_border", "at_border", "to_destination", "arrived"];
-const FLEET = { key: "v1/fleet" };
+const fleetSource = (post) => ({ key: query("v1/fleet", { post }) });
 const FLEET_EVERY_MS = 3_000;
 
 /** The trips under way that the user may see, with trouble first. */
-export const useFleet = () => useSource(FLEET, FLEET_EVERY_MS);
+export const useFleet = () => useSource(fleetSource(usePost()), FLEET_EVERY_MS);
 
 export async function preloadFleet() {
-  const { corridors } = await preload(FLEET);
+  const { corridors } = await preload(fleetSource(chosenPost.value));
   await preloadMap(corridors);
 }
 

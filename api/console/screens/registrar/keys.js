@@ -175,6 +175,7 @@ function Participants({ participants, query, caller }) {
     </div>
     <${Card} id="participants" flush>
       <${Table} label=${t("keys.participants")} csv="participants" columns=${columns} rows=${ofSide(isOwn)} pageSize=${25} rowKey=${({ id }) => id}
+        more=${participants.length > MAX_LISTED}
         empty=${html`<${Empty} icon="users" title=${t("keys.no_match")} />`} />
     <//>
   `;

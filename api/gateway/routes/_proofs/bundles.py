@@ -15,10 +15,11 @@ from fastapi.responses import Response, StreamingResponse
 
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._records.periods import PeriodDep
-from comity.api.gateway._records.trips import planned_within, view_of
+from comity.api.gateway._records.trips import board_row, planned_within, view_of
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes._downloads import download_headers
 from comity.api.gateway.routes._proofs.certificates import _certificate
+from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity.api.problems import Problem
 from comity.contracts.proofs.certificate import SUFFIX
@@ -87,9 +88,11 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
     response_class=Response,
     responses={200: _ZIP_RESPONSE, **_PROBLEMS, **problems("validators_unreachable", "index_incomplete")},
 )
-async def get_certificates(gateway: GatewayDep, caller: CallerDep, period: PeriodDep) -> Response:
+async def get_certificates(gateway: GatewayDep, caller: CallerDep, period: PeriodDep, post: PostDep) -> Response:
     mrns: list[str] = []
     async for listed in planned_within(gateway, caller, period):
+        if post and not board_row(listed).passes(post):
+            continue
         view = view_of(listed.value)
         if len(mrns) == MAX_BUNDLED_CERTIFICATES:
             raise Problem("too_many", f"expected at most {MAX_BUNDLED_CERTIFICATES} trips: choose a shorter period")
