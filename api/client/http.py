@@ -344,6 +344,10 @@ class Client:
         """Return a governance proposal by its id."""
         return self._run(self._driver.document(exchange.proposal_path(proposal_id), authenticated=False))
 
+    def _enrolment_requests(self) -> list[dict[str, Any]]:
+        """Return the keys that wait for a registrar of the gateway's authority."""
+        return list(self._run(self._driver.document("/v1/enrolments", authenticated=True))["asked"])
+
     def membership(self) -> dict[str, Any]:
         """Return the validators of the Raft cluster, as the gateway reports them."""
         return self._run(self._driver.document("/v1/membership", authenticated=False))

@@ -99,7 +99,7 @@ def _route(table: _Table) -> Route:
 
 
 def format_corridor_file(corridor: Corridor) -> str:
-    """Return the corridor file. A position that a ledger without such a file does not know is left as a comment."""
+    """Return the corridor file. What a ledger without such a file does not know is left as a comment."""
     lines: list[str] = []
     for country in corridor.countries:
         lines += ["", "[[countries]]", f'code = "{country.code}"', f'zone = "{format_offset(country.utc_offset_min)}"']
@@ -114,6 +114,9 @@ def format_corridor_file(corridor: Corridor) -> str:
         lines.append(f"corridor_m = {route.corridor_m}")
         lines.append(f"limit_to_border_min = {route.limit_to_border_s // 60}")
         lines.append(f"limit_to_destination_min = {route.limit_to_destination_s // 60}")
+    if not corridor.routes:
+        keys = ("corridor_m", "limit_to_border_min", "limit_to_destination_min")
+        lines += ["", "# [[routes]]", '# posts = ["CODE", "CODE"]', *(f"# {each} = NUMBER" for each in keys)]
     return "\n".join(lines[1:]) + "\n"
 
 

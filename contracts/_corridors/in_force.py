@@ -37,7 +37,7 @@ def corridor_of(parameters: Mapping[str, int | str]) -> Corridor:
     return Corridor(
         tuple(Country(code, minutes, pilot.languages(code)) for code, minutes in parse_zones(zones)),
         tuple(pilot.post(code) or Post(code, {}, None) for code in listed),
-        tuple(each for each in pilot.routes if set(each.posts) <= set(listed)),
+        (),  # a plan must not take a route on which nobody has agreed
         agreed=False,
     )
 

@@ -24,6 +24,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
             "_connect.commands:connect", "Connect a customs system, a broker or a carrier to the ledger."
         ),
         "crossing": CommandEntry("proofs.crossing:crossing", "Create and print a crossing certificate."),
+        "declaration": CommandEntry("_statements.commands:declaration", "Accept, release or recognise a declaration."),
         "disclosure": CommandEntry("files.envelope:disclosure", "Disclose selected private fields to a third party."),
         "dismiss": CommandEntry("declarations._dismiss:dismiss", "Close all open work of a suspended declarant."),
         "document": CommandEntry(
@@ -46,6 +47,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         ),
         "journey": CommandEntry("proofs._journey:journey", "Join the certificates of several borders into one file."),
         "keys": CommandEntry("keys:keys", "Create, show and test keys."),
+        "movement": CommandEntry("_statements.commands:movement", "Plan a movement, and record each step of it."),
         "pass": CommandEntry(
             "proofs.crossing_pass:crossing_pass", "Fetch, show and verify passes for the border gate."
         ),

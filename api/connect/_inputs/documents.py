@@ -15,9 +15,8 @@ from typing import Any, cast
 from comity.api._payload_json import payload_from_json
 from comity.api.connect._config import FIELD_NAMES, Input
 from comity.api.connect._errors import BadMessageError
-from comity.api.formats import decmessage, registry, xml
+from comity.api.formats import registry, xml
 from comity.api.formats.codes import CodeTables
-from comity.api.formats.decmessage.receipts import is_receipt, message_references
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity.api.formats.report import Report
@@ -123,7 +122,7 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
     try:
         if _looks_like_json(data):
             return [_json_decision(source, data)]
-        if is_receipt(file):
+        if registry._receipt_form(file):
             return list(read_input(file, ReadOptions(tables)))
         if registry.is_wco(file):
             return [Export(file)]
@@ -153,8 +152,9 @@ def references_in(file: InputFile) -> frozenset[str]:
     """Return the ids by which answers name a national declaration before it has a customs number."""
     if not file.xml_outline:
         return frozenset()
-    if decmessage.FORMAT.detect(file):
-        return message_references(file)
+    for each in registry.formats().values():
+        if each.receipts and each.detect(file):
+            return each.receipts.references(file)
     ids = (each.text for each in xml.parse(file.data, Report()).walk() if each.name == "EDocId" and each.text)
     return frozenset(islice(ids, 1))
 

@@ -70,9 +70,14 @@ export const age = (ms) => duration(Date.now() - ms);
 export const ownCountry = () => countryOf(health.value.status?.authority ?? "");
 export const utcOffsetMin = (country = ownCountry()) => zoneOf(country) ?? 0;
 
-/** The zone in which a country's times are shown, such as `UTC+5:30`. */
-export function zoneName(country = ownCountry()) {
-  const ahead_min = utcOffsetMin(country);
+/** The zone in which a country's times are shown. */
+export const zoneName = (country = ownCountry()) => offsetName(utcOffsetMin(country));
+
+/**
+ * Name an offset, such as `UTC+5:30`.
+ * @param {number} ahead_min
+ */
+export function offsetName(ahead_min) {
   const [hours, minutes] = [Math.floor(Math.abs(ahead_min) / 60), Math.abs(ahead_min) % 60];
   const offset = `${ahead_min < 0 ? "-" : "+"}${hours}${minutes ? `:${String(minutes).padStart(2, "0")}` : ""}`;
   return `UTC${ahead_min ? offset : ""}`;

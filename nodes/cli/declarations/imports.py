@@ -416,6 +416,8 @@ def _write(folder: Path, jobs: list[ImportJob]) -> None:
         folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
     except OSError as error:
         stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    for job in jobs:
+        _import_run.remove_unsigned_output(job, folder)
     write_all_or_none(
         *(
             (folder / f"{job.file.stem}{suffix}", data, PRIVATE_FILE_MODE)

@@ -89,6 +89,7 @@ def _of_everybody() -> Iterator[Question]:
         "/v1/schemas/escort.plan",
         "/v1/parameters",
         "/v1/corridor",
+        "/v1/formats",
         "/v1/document-kinds",
         "/v1/governance",
         f"/v1/governance/{s.PROPOSAL}",

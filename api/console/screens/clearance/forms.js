@@ -2,13 +2,13 @@
 
 import { cached, recall, useData } from "../../core/data.js";
 import { date, ownCountry } from "../../core/format.js";
+import { exampleNumber, useFormats } from "../../core/formats.js";
 import { get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { Button, html, Notice, SelectField, TextField, useCheck } from "../../ui/index.js";
 import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { SchemaField } from "../records/schema-fields.js";
 
-const EXAMPLE_NUMBERS = { KZ: "57608/201226/0000123", CN: "940520261000000123" };
 const BASIS_KEY = "legal-basis";
 
 /** The latest legal basis that both sides have registered or, without a register, the one that this side cited last. */
@@ -55,7 +55,7 @@ function LegalBasis({ form, schema, record }) {
 }
 
 function NationalNumber({ form, schema }) {
-  const example = EXAMPLE_NUMBERS[ownCountry()];
+  const example = exampleNumber(useFormats().data ?? [], ownCountry());
   return html`<${TextField} form=${form} name="number" label=${t("declaration.own_number")} optional=${!schema.required.includes("number")}
     hint=${example && t("form.example", { text: example })} />`;
 }

@@ -1,5 +1,6 @@
 // A carrier's request for a trip, and the plan that customs makes of it.
 
+import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
 import { dateTime, mass, ownCountry } from "../../core/format.js";
 import { authorities, get, getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
@@ -61,11 +62,20 @@ async function loadChoices(caller) {
   // The latest trip between each pair of posts gives its route and time limits.
   const latest = [...Map.groupBy(trips, (trip) => wayOf(trip)).values()].map(([trip]) => trip);
   const records = await Promise.all(latest.map(({ mrn }) => get(`v1/movements/${mrn}`).then(({ record }) => record)));
-  return {
-    goods: rows.filter(hasGoodsLeft),
-    trips,
-    routes: records.filter(({ departure }) => !caller.seesAll || departure === caller.authority),
-  };
+  const earlier = records.filter(({ departure }) => !caller.seesAll || departure === caller.authority);
+  return { goods: rows.filter(hasGoodsLeft), trips, routes: corridor.value.agreed ? agreedRoutes(earlier) : earlier };
+}
+
+/** The corridor's routes from this country, in the form of a movement, with the receiver of the last trip on each. */
+function agreedRoutes(earlier) {
+  return corridor.value.routes
+    .filter(({ exit_post }) => exit_post.startsWith(ownCountry()))
+    .map((route) => ({
+      ...route,
+      mrn: `${route.exit_post} ${route.entry_post}`,
+      legs: route,
+      receiver: earlier.find((record) => wayOf(record) === wayOf(route))?.receiver,
+    }));
 }
 
 function Load({ form, goods }) {
@@ -145,10 +155,14 @@ function Vehicle({ form, trips, children }) {
 }
 
 function Route({ form, routes }) {
-  const options = [
-    ...routes.map((route) => ({ value: route.mrn, label: wayOf(route), hint: t("plan.as_before") })),
-    { value: NEW_ROUTE, label: t("plan.other_route") },
-  ];
+  const known = routes.map((route) => ({ value: route.mrn, label: wayOf(route) }));
+  // A corridor file lists every pair of posts that the ledger accepts.
+  const options = corridor.value.agreed
+    ? known
+    : [
+        ...known.map((each) => ({ ...each, hint: t("plan.as_before") })),
+        { value: NEW_ROUTE, label: t("plan.other_route") },
+      ];
   const chooser = form.intercepted({
     set: (_, mrn) => form.replace({ ...form.values, ...routeValues(routes.find((route) => route.mrn === mrn)) }),
   });
@@ -184,7 +198,9 @@ function termsOf({ load, driver, declarations, containers = [], vehicle, truck }
 
 function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller }) {
   const { terms = {} } = request ?? {};
-  const route = routes.find(({ exit_post }) => !terms.exit_post || exit_post === terms.exit_post);
+  const route = routes.find(
+    ({ exit_post }) => !terms.exit_post || exit_post.split("@")[0] === terms.exit_post.split("@")[0],
+  );
   const requested = trimmed({ ...terms, carrier: request?.carrier });
   const kinds = { load: terms.empty || isEmpty ? "empty" : "goods", driver: terms.manned ? "manned" : "unmanned" };
   const form = useForm(

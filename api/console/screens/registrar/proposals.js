@@ -37,7 +37,7 @@ import {
   Value,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { ParameterField, parameterName, parameterValue } from "./parameters.js";
+import { isTypeable, ParameterField, parameterName, parameterValue } from "./parameters.js";
 
 const TONES = { open: "warning", approved: "info", in_force: "success", rejected: "danger" };
 const TEXT_CHARS = 200;
@@ -106,6 +106,7 @@ function Rules({ caller }) {
   const value = (row) =>
     html`<strong>${parameterValue(row.name, row.value)}</strong>${row.pending && html`<span class="subline"><${RecordLink} contract="governance" subject=${row.pending}>${t("rules.pending")}<//></span>`}`;
   const change = ({ name }) =>
+    isTypeable({ name }) &&
     html`<${Button} small href=${withQuery(href("propose"), { parameter: name })}>${t("rules.change")}<//>`;
   const columns = [
     { title: t("rules.rule"), value: ({ name }) => parameterName(name) },
@@ -243,7 +244,7 @@ function ProposeForm({ parameters, first, caller }) {
       changes: changes.map(({ name, to }) => ({ parameter: { name, from: named(name).value, to: to[name] } })),
     },
   });
-  const options = parameters.map(({ name }) => ({ value: name, label: parameterName(name) }));
+  const options = parameters.filter(isTypeable).map(({ name }) => ({ value: name, label: parameterName(name) }));
   const row = (path, at) => {
     const parameter = named(form.get(`${path}.name`));
     const repeated = (name) => form.values.changes.findIndex((each) => each.name === name) !== at && t("propose.twice");

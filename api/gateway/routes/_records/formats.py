@@ -19,7 +19,7 @@ from fastapi.responses import Response
 
 from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
-from comity.api.formats import exporting
+from comity.api.formats import exporting, registry
 from comity.api.formats._already_lodged import Candidate, derived_subjects, fingerprints, is_same_declaration
 from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._questions import with_answers
@@ -31,7 +31,7 @@ from comity.api.formats.wco import notifications as wco
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
-from comity.api.gateway._models.records import GoodsItems, ImportReport, NationalDraft
+from comity.api.gateway._models.records import FormatList, GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files import opening
 from comity.api.gateway.files._storage.threads import in_storage_thread
@@ -335,6 +335,34 @@ async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: s
         raise Problem("bad_request", str(error)) from error
     head = {"subject": ucr, "version": opened.record.version, "format": name}
     return json_response(head | draft.as_dict(), 200, NO_STORE)
+
+
+def _format_entries() -> list[dict[str, Any]]:
+    return [
+        {
+            "name": each.name,
+            "title": str(each.title),
+            "short_name": each.short_name or each.name,
+            "countries": list(each.countries),
+            "drafts": each.write is not None,
+            "versions": list(each.versions),
+            "receipts": each.receipts is not None,
+            "numbers": [{"country": n.country, "form": n.kind.form, "example": n.example} for n in each.numbers],
+        }
+        for each in registry.formats().values()
+    ]
+
+
+@router.get(
+    "/v1/formats",
+    operation_id="listFormats",
+    summary="The national formats, with their countries and number forms",
+    description="For everybody.",
+    response_model=FormatList,
+    responses={200: example({"formats": _format_entries()[:1]})},
+)
+async def _list_formats() -> Response:
+    return json_response({"formats": _format_entries()}, 200, NO_STORE)
 
 
 @router.post(
