@@ -57,7 +57,7 @@ SUBJECTS: dict[str, str] = {
     "boards and downloads of the console": "api.gateway.routes._records.fleet api.gateway.routes._proofs.bundles"
     " api.gateway.routes._reports.filters api.gateway.routes._log.browser api.gateway.routes._files.sealing",
     "list of participants to enrol": "api.formats._enrolment_list",
-    "look-up": "api.gateway._records.lookup",
+    "look-up": "api.gateway._records.lookup contracts.queries.mentions",
     "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",
     "EPCIS or WCO export of one subject": "api.history:MAX_HISTORY_ENTRIES",
     "requests for enrolment": "api.gateway.enrolments api.gateway.routes._network.enrolments",

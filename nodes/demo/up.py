@@ -25,6 +25,8 @@ from rich.console import Console
 from comity.api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
 from comity.api.runtime.proxies import httpx_mounts
 from comity.api.tokens import sign_token
+from comity.contracts.kernel.machine import AGENCY
+from comity.contracts.official_documents.kinds import BY_AGENCY
 from comity.contracts.queries.dwell import post_code
 from comity.contracts.registry.v1_2.contract import MAX_KEYS
 from comity.ledger.algorithms import PrivateKey
@@ -54,6 +56,7 @@ ROLES: Final = (
     ("customs.registrar", "registrar"),
     ("declarant", "declarant"),
     ("carrier", "carrier"),
+    ("agency", "agency"),
     ("auditor", "auditor"),
 )
 _FIRMS: Final = ("declarant", "carrier")
@@ -304,6 +307,7 @@ async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traff
     async def one(participant: Any) -> None:
         authority = scenario.authority(participant.authority)
         payload = {"key": keys[participant.id].public.cose_key, "roles": list(participant.roles)}
+        payload |= {"description": participant.description} if participant.description else {}
         try:
             await traffic.say(authority.registrar, authority.name, "registry.enrol", participant.id, payload)
         except RejectedStatement as error:
@@ -364,6 +368,10 @@ async def _enrol_visitors(
                     "roles": asked["roles"],
                     "valid_until_ms": int(time.time() * 1000) + VISITOR_KEY_MS,
                 }
+                if AGENCY in asked["roles"]:
+                    kinds = (await ask("/v1/document-kinds")).get("kinds", ())
+                    own = [each["name"] for each in kinds if each["issued_by"] == BY_AGENCY]
+                    payload |= {"document_kinds": own} if own else {}
                 firm = traffic.scenario.participants.get(asked["participant"])
                 joins_firm = firm is not None and set(firm.roles) <= set(_FIRMS)
                 if joins_firm:

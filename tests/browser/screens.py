@@ -189,7 +189,14 @@ def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tupl
     go(page, "#/keys")
     yield from _opened(page, "dialog-enrol", "[data-enrol]")
     go(page, "#/enrol")
-    upload(page, "#list", "trucks.csv", f"id;key\nkz/truck/t-201;{key}\nkz/truck/t-202;0123".encode())
+    hidden = PrivateKey.generate(ES256).public.cose_key.hex()
+    rows = [
+        "id;key;role",
+        f"kz/truck/t-201;{key};",
+        "kz/truck/t-202;0123;",
+        f"kz/truck/t-304;{hidden};customs.registrar",
+    ]
+    upload(page, "#list", "trucks.csv", "\n".join(rows).encode())
     expect(page.locator(".stat-value")).to_have_count(3)
     yield "enrol-list", page
     page.close()

@@ -11,6 +11,8 @@ from tests.browser.corridor import CN
 from tests.browser.scenes import address
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
+HISTORY = """async (mrn) =>
+  (await (await import("./screens/records/profiles.js")).fetchView("escort", mrn)).history"""
 
 
 def confirm(page):
@@ -72,6 +74,11 @@ def test_a_truck_is_moved_from_its_plan_to_its_discharge_in_at_most_25_clicks(co
     assert set(record["masses_g"].values()) == {trip.mass_g}
     assert kz.evaluate("clicks") + cn.evaluate("clicks") <= 25
 
+    # The carrier is shown by its name, and its name finds the truck.
+    expect(cn.locator("#journey")).to_contain_text("Baketu Logistics")
+    go(cn, address("search", "zhetysu trans"))
+    expect(cn.locator("tr", has_text=trip.mrn)).to_contain_text("Zhetysu Trans")
+
 
 def test_a_driving_truck_has_its_next_step_as_the_main_button_and_a_position_is_typed_in_degrees(computers, corridor):
     trip = corridor.offered()
@@ -85,7 +92,8 @@ def test_a_driving_truck_has_its_next_step_as_the_main_button_and_a_position_is_
     page.fill("[name='fix.latitude_udeg']", "46.697")
     page.fill("[name='fix.longitude_udeg']", "82,815001°")
     sign(page)
-    position = corridor.record(trip)["position"]
+    history = page.evaluate(HISTORY, trip.mrn)
+    (position,) = [each["payload"]["fix"] for each in history if each["kind"] == "escort.arrive"]
     assert (position["latitude_udeg"], position["longitude_udeg"]) == (46_697_000, 82_815_001)
 
     page.set_viewport_size(PHONE)
@@ -143,11 +151,11 @@ def test_a_joint_ruling_denies_reports_divides_the_load_and_lifts_breaches(compu
     cn.check("[data-name=result][value=handed_over]")
     cn.fill("[name=happened_ms]", local_time(time.time() + 59, 8))
     cn.check("[name='#divided']")
-    cn.get_by_role("textbox", name=trip.ucr).fill("20 t")
+    cn.get_by_role("textbox", name=trip.ucr).fill(str(trip.mass_g // 1000))
     cn.check("[name=lift_breaches]")
     give_reason(cn, "data_error")
     sign(cn)
     countersign(kz, trip, "Lift the breaches")
     record = corridor.record(trip)
-    assert (record["breaches"], [lot["mass_g"] for lot in record["lots"]]) == ([], [20_000_000])
+    assert (record["breaches"], [lot["mass_g"] for lot in record["lots"]]) == ([], [trip.mass_g])
     expect(kz.locator("#rulings")).to_contain_text(re.compile("breaches lifted", re.I))

@@ -28,7 +28,7 @@ import { CorridorMap, corridorOf, preloadMap, vehicleName } from "../../ui/map.j
 import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
-import { mayPass } from "../fleet/pass.js";
+import { mayPass, secondLanguage } from "../fleet/pass.js";
 import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { capitalised, movementHeadline, whereabouts } from "./describe.js";
@@ -133,8 +133,7 @@ function Body({ view: { record, history }, caller }) {
 function Papers({ record }) {
   const [chosen, setChosen] = useState(/** @type {string | null} */ (null));
   const { mrn } = record;
-  const usual = language.value === "zh" ? "ru" : "zh";
-  const second = chosen === null || chosen === language.value ? usual : chosen;
+  const second = chosen === null || chosen === language.value ? secondLanguage() : chosen;
   const path = `v1/movements/${mrn}/certificate`;
   const print = async () =>
     (await openPdf(query(path, { language: language.value, second }), `${mrn}.pdf`)) ? null : t("file.saved");

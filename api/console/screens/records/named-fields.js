@@ -46,8 +46,7 @@ export function FirmField({ roles, ...props }) {
 /** One of the corridor's posts. If the position of one is unknown, the place is typed. */
 export function PostField({ pattern, ...props }) {
   const fits = (place) => new RegExp(pattern, "u").test(place);
-  // A terminal is assigned to a post by its code, and a plan adds the position.
-  const places = corridor.value.posts.map(({ code, place }) => (props.name === "post" ? code : place));
+  const places = corridor.value.posts.map(({ code, place }) => (fits(code) ? code : place));
   if (!places.length || !places.every(fits))
     return html`<${TextField} ...${props} pattern=${pattern} suggestions=${places} />`;
   const chosen = props.form.get(props.name);
