@@ -349,9 +349,12 @@ class AsyncClient:
         """Return the onward declarations that need an officer, and their number."""
         return await self._run(self._driver.citation_queue())
 
-    async def open_content(self, ucr: str) -> dict[str, Any]:
-        """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
-        return await self._run(self._driver.open_content(ucr))
+    async def open_content(self, ucr: str, *, statement: str | None = None) -> dict[str, Any]:
+        """Have the gateway open the sealed fields of a declaration's present content, which it logs.
+
+        With the id of a `statement`, it opens that one's content: an earlier version, or a requested amendment.
+        """
+        return await self._run(self._driver.open_content(ucr, statement))
 
     def openings(self, subject: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the gateway's log of openings: of one declaration, or all."""

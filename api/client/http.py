@@ -440,9 +440,12 @@ class Client:
         """Return the onward declarations that need an officer, and their number."""
         return self._run(self._driver.citation_queue())
 
-    def open_content(self, ucr: str) -> dict[str, Any]:
-        """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
-        return self._run(self._driver.open_content(ucr))
+    def open_content(self, ucr: str, *, statement: str | None = None) -> dict[str, Any]:
+        """Have the gateway open the sealed fields of a declaration's present content, which it logs.
+
+        With the id of a `statement`, it opens that one's content: an earlier version, or a requested amendment.
+        """
+        return self._run(self._driver.open_content(ucr, statement))
 
     def openings(self, subject: str = "") -> Iterator[dict[str, Any]]:
         """Iterate over the gateway's log of openings: of one declaration, or all."""

@@ -262,7 +262,9 @@ def test_a_photo_is_signed_as_the_other_side_will_see_it_or_not_at_all(computers
     expect(page.locator(".error-summary")).to_contain_text("can no longer be read")
     photo.write_bytes(base64.b64decode(page.evaluate(LARGE_PNG)))
     page.set_input_files("[name=photo_sha256]", photo)
-    sign(page)
+    page.click("[data-review]")
+    expect(page.locator(".review img")).to_have_js_property("naturalWidth", 2560)
+    page.click("[data-sign]")
     expect(page.locator(".photo", has_text="Incident").locator("img")).to_have_js_property("naturalWidth", 2560)
 
     full = {"status": 507, "json": {"type": "urn:comity:problem:attachments-full"}}

@@ -75,7 +75,7 @@ log = structlog.get_logger("comity.api.gateway.files.opening")
 
 @dataclass(frozen=True, slots=True)
 class OpenedDeclaration:
-    """A declaration's present content in the form of a payload, with its goods items in place.
+    """A declaration's content in the form of a payload, with its goods items in place.
 
     `statement` is the id of the statement with that content. `sealed` names the fields that stayed sealed, and `reason`
     says why.
@@ -128,14 +128,15 @@ class SealedDataOpener:
             self._log.close()
 
     async def declaration(
-        self, caller: Principal, ucr: str, *, purpose: str, required: bool = True
+        self, caller: Principal, ucr: str, *, purpose: str, required: bool = True, stated_in: bytes | None = None
     ) -> OpenedDeclaration:
         """Return a declaration's present content with its sealed fields opened. `purpose` is a word for the log.
 
         Unless `required`, fields that cannot be opened for this caller stay sealed instead of raising.
+        With `stated_in`, it is the content of that statement: an earlier version, or a requested amendment.
         """
         record = await self._visible_record(caller, ucr)
-        statement = await self._content_statement(record)
+        statement = await (self._stating(record, stated_in) if stated_in else self._content_statement(record))
         signed: Any = statement.payload["content"]
         goods_list = await self._read(signed[LISTED]["sha256"], GOODS, ucr) if LISTED in signed else None
         try:
@@ -273,6 +274,18 @@ class SealedDataOpener:
             if content is not None and content_of(content).encoded == record.content.encoded:
                 return statement
         raise Problem("not_final", "the statement with the present content is not final yet", retry_after_ms=1_000)
+
+    async def _stating(self, record: Declaration, statement_id: bytes) -> Statement:
+        """Return the statement with this id, if the ledger has accepted it as a content of this declaration."""
+        if statement_id == record.additions.amendment_statement:
+            # The record shows a request as soon as it is recorded, which is before the log has it as final.
+            info = await self._pool.statement(statement_id)
+            if info.found:
+                return parse_statement(info.statement)
+        async for statement in self._statements(record):
+            if statement.id == statement_id and "content" in statement.payload:
+                return statement
+        raise Problem("not_found", f"no statement with this id has a content of {record.ucr}")
 
     async def _statements(self, record: Declaration) -> AsyncIterator[Statement]:
         """Yield the statements that the record points to, which may not be final yet, and then all final ones."""

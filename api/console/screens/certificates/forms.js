@@ -28,9 +28,9 @@ const WITH_ORIGINAL = {
     if (subject.length > MAX_SEALED_ID_CHARS) throw new FormError(t("certificate.file.long_number"), "#original");
     return { attachments: [fromHex((await sealFile(subject, file)).sha256)] };
   },
-  review({ attachments, ...payload }, { form }) {
+  review({ attachments }, { form }) {
     const file = form.get("#original");
-    return { ...payload, attachments: attachments && `${file.name}, ${fileSize(file.size)}` };
+    return { attachments: attachments && `${file.name}, ${fileSize(file.size)}` };
   },
 };
 

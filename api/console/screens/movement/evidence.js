@@ -15,6 +15,7 @@ import {
   Notice,
   Payload,
   plainLabel,
+  quantityText,
   RecordLink,
   Status,
   Table,
@@ -23,7 +24,6 @@ import {
   valueName,
 } from "../../ui/index.js";
 import { useKinds } from "../certificates/kinds.js";
-import { quantityText } from "../clearance/goods.js";
 import { Photo } from "../records/files.js";
 import { Comparison, inOrder, Reason, sideOf } from "../records/parts.js";
 import {

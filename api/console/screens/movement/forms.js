@@ -238,11 +238,8 @@ export const FORMS = {
   answer: {
     initial: (context) => (answerable(context).length === 1 ? { findings: [answerable(context)[0].number] } : {}),
     fields: { findings: FindingsToAnswer, verdict: Verdict, reason: {} },
-    review: ({ findings, ...rest }, { record }) => ({
-      answered_findings: findings.map((number) =>
-        findingText(record.finding_details.find((each) => each.number === number)),
-      ),
-      ...rest,
+    review: ({ findings }, { record }) => ({
+      findings: findings.map((number) => findingText(record.finding_details.find((each) => each.number === number))),
     }),
   },
   rule: RULING,

@@ -6,7 +6,7 @@ import { GatewayError, get, health } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href, recordHref } from "../../core/router.js";
 import { actionName, errorText } from "../../core/terms.js";
-import { Button, FormError, html, Notice, SignForm, StatementSummary, useForm } from "../../ui/index.js";
+import { Button, FormError, html, Notice, SignForm, useForm } from "../../ui/index.js";
 import { useEffect, useRef, useState } from "../../vendor/hooks.js";
 import { actionHref, actionsOf, eventOf, profileOf, viewPath } from "./profiles.js";
 import { ReasonField, reasonValues } from "./reason-field.js";
@@ -26,7 +26,7 @@ const IS_DESTRUCTIVE = /^(abort|reject|refuse|invalidate|withdraw|revoke|suspend
 
 const fingerprint = (record) => JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value));
 const offerOf = (view, kind) => view.possible.find((offer) => offer.kind === kind);
-const unavailableText = (offer) =>
+export const unavailableText = (offer) =>
   offer ? errorText({ code: offer.refused.outcome, message: offer.refused.detail }) : t("sign.gone");
 
 /** What a statement refers to comes from the record or the address, never from typing. */
@@ -138,7 +138,8 @@ function Done({ statement: { kind, subject }, view, caller }) {
  * @param {() => void} [props.reload]
  */
 export function DecisionForm({ kind, schema, view, part = "", caller, cancel, reload = () => {} }) {
-  const design = profileOf(kind.split(".")[0]).forms?.[eventOf(kind)] ?? {};
+  const { forms, title, About } = profileOf(kind.split(".")[0]);
+  const design = forms?.[eventOf(kind)] ?? {};
   const context = { kind, schema, view, record: view?.record, part, caller };
   const initial = { ...design.initial?.(context), [SEEN]: view && fingerprint(view.record) };
   const form = useForm(initial, [kind, view?.subject ?? "new", part].filter(Boolean).join("/"));
@@ -161,10 +162,16 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
     const subject =
       view?.subject ?? (await design.subject?.(payload, { ...context, form })) ?? values["#number"].trim();
     const uploaded = await design.upload?.(subject, { ...context, form });
-    return { kind, subject, payload: { ...payload, ...uploaded }, files };
+    // The review keeps the record as it was when the statement was made.
+    const about = { view, ...(await design.evidence?.(context)) };
+    return { kind, subject, payload: { ...payload, ...uploaded }, files, about };
   };
-  const review = (statement) =>
-    html`<${StatementSummary} statement=${{ ...statement, payload: design.review?.(statement.payload, { ...context, form }) }} />`;
+  const aids = ({ subject, payload, about }) => ({
+    title: title?.(subject, about.view ?? { record: payload }),
+    version: about.view?.record.version,
+    spelled: design.review?.(payload, { ...context, form }),
+  });
+  const review = ({ about }) => view && About && html`<${About} ...${about} caller=${caller} />`;
   const offer = view && offerOf(view, kind);
   const isGone = view && !isSigned && (!offer || offer.refused) && !form.error;
   const hasMovedOn = view && fingerprint(view.record) !== form.values[SEEN];
@@ -172,7 +179,7 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
   return html`
     <div class="stack">
       ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
-      <${SignForm} form=${form} build=${build} review=${design.review && review} cancel=${cancel} onSigned=${setSigned}
+      <${SignForm} form=${form} build=${build} review=${review} aids=${aids} cancel=${cancel} onSigned=${setSigned}
         danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
         beforeSign=${view && (() => ensureUnchanged({ ...context, form }, reload))}
         done=${(statement) => html`<${Done} statement=${statement} view=${hasMovedOn && view} caller=${caller} />`}>

@@ -84,17 +84,18 @@ function Approval({ request, onClose }) {
       document_kinds,
       valid_until_ms: Date.now() + days * DAY_MS,
     },
+    spelled: { key: digits },
   });
   const digits = html`<p class="key-digits digits">${thumbprint(request.thumbprint)}</p>`;
-  const facts = (until_ms) => html`
-    <${Facts} items=${[[t("keys.who"), participant], [t("keys.roles"), enrolled ? t("keys.another") : rolesOf(request)], [t("keys.ends"), until_ms && html`<${Time} ms=${until_ms} />`]]} />
+  const facts = html`
+    <${Facts} items=${[[t("keys.who"), participant], [t("keys.roles"), enrolled ? t("keys.another") : rolesOf(request)]]} />
   `;
   return html`
     <${Dialog} title=${t(enrolled ? "registry.do.rotate" : "registry.do.enrol")} onClose=${onClose}>
-      <${SignForm} form=${form} build=${build} review=${({ payload }) => html`${digits}${facts(payload.valid_until_ms)}`}
+      <${SignForm} form=${form} build=${build} review=${() => enrolled && html`<p>${t("keys.another")}</p>`}
         done=${() => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`}>
         <${Notice} tone="warning">${t("keys.compare")}<//>
-        ${digits}${facts()}
+        ${digits}${facts}
         ${!enrolled && html`<${TextField} form=${form} name="description" label=${t("keys.name")} hint=${t("form.lasting")} maxLength=${NAME_CHARS} optional />`}
         ${!enrolled && roles.includes("agency") && html`<${KindsField} form=${form} name="document_kinds" label=${t("field.document_kinds")} hint=${t("keys.kinds.hint")} />`}
         <${NumberField} form=${form} name="days" label=${t("keys.days")} min=${1} max=${MAX_DAYS} />
