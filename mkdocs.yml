@@ -42,7 +42,6 @@ nav:
   - Operator:
       - start/operator.md
       - install.md
-      - first-crossing.md
       - going-live.md
       - upgrade.md
       - configuration.md

@@ -40,7 +40,6 @@ from comity.contracts.kernel.official_time import local_date, parse_zones
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import (
     PARAMETERS,
-    _with_derived,
     check_parameter,
     decode_parameter,
     encode_parameter,
@@ -134,7 +133,7 @@ def changes_refusal(ctx: Context, changes: tuple[Change, ...]) -> Outcome | None
     strict = _is_strict_about_keys(ctx.working)
     if _shares_key_between_authorities(ctx.working, changes) or (strict and _reuses_log_key(ctx.working, changes)):
         return Outcome.GOVERNED_KEY_TAKEN
-    return _contradiction(ctx.working, changes, find_contradiction)
+    return _contradiction(ctx.working, changes)
 
 
 def _pending_change(working: WorkingSet, topic: str) -> Change | None:
@@ -173,9 +172,7 @@ def _reuses_log_key(working: WorkingSet, changes: tuple[Change, ...]) -> bool:
     return not registrars.isdisjoint(log_keys)
 
 
-def _contradiction(
-    working: WorkingSet, changes: tuple[Change, ...], find: Callable[[Callable[[str], int | str]], str | None]
-) -> Outcome | None:
+def _contradiction(working: WorkingSet, changes: tuple[Change, ...]) -> Outcome | None:
     """Check that the new parameter values are consistent with both the current and the pending values of the others.
 
     Both matter, because a pending change has its own height and may be withdrawn. A contradiction that these changes do
@@ -193,7 +190,7 @@ def _contradiction(
         waiting = None if name in new else _pending_change(working, f"parameter/{name}")
         return now(name) if waiting is None else _parameter_value(waiting[3])
 
-    wrong = find(now) or find(later)
+    wrong = find_contradiction(now) or find_contradiction(later)
     return Outcome.PARAMETERS_CONTRADICT if wrong and concerned else None
 
 
@@ -242,8 +239,7 @@ def _is_introduced(working: WorkingSet, name: str) -> bool:
 
 
 def _parameter_effect(effect: ChangeContext, change: Fields) -> None:
-    for name, value in _with_derived({change["name"]: _parameter_value(change["to"])}).items():
-        effect.working.put(parameter_key(name), parameter_row(value))
+    effect.working.put(parameter_key(change["name"]), parameter_row(_parameter_value(change["to"])))
 
 
 def parameter_row(value: int | str) -> tuple[int | str, ...]:

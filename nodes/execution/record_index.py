@@ -15,9 +15,6 @@ RECORD_PREFIX = b"record/"
 LISTED = (
     "declaration/",
     "escort/",
-    "document/",
-    "phytosanitary/",
-    "trip/",
     "registry/",
     "successor/",
     "parameter/",

@@ -60,7 +60,6 @@ class Participant:
     authority: str
     roles: tuple[str, ...]
     algorithm: str
-    description: str = ""
 
 
 @dataclass(frozen=True, slots=True)

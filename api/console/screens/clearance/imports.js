@@ -2,7 +2,8 @@
 
 import { mass, money } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
-import { Badge, Card, EntryLink, html, quantityText, Status, Table, Time } from "../../ui/index.js";
+import { Badge, Card, EntryLink, html, Status, Table, Time } from "../../ui/index.js";
+import { quantityText } from "./goods.js";
 
 const MAX_CODES_SHOWN = 5;
 

@@ -1,1 +1,0 @@
-"""Checks what onward declarations cite on other ledgers."""

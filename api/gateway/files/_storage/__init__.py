@@ -1,1 +1,0 @@
-"""Where a gateway keeps its state: a `Database` (SQLite or PostgreSQL) and a `BlobStore` (a folder or an S3 bucket)."""

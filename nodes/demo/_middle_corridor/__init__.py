@@ -1,1 +1,0 @@
-"""The scenario `middle-corridor`: two ledgers, and two consignments that cross both."""
