@@ -52,13 +52,16 @@ class _LedgerKeys:
         self._authorities = [each.name for each in genesis.authorities]
         self._waiting: dict[bytes, str] = {}
         self._replaced: dict[bytes, _Retirement] = {}
-        current = self._governed = {f"{REGISTRAR_KEY}/{each.name}": each.registrar_key for each in genesis.authorities}
+        current = {f"{REGISTRAR_KEY}/{each.name}": each.registrar_key for each in genesis.authorities}
+        self._governed = dict(current)  # as of `at_ms`
         # An overlap does not count: the key history does not state it, so to a trust file the key is replaced at once.
         for each in read_key_decisions(chain.state, self._authorities):
             if each.topic in current:
                 retirement = _Retirement(chain.block(each.height).time_ms, f"was replaced by proposal {each.proposal}")
                 self._replaced[PublicKey.from_cose_key(current[each.topic]).material] = retirement
                 current[each.topic] = each.value
+                if retirement.since_ms <= self._at_ms:
+                    self._governed[each.topic] = each.value
 
     def refuse_waiting(self) -> _LedgerKeys:
         """Also count as retired the keys whose replacement without overlap is approved and waits for its height."""

@@ -197,6 +197,13 @@ def test_a_change_from_before_the_replacement_counts_even_if_its_history_is_sign
     assert net.settle().history.number == 1
 
 
+def test_a_handover_counts_even_if_its_key_is_replaced_before_its_history_is_signed(net):
+    net.replace_registrar_key()
+    net.change(*net.handover())
+    net.replace_registrar_key()
+    assert net.settle().history.number == 1
+
+
 def test_a_recovery_is_possible_before_the_handover(net):
     net.replace_registrar_key()
     lost = [Step(StepAction.LOST, name) for name in ("cn-gacc-1", "cn-gacc-2")]
