@@ -22,6 +22,7 @@ from tests.contracts.escort.v4.post_support import (
     GATE,
     KZ,
     KZ_SYSTEM,
+    MINUTE,
     T1,
     WHY,
     Post,
@@ -167,3 +168,13 @@ def mixed_load():
 
 def unweighed(p, mrn):
     return {"seals": p.weighed(mrn, 0)["seals"], "not_weighed": "no scale"}
+
+
+def on_paper(p, ucr):
+    return p.trip(ucr, "planned", on_paper=True)
+
+
+def a_moment(p):
+    """Return a time that is a minute from what happened before it, and from what happens next."""
+    p.wait(2 * MINUTE)
+    return p.now_ms - MINUTE * 1000

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, MINUTE, WHY, T
-from tests.contracts.escort.v5.border_support import PLANTS, Border
+from tests.contracts.escort.v5.border_support import PLANTS, Border, a_moment, on_paper
 
 # Weighings.
 
@@ -53,19 +53,19 @@ def test_a_confirmed_count_is_not_replaced_by_an_older_one():
     assert p.movement(truck).timeline.measure("H87").latest == 90_000_000
 
 
+def test_a_new_loading_replaces_a_finding_even_if_it_was_signed_before_it():
+    p = Border()
+    truck = p.trip(p.declare(), "loaded")
+    p.wait(10 * MINUTE)
+    p.do("read", GATE, truck, {"mass_g": 40 * T})
+    p.do("load", GATE, truck, {"containers": [], "mass_g": 43 * T, "tare_g": 15 * T}, age_s=30)
+    p.answer(KZ, truck)
+    assert p.account(truck) == [("loaded", None, 28)]
+
+
 # Crossings.
 
 LOAD = {"goods_g": 30 * T}
-
-
-def on_paper(p, ucr):
-    return p.trip(ucr, "planned", on_paper=True)
-
-
-def a_moment(p):
-    """Return a time that is a minute from what happened before it, and from what happens next."""
-    p.wait(2 * MINUTE)
-    return p.now_ms - MINUTE * 1000
 
 
 @pytest.mark.parametrize("until", ["handed_over", "discharged"])

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.contracts.escort.v4.post_support import AGRO, CN, GATE, KZ, STEPPE, WHY, T
-from tests.contracts.escort.v5.border_support import CITES, PLANTS, ROADS, WHEAT, Border
+from tests.contracts.escort.v5.border_support import CITES, PLANTS, ROADS, WHEAT, Border, a_moment, on_paper
 
 AMENDMENTS = {
     "gross mass": {"tonnes": 15, "hs": WHEAT, **CITES},
@@ -123,3 +123,48 @@ def test_goods_that_need_no_certificate_use_one_that_names_them(p):
     certificate = p.certificate(20, goods=[{"hs": "1001"}, {"hs": "7208"}])
     p.trip(wheat_and_steel(p), "handed_over", mass=35)
     assert p.used(certificate) == 20
+
+
+def test_goods_that_need_no_certificate_use_one_that_no_other_goods_need(p):
+    certificate = p.issue("phytosanitary", "1", PLANTS, holders=[AGRO], mass_g=30 * T)
+    p.trip(p.declare(30, **CITES), "handed_over")
+    assert p.used(certificate) == 30
+
+
+def test_goods_that_need_no_permit_share_the_one_that_the_truck_uses():
+    p = Border(road_permit="10")
+    general = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
+    for_steel = p.issue("road_permit", "R2", ROADS, holders=[STEPPE], trips=1, goods=[{"hs": "72"}])
+    p.trip(wheat_and_steel(p), "handed_over", mass=35)
+    assert (p.used(general) * T, p.used(for_steel)) == (1, 0)
+
+
+def test_an_amendment_to_another_line_of_the_certificate_does_not_free_the_first(p):
+    p.certificate(90, goods=[{"hs": "1001", "mass_g": 30 * T}, {"hs": "1005", "mass_g": 30 * T}])
+    u, other = p.wheat(30), p.wheat(30)
+    p.trip(u, "discharged")
+    assert p.amend_declaration(u, p.content(30, hs="100590", **CITES)) == "accepted"
+    p.recognise(u)
+    assert p.say("start", KZ, p.trip(other, "sealed")) == "movement_document_exhausted"
+
+
+def test_an_overdraft_outlasts_an_amendment_and_can_still_move_to_another_certificate(p):
+    certificate, lawful, u = p.certificate(45), p.wheat(30), p.wheat(30)
+    m = on_paper(p, u)
+    p.trip(lawful, "discharged")
+    p.rule(m, "delivered", happened_ms=a_moment(p), goods_g=30 * T)
+    amend(p, u, "net mass")
+    assert p.used(certificate) == 60
+    p.certificate(30, "2")
+    amend(p, u, "certificate")
+    assert p.used(certificate) == 45
+
+
+@pytest.mark.parametrize("is_suspended", [False, True])
+def test_a_past_crossing_is_judged_on_the_replacement_that_had_been_issued(p, is_suspended):
+    certificate, m = p.certificate(30), on_paper(p, p.wheat(30))
+    replacement = p.certificate(30, "2", replaces=certificate)
+    if is_suspended:
+        p.do("document.suspend", PLANTS, replacement, {"reason": "doubt"})
+    p.rule(m, "delivered", happened_ms=a_moment(p), goods_g=30 * T)
+    assert p.breaches(m) == (["document"] if is_suspended else [])
