@@ -165,7 +165,7 @@ def test_the_passages_of_a_figure_are_those_it_counts_with_their_entries() -> No
         counted = [
             each
             for each in dwell_rows.longest_first(found, figure.interval, figure.side)
-            if each[0].post == figure.post
+            if each[0].post == figure.post and figure.day in (None, dwell.day_of(each[0].ended_ms, 0))
         ]
         took = [each.took_ms for each, _ in counted]
         assert (len(took), took[0]) == (figure.count, figure.max_ms)
