@@ -42,6 +42,7 @@ nav:
   - Operator:
       - start/operator.md
       - install.md
+      - first-crossing.md
       - going-live.md
       - upgrade.md
       - configuration.md

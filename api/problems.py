@@ -109,6 +109,11 @@ PROBLEMS: dict[str, ProblemType] = {
     # Temporary failures.
     "overloaded": ProblemType(429, "The gateway is overloaded: send it again later"),
     "too_many_streams": ProblemType(429, "Too many event streams are open"),
+    "storage_unavailable": ProblemType(
+        503,
+        "The gateway's database or file store is unavailable",
+        "Send the request again later. Statements that name no files, proofs and passes still work.",
+    ),
     "authority_unreachable": ProblemType(
         503,
         "An authority cannot be reached, and nothing is recorded without both",

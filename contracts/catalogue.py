@@ -24,6 +24,7 @@ from comity.contracts.escort._v5.contract import ESCORT_5
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.escort.v4.contract import ESCORT_4
+from comity.contracts.governance._v5 import GOVERNANCE_5
 from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
 from comity.contracts.governance.v4.contract import GOVERNANCE_4
 from comity.contracts.kernel.contract_validation import InvalidContract, check_contract
@@ -70,6 +71,7 @@ CONTRACTS = _catalogue(
     GOVERNANCE_2,
     GOVERNANCE_3,
     GOVERNANCE_4,
+    GOVERNANCE_5,
     DOCUMENT,
     DOCUMENT_2,
     TRIP,

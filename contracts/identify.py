@@ -15,7 +15,7 @@ Whether the thing exists is answered by the ledger (`comity find`) and the opera
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, fields
 from typing import Any, TypeAlias
 
@@ -40,6 +40,13 @@ class IdentifierKind:
     title: str
     form: str
     certain: bool = False
+
+
+def _parse_dotted_number(text: str) -> identifiers.Ucr:
+    """Without a dot, the number of a country that has no format of its own cannot be told from a UCR."""
+    if "." not in text:
+        raise identifiers.IdentifierError("number", 1, "a dot", "none")
+    return identifiers._parse_other_number(text)
 
 
 KINDS: dict[str, IdentifierKind] = {
@@ -86,6 +93,9 @@ KINDS: dict[str, IdentifierKind] = {
             "6 digits, or 10 of a country that begin with them",
         ),
         IdentifierKind("ucr", identifiers.parse_ucr, "unique consignment reference", "1 to 35 of A-Z0-9-/"),
+        IdentifierKind(
+            "dotted_number", _parse_dotted_number, "declaration number with dots", "1 to 35 of A-Z0-9-/, with dots"
+        ),
         IdentifierKind("seal", identifiers.parse_seal, "seal number", "1 to 20 of A-Z0-9-/"),
         IdentifierKind("seal_class", identifiers.parse_seal_class, "seal class, ISO 17712", "I, S or H"),
         IdentifierKind("mass", identifiers.parse_mass, "mass in grams", "whole grams, no leading zero"),
@@ -139,10 +149,13 @@ class Identification:
     meant: tuple[tuple[IdentifierKind, str], ...]
 
 
-def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
-    """Parse `text` as each of `kinds` (default: all). Errors are sorted with the closest match first."""
+def identify(text: str, kinds: tuple[str, ...] = (), more: Iterable[IdentifierKind] = ()) -> Identification:
+    """Parse `text` as each of `kinds` (default: all). Errors are sorted with the closest match first.
+
+    `more` are kinds besides `KINDS`, such as the numbers that national formats declare.
+    """
     readings, errors, meant = [], [], []
-    for name, kind in KINDS.items():
+    for name, kind in ({each.name: each for each in more if each.name not in KINDS} | KINDS).items():
         if kinds and name not in kinds:
             continue
         try:

@@ -43,6 +43,7 @@ SUBJECTS: dict[str, str] = {
     " api.gateway.routes._files.official_documents",
     "phytosanitary certificate": "contracts.phytosanitary.*",
     "participant": "contracts.registry.*",
+    "corridor": "contracts.kernel._corridor contracts._corridors.file",
     "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time"
     " contracts.kernel.goods_tolerances",
     "record in the state": "ledger.state.statemap:MAX_STATE_KEY_BYTES,MAX_STATE_VALUE_BYTES",
@@ -54,9 +55,9 @@ SUBJECTS: dict[str, str] = {
     "queries": "api.gateway.routes._records.records api.gateway.routes._network.reference"
     " api.gateway.routes._records.contracts api.gateway.routes._reports.statistics contracts.identify",
     "boards and downloads of the console": "api.gateway.routes._records.fleet api.gateway.routes._proofs.bundles"
-    " api.gateway.routes._reports.figures api.gateway.routes._log.browser api.gateway.routes._files.sealing",
+    " api.gateway.routes._reports.filters api.gateway.routes._log.browser api.gateway.routes._files.sealing",
     "list of participants to enrol": "api.formats._enrolment_list",
-    "look-up": "api.gateway._records.lookup",
+    "look-up": "api.gateway._records.lookup contracts.queries.mentions",
     "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",
     "EPCIS or WCO export of one subject": "api.history:MAX_HISTORY_ENTRIES",
     "requests for enrolment": "api.gateway.enrolments api.gateway.routes._network.enrolments",
@@ -84,6 +85,7 @@ SUBJECTS: dict[str, str] = {
     "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",
     "crossing certificate (beyond this it is abridged)": "contracts.proofs.certificate:MAX_CERTIFICATE_BYTES"
     " contracts.proofs.certificate_selection",
+    "journey file": "contracts.proofs._journey.file contracts.declaration._citations",
     "crossing pass": "contracts.proofs.crossing_pass contracts.proofs.pass_code",
     "proof and receipt": "ledger.tlog.proof ledger.tlog.receipt ledger.state.status_proof:MAX_STATUS_PROOF_BYTES",
     "checkpoint": "ledger.tlog.note",

@@ -88,7 +88,17 @@ def test_a_wheel_of_the_source_distribution_is_the_same_as_one_of_the_checkout(t
 def test_a_checkout_without_symbolic_links_gives_the_same_wheel(tmp_path: Path) -> None:
     """Git on Windows and downloaded archives write each link as a text file that names its target."""
     copy = tmp_path / "checkout"
-    for folder in ("api", "comity", "consensus", "contracts", "ledger", "nodes"):
+    for folder in (
+        "api",
+        "comity",
+        "consensus",
+        "contracts",
+        "ledger",
+        "nodes",
+        "docs/examples",
+        "docker/systemd",
+        "requirements",
+    ):
         shutil.copytree(ROOT / folder, copy / folder, symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
     for name in ("pyproject.toml", "README.md", ".gitignore"):
         shutil.copy(ROOT / name, copy)
@@ -140,6 +150,23 @@ def test_a_program_with_the_imports_of_the_first_release_runs_with_the_installed
     same, home = run([programs / "python", "program.py"], tmp_path).splitlines()
     assert same == "True True"
     assert Path(home).is_relative_to(tmp_path / "env")
+
+
+def test_the_installed_wheel_has_the_same_examples_as_the_checkout(tmp_path: Path) -> None:
+    command: list[str | Path] = [install(tmp_path) / "comity", "examples"]
+    run(command, tmp_path)
+    run([Path(sys.executable).with_name("comity"), "examples", "checkout"], tmp_path)
+    ours, theirs = (
+        {path.relative_to(folder).as_posix(): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+        for folder in (tmp_path / "examples", tmp_path / "checkout")
+    )
+    assert ours == theirs
+    needed = {"wheat-r055.xml", "queries/mirror-by-month.sql", "systemd/comity-connect@.service"}
+    assert needed | {"requirements/connect.txt"} <= set(ours)
+    changed = tmp_path / "examples/wheat-r055.xml"
+    changed.write_text("mine")
+    assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 2
+    assert changed.read_text() == "mine"
 
 
 def install(folder: Path, *extras: str) -> Path:

@@ -19,7 +19,7 @@ from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.official_documents.write_offs import DocumentUse
 from comity.contracts.proofs._recorded_history import document_row_keys, documents_of
 from comity.contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Abridgement, ProvenState, make_certificate
-from comity.contracts.proofs.certificate_check import check_certificate
+from comity.contracts.proofs.certificate_check import CertificateReport, check_certificate
 from comity.contracts.proofs.certificate_selection import SelectedStatement, StatementSelector, TimelineSelector
 from comity.contracts.queries._timelines import may_introduce_timelines
 from comity.contracts.state_from_archive import ArchivedState
@@ -190,10 +190,16 @@ def _feed(selector: StatementSelector, entries: Iterable[bytes], subjects: Colle
 
 def require_valid_certificate(policy: bytes, certificate: bytes) -> bytes:
     """Verify a certificate and return it. Raises Untrue with the first check that fails."""
-    for check in check_certificate(policy, certificate).checks:
+    _verified_report(policy, certificate)
+    return certificate
+
+
+def _verified_report(policy: bytes, certificate: bytes) -> CertificateReport:
+    report = check_certificate(policy, certificate)
+    for check in report.checks:
         if check.verdict is not Verdict.HOLDS:
             raise Untrue("certificate_does_not_hold", f"{check.number} {check.name}: {check.detail}")
-    return certificate
+    return report
 
 
 # --- from a gateway --------------------------------------------------------------------------------------------------

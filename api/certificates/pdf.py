@@ -86,9 +86,11 @@ from comity.api.certificates.typography import (
     style_of,
 )
 from comity.api.certificates.typography import BOLD as BOLD  # released here
+from comity.contracts._corridors.in_force import corridor_of
 from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.escort.incidents import INCIDENTS, SAME
+from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Certificate
 from comity.contracts.proofs.certificate_check import CertificateReport, check_certificate
@@ -112,6 +114,7 @@ _OWN_WORDS = (
 )
 
 
+_POSTS = ("exit_post", "entry_post")
 _SHOWN_FIELDS = {"consignor", "consignee"}
 
 
@@ -126,11 +129,17 @@ def qr_code_text(certificate: Certificate, raw: bytes, report: CertificateReport
 
 
 def certificate_pdf(
-    policy: bytes, raw: bytes, disclosures: Sequence[bytes] = (), language: str = "en", second: str = ""
+    policy: bytes,
+    raw: bytes,
+    disclosures: Sequence[bytes] = (),
+    language: str = "en",
+    second: str = "",
+    corridor: Corridor | None = None,
 ) -> bytes:
     """Return the certificate as a PDF in one of `LANGUAGES`, or bilingual if a `second` language is given.
 
-    Raises Untrue with the first check that fails.
+    `corridor` names the posts and zones; by default it is that of the genesis record. Raises Untrue with the first
+    check that fails.
     """
     languages = tuple(dict.fromkeys((language, second or language)))
     for each in languages:
@@ -150,10 +159,14 @@ def certificate_pdf(
     out = BytesIO()
     places = [LANGUAGES.index(each) for each in languages]
     own = [said[place] for key, said in WORDS.items() if key.startswith(_OWN_WORDS) for place in places]
+    corridor = corridor or corridor_of(report.certificate.genesis.parameters)
+    own += [corridor.post_name(report.story.plan[name], each) for name in _POSTS for each in languages]
     texts = (*TITLES, *own, *_texts(told), *_texts(opened))
     token = CHINESE.set(register_fonts(character for text in texts for character in text))
     try:
-        _Document(out, report.certificate, raw, report, report.story, shown, languages, parse_policy(policy)).write()
+        _Document(
+            out, report.certificate, raw, report, report.story, shown, languages, parse_policy(policy), corridor
+        ).write()
     finally:
         CHINESE.reset(token)
     return out.getvalue()
@@ -201,7 +214,9 @@ class _Document:
         shown: Mapping[bytes, tuple[Opening, ...]],
         languages: Sequence[str],
         policy: Policy,
+        corridor: Corridor,
     ) -> None:
+        self._corridor = corridor
         self._languages = languages
         self._policy = policy
         self._out = out
@@ -275,15 +290,15 @@ class _Document:
         story = self._story
         names = ", ".join(f"{name} ({self._authorities[name]})" for name in self._ordered_authorities())
         title = self._t("paper.certificate")
+        spoken = {"en", *(each for country in self._authorities.values() for each in self._corridor.languages(country))}
+        titles = [translate(each, "paper.certificate") for each in LANGUAGES if each in spoken]
         state_text = self._in_all_languages(lambda language: state_words(self._report, language)).upper()
         if self._report.record is None and self._report.replayed_until is not None:
             state_text = self._t("paper.state_unknown")
         state = Paragraph(escape_markup(state_text), style_of(11, bold=True, color=self._state_color()))
         left = [
             make_paragraph(title, 20 if len(self._languages) == 1 else 14, bold=True),
-            make_paragraph(
-                "  ·  ".join(each for each in WORDS["paper.certificate"] if each not in title), 8.5, color=FAINT
-            ),
+            make_paragraph("  ·  ".join(each for each in titles if each not in title), 8.5, color=FAINT),
             Spacer(0, 3 * mm),
             make_paragraph(story.mrn, 15, bold=True),
             state,
@@ -316,7 +331,7 @@ class _Document:
     def _summary(self) -> Table:
         story, plan, t = self._story, self._story.plan, self._t
         weighed = "; ".join(self._weighed(told, each) for told, each in story.masses_g)
-        posts = [self._in_all_languages(partial(place, plan[name])) for name in ("exit_post", "entry_post")]
+        posts = [self._in_all_languages(partial(place, plan[name], corridor=self._corridor)) for name in _POSTS]
         rows = [
             (t("paper.from"), posts[0], t("paper.to"), posts[1]),
             (t("field.vehicle"), story.vehicle, t("field.truck"), story.truck),
@@ -476,8 +491,8 @@ class _Document:
 
     def _timeline(self) -> list[Flowable]:
         countries = [self._authorities[name] for name in self._ordered_authorities()]
-        countries = [country for country in dict.fromkeys(countries) if offset(country)]
-        sides = [f"{country}, {offset(country)}" for country in countries]
+        countries = [country for country in dict.fromkeys(countries) if offset(country, self._corridor)]
+        sides = [f"{country}, {offset(country, self._corridor)}" for country in countries]
         head = [self._t("paper.utc"), *sides, *(self._t(f"paper.{name}") for name in ("what", "by", "entry"))]
         rows: list[list[Any]] = [[make_paragraph(text, 7, bold=True, color=FAINT) for text in head]]
         rows += [self._timeline_row(told, countries) for told in self._story.told]
@@ -509,7 +524,7 @@ class _Document:
         if detail:
             what.append(make_paragraph(detail, 7.5, color=FAINT))
         times = [
-            make_paragraph(local(told.block_time_ms, country, self._languages[0]), 7.5, color=FAINT)
+            make_paragraph(local(told.block_time_ms, country, self._languages[0], self._corridor), 7.5, color=FAINT)
             for country in countries
         ]
         entry = make_paragraph(str(told.index), 7.5, color=FAINT, align=TA_RIGHT)

@@ -2,9 +2,8 @@
 
 The translations come from `api/_messages/verify.json`, which the verification page also uses.
 
-Times are printed in UTC, as on the ledger, next to the official time of each country in `LOCAL_TIMES`. These offsets
-are constants, so the output will be the same in ten years. Text from statements is not escaped here; the layout does
-that.
+Times are printed in UTC, as on the ledger, next to each country's official time. Zones and the names of posts come
+from the corridor, by default the pilot. Text from statements is not escaped here; the layout does that.
 """
 
 from __future__ import annotations
@@ -15,23 +14,22 @@ from typing import Any
 
 from comity.api import _messages
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+from comity.contracts._corridors.in_force import pilot_corridor
+from comity.contracts.kernel._corridor import Corridor, format_offset
 from comity.contracts.proofs.certificate_check import CertificateReport
 from comity.contracts.proofs.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
 
 LANGUAGES = _messages.LANGUAGES
 WORDS = _messages.catalogue("verify")
 
-# Official time by country: minutes ahead of UTC, and since when (Unix ms). Kazakhstan has had one time since 1 March
-# 2024; China, one for all of the country, no summer time since 1992.
-LOCAL_TIMES: dict[str, tuple[int, int]] = {"CN": (480, 694_224_000_000), "KZ": (300, 1_709_233_200_000)}
+# Released here, and no longer read: the pilot's minutes ahead of UTC, and since when (Unix ms).
+LOCAL_TIMES: dict[str, tuple[int, int]] = {each.code: (each.utc_offset_min, 0) for each in pilot_corridor().countries}
 
 EVENTS: dict[str, str] = {
     kind: said[0]
     for key, said in WORDS.items()
     if key.startswith("event.") and is_certificate_kind(kind := key.removeprefix("event."))
 }
-# Posts as plans name them, before the coordinates.
-_POSTS = {"KZ/BAKHTY": "bakhty", "CNBKT": "baketu"}
 # From `escort` 4 these are recorded whatever they find, so the state that followed is printed too.
 _OPEN_OUTCOME = ("offer", "accept", "unload", "forward", "answer", "resolve", "rule")
 _GRAMS_A_KILOGRAM = 1000
@@ -63,18 +61,22 @@ def utc(at_ms: int) -> str:
     return _moment(at_ms).strftime("%Y-%m-%d %H:%M:%S")
 
 
-def local(at_ms: int, country: str, language: str = "en") -> str:
+def local(at_ms: int, country: str, language: str = "en", corridor: Corridor | None = None) -> str:
     """Format a time in a country's official time zone, to the minute. Return "" if the zone is unknown."""
-    offset_min, since_ms = LOCAL_TIMES.get(country, (0, at_ms + 1))
-    if at_ms < since_ms:
+    offset_min = (corridor or pilot_corridor()).utc_offset_min(country)
+    if offset_min is None:
         return ""
     spelled = "%d.%m.%Y %H:%M" if language in _DAY_FIRST else "%Y-%m-%d %H:%M"
     return (_moment(at_ms) + timedelta(minutes=offset_min)).strftime(spelled)
 
 
-def offset(country: str) -> str:
-    minutes = LOCAL_TIMES.get(country, (0, 0))[0]
-    return f"UTC+{minutes // 60}" if minutes else ""
+def offset(country: str, corridor: Corridor | None = None) -> str:
+    """Name a country's zone, such as `UTC+5:30`. Return "" if it is unknown, or is UTC itself."""
+    minutes = (corridor or pilot_corridor()).utc_offset_min(country)
+    if not minutes:
+        return ""
+    spelled = format_offset(minutes)
+    return f"UTC{spelled[0]}{spelled[1:].removeprefix('0').removesuffix(':00')}"
 
 
 def _moment(at_ms: int) -> datetime:
@@ -112,10 +114,10 @@ def duration(took_ms: int, language: str = "en") -> str:
     )
 
 
-def place(text: str, language: str = "en") -> str:
+def place(text: str, language: str = "en", corridor: Corridor | None = None) -> str:
     """Format a border post as its translated name and its code."""
-    code = text.partition("@")[0]
-    return f"{translate(language, f'post.{_POSTS[code]}')} ({code})" if code in _POSTS else text
+    code, name = text.partition("@")[0], (corridor or pilot_corridor()).post_name(text, language)
+    return text if name == code else f"{name} ({code})"
 
 
 def event_title(told: HistoryEvent, language: str = "en") -> str:

@@ -341,9 +341,20 @@ class AsyncClient:
         """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""
         return await self._run(self._driver.comparison(ucr))
 
-    async def open_content(self, ucr: str) -> dict[str, Any]:
-        """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
-        return await self._run(self._driver.open_content(ucr))
+    async def citations(self, ucr: str) -> dict[str, Any]:
+        """Compare an onward declaration with the leg that it cites on another ledger. For customs and auditors."""
+        return await self._run(self._driver.citations(ucr))
+
+    async def citation_queue(self) -> dict[str, Any]:
+        """Return the onward declarations that need an officer, and their number."""
+        return await self._run(self._driver.citation_queue())
+
+    async def open_content(self, ucr: str, *, statement: str | None = None) -> dict[str, Any]:
+        """Have the gateway open the sealed fields of a declaration's present content, which it logs.
+
+        With the id of a `statement`, it opens that one's content: an earlier version, or a requested amendment.
+        """
+        return await self._run(self._driver.open_content(ucr, statement))
 
     def openings(self, subject: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the gateway's log of openings: of one declaration, or all."""

@@ -344,6 +344,10 @@ class Client:
         """Return a governance proposal by its id."""
         return self._run(self._driver.document(exchange.proposal_path(proposal_id), authenticated=False))
 
+    def _enrolment_requests(self) -> list[dict[str, Any]]:
+        """Return the keys that wait for a registrar of the gateway's authority."""
+        return list(self._run(self._driver.document("/v1/enrolments", authenticated=True))["asked"])
+
     def membership(self) -> dict[str, Any]:
         """Return the validators of the Raft cluster, as the gateway reports them."""
         return self._run(self._driver.document("/v1/membership", authenticated=False))
@@ -428,9 +432,20 @@ class Client:
         """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""
         return self._run(self._driver.comparison(ucr))
 
-    def open_content(self, ucr: str) -> dict[str, Any]:
-        """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
-        return self._run(self._driver.open_content(ucr))
+    def citations(self, ucr: str) -> dict[str, Any]:
+        """Compare an onward declaration with the leg that it cites on another ledger. For customs and auditors."""
+        return self._run(self._driver.citations(ucr))
+
+    def citation_queue(self) -> dict[str, Any]:
+        """Return the onward declarations that need an officer, and their number."""
+        return self._run(self._driver.citation_queue())
+
+    def open_content(self, ucr: str, *, statement: str | None = None) -> dict[str, Any]:
+        """Have the gateway open the sealed fields of a declaration's present content, which it logs.
+
+        With the id of a `statement`, it opens that one's content: an earlier version, or a requested amendment.
+        """
+        return self._run(self._driver.open_content(ucr, statement))
 
     def openings(self, subject: str = "") -> Iterator[dict[str, Any]]:
         """Iterate over the gateway's log of openings: of one declaration, or all."""

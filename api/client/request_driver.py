@@ -260,8 +260,15 @@ class RequestDriver:
     def comparison(self, ucr: str) -> Conversation[dict[str, Any]]:
         return self.document(f"/v1/declarations/{exchange.segment(ucr)}/comparison", authenticated=True)
 
-    def open_content(self, ucr: str) -> Conversation[dict[str, Any]]:
-        return self.document(f"/v1/declarations/{exchange.segment(ucr)}/content", authenticated=True)
+    def citations(self, ucr: str) -> Conversation[dict[str, Any]]:
+        return self.document(f"/v1/declarations/{exchange.segment(ucr)}/citations", authenticated=True)
+
+    def citation_queue(self) -> Conversation[dict[str, Any]]:
+        return self.document("/v1/citations", authenticated=True)
+
+    def open_content(self, ucr: str, statement: str | None = None) -> Conversation[dict[str, Any]]:
+        query = "" if statement is None else f"?statement={exchange.segment(statement)}"
+        return self.document(f"/v1/declarations/{exchange.segment(ucr)}/content{query}", authenticated=True)
 
     def openings_page(self, subject: str, cursor: str | None) -> Conversation[Page]:
         query = {"about": subject, "cursor": cursor}

@@ -32,6 +32,7 @@ class Webhook:
     url: str
     secrets: tuple[str, ...] = field(repr=False)
     ca_certificate: Path | None = None
+    delivered_on_409: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +55,7 @@ class Amqp:
     queue: str = ""
     exchange: str = ""
     ca_certificate: Path | None = None
+    creates_queue: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +69,7 @@ class Output:
     first: int | None = 0  # None: from where the ledger ends when this output is first used
     opens: bool = True
     profiles: Path | None = None  # an importer's profile, or a folder of them, which complete drafts
+    trusts_refusals: bool = False  # a refused message is a dead letter at once, even if every message is refused
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +93,7 @@ class Input:
     declarants: Mapping[str, str] = field(default_factory=dict)  # participant ids by business number; `*` for others
     carrier: str = ""
     amends: bool = False
+    has_unique_ids: bool = True  # whether the sender gives no two messages the same id
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
     sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`
@@ -122,3 +126,7 @@ class ConnectorConfig:
     poll_s: float = 0.5
     # How long an early answer, or a message whose envelope has not arrived, waits before it is a dead letter.
     patience_s: float = 72 * 3600.0
+
+    @property
+    def tables_file(self) -> Path:
+        return self.data / "tables.sqlite"

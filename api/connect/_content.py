@@ -49,6 +49,10 @@ class ContentOpener:
         self._cache: dict[bytes, OpenedContent] = {}
         self._cleared_s = time.monotonic()
 
+    def forget(self) -> None:
+        """Drop what was opened, so that an erasure since then takes effect."""
+        self._cache, self._cleared_s = {}, time.monotonic()
+
     def open(
         self, ucr: str, signed: Mapping[str, Any], statement: bytes | None, *, figures: bool = False
     ) -> OpenedContent:
@@ -56,7 +60,7 @@ class ContentOpener:
         if ENVELOPE not in signed and LISTED not in signed:
             return OpenedContent(signed, "open")
         if len(self._cache) >= _CACHED_CONTENTS or time.monotonic() - self._cleared_s > _CACHE_S:
-            self._cache, self._cleared_s = {}, time.monotonic()
+            self.forget()
         key = sha256(cbor.encode([ucr, dict(signed.items())])).digest()
         if key not in self._cache:
             self._cache[key] = self._open(ucr, signed, statement.hex() if statement else None, figures)

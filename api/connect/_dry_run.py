@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import closing
 from functools import partial
-from hashlib import sha256
 
 from comity.api.connect._config import Folder, Input
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.events import RecordEvent
 from comity.api.connect._inputs.decider import Judge
+from comity.api.connect._inputs.inbox import InboxMessage
 from comity.api.connect._review import Progress, scratch_store
 from comity.api.connect._session import Session
 from comity.api.connect._store import FILE_NAME, Store
-from comity.api.connect._transports.folders import read_limited, waiting_files
+from comity.api.connect._transports.folder_reader import read_limited, waiting_files
 from comity.api.connect._workers import start_outputs
 
 
@@ -43,7 +43,7 @@ def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
 
 def _judged(judge: Judge, source: Input, name: str, body: bytes) -> tuple[str, str]:
     try:
-        intent = judge.plan(source, name, body, sha256(body).digest()).next
+        intent = judge.plan(source, InboxMessage(0, source.name, name), body).next
         if intent is None or judge.sign(intent) is None:
             return "none", "nothing to sign"
     except NotYetError as error:

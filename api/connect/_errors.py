@@ -58,12 +58,33 @@ class NotTakenError(NotYetError):
         return True
 
 
+class RefusedError(NotTakenError):
+    """The receiver says that the message itself is wrong. A receiver that is broken says that of every message."""
+
+
+class RetryAfterError(NotTakenError):
+    """The receiver asks for a pause: for this message, or with `of_all` for every one."""
+
+    def __init__(self, reason: str, pause_s: float, *, of_all: bool) -> None:
+        super().__init__(reason)
+        self.pause_s = pause_s
+        self.of_all = of_all
+
+
+class GoneError(NotTakenError):
+    """The receiver wants no more messages."""
+
+
+class ObsoleteError(Exception):
+    """The event was undone before its message was made, and the message would now be untrue."""
+
+
 @contextmanager
 def for_one_message(name: str) -> Iterator[None]:
     """Turn a failure that may concern only this message into one of the errors above, so that it stops no other."""
     try:
         yield
-    except (BadMessageError, NotYetError, *_OF_ALL_MESSAGES):
+    except (BadMessageError, NotYetError, ObsoleteError, *_OF_ALL_MESSAGES):
         raise
     except Unavailable as error:
         raise NotTakenError(f"the gateway failed: {error}") from error

@@ -6,7 +6,7 @@ response ties that to the sender's, and only the declaration ties that to the UC
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -46,6 +46,7 @@ class DeclarationLink:
     number: str = ""
     version: int | None = None
     files: tuple[ExportFile, ...] = ()
+    shared_versions: tuple[int, ...] = ()  # instead of `version`, if a system has filed several under one reference
 
 
 def _node(reference: str) -> str:
@@ -64,6 +65,7 @@ class Links:
         pairs = [(name, other) for name in names for other in (*names, *facts) if name != other]
         if linked.ucr and linked.number:
             pairs.append((f"number:{linked.number}", f"ucr:{linked.ucr}"))
+        pairs += [(f"ucr:{linked.ucr}", file.fact()) for file in linked.files if linked.ucr and file.amends]
         with self._store.transaction():
             if sum(self._store.run("INSERT OR IGNORE INTO links VALUES (?, ?)", *pair) for pair in pairs):
                 self._store.run(
@@ -84,16 +86,41 @@ class Links:
         names = {name for each in references for (name,) in self._store.rows(_CLOSURE, _node(each))}
         number = given.number or _only(names, "number")
         if number and not given.ucr and not _only(names, "ucr"):
-            rows = self._store.rows("SELECT other FROM links WHERE reference = ?", f"number:{number}")
-            names.update(name for (name,) in rows)
+            names |= self._facts([f"number:{number}"])
         ucr = _only(names | ({f"ucr:{given.ucr}"} if given.ucr else set()), "ucr")
-        version = _only(names, "version")
-        files = tuple(ExportFile.of_fact(name) for name in sorted(names) if name.startswith("file:"))
-        return DeclarationLink(ucr, number, int(version) if version else None, files)
+        # A reference that names a version or a file itself stays exact, whatever else shares a number with it.
+        own = self._facts(map(_node, references))
+        versions = sorted(map(int, _values(own, "version") or _values(names, "version")))
+        files = _files(own) or _files(names)
+        if len(versions) > 1:
+            return DeclarationLink(ucr, number, None, files, tuple(versions))
+        return DeclarationLink(ucr, number, versions[0] if versions else None, files)
+
+    def received_under(self, references: Collection[str]) -> tuple[list[str], tuple[ExportFile, ...]]:
+        """Return the declarations and the files that came with these very references."""
+        facts = self._facts(map(_node, references))
+        return _values(facts, "ucr"), _files(facts)
+
+    def amending_files(self, ucr: str) -> tuple[ExportFile, ...]:
+        """Return the files that were received for a declaration after its lodging."""
+        return _files(self._facts([f"ucr:{ucr}"]))
+
+    def _facts(self, names: Iterable[str]) -> set[str]:
+        return {
+            fact for name in names for (fact,) in self._store.rows("SELECT other FROM links WHERE reference = ?", name)
+        }
+
+
+def _values(names: Collection[str], fact: str) -> list[str]:
+    return sorted(name.removeprefix(f"{fact}:") for name in names if name.startswith(f"{fact}:"))
+
+
+def _files(names: Collection[str]) -> tuple[ExportFile, ...]:
+    return tuple(map(ExportFile.of_fact, _values(names, "file")))
 
 
 def _only(names: Collection[str], fact: str) -> str:
-    values = sorted(name.removeprefix(f"{fact}:") for name in names if name.startswith(f"{fact}:"))
+    values = _values(names, fact)
     if len(values) > 1:
         raise BadMessageError(f"its references lead to more than one {fact}: {values[0]} and {values[1]}")
     return values[0] if values else ""

@@ -5,35 +5,41 @@ from __future__ import annotations
 import logging
 import math
 import shutil
+import sqlite3
 import threading
 import time
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from functools import partial
 
 from prometheus_client import CollectorRegistry, start_http_server
 
 from comity.api.client.errors import ClientError
 from comity.api.connect._config import Amqp, ConnectorConfig, Folder, Input, Listener, Output
+from comity.api.connect._data_mark import DataMark
 from comity.api.connect._dead_letters import DeadLetters
 from comity.api.connect._errors import backoff_s
 from comity.api.connect._inputs.decider import Decider
-from comity.api.connect._inputs.inbox import Inbox
+from comity.api.connect._inputs.inbox import NO_IDS, Inbox, SenderIds
 from comity.api.connect._outputs.delivery import Delivery, Sender
 from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._session import Secrets, Session
-from comity.api.connect._status import StatusCollector
+from comity.api.connect._status import StatusCollector, record_trouble
 from comity.api.connect._store import Store
 from comity.api.connect._tables import TablesKeeper
-from comity.api.connect._transports.amqp import AmqpReader, AmqpSender
-from comity.api.connect._transports.folders import FolderReader, FolderWriter
-from comity.api.connect._transports.webhooks import WebhookListener, WebhookSender
+from comity.api.connect._transports.amqp import AmqpSender
+from comity.api.connect._transports.amqp_reader import AmqpReader
+from comity.api.connect._transports.folder_reader import FolderReader
+from comity.api.connect._transports.folders import FolderWriter
+from comity.api.connect._transports.webhook_listener import WebhookListener
+from comity.api.connect._transports.webhooks import WebhookSender
 from comity.api.connect._workers import LedgerWorker, Part, Worker
 from comity.ledger.atomic_files import lock_exclusively
 
 _LEDGER, _DECISIONS = "ledger", "decisions"
 _STOP_S = 20.0
 _TICK_S = 0.1
+_HOUSEKEEPING_S = 5.0
 # With `once`, a part that has failed this often in a row is not waited for.
 _ONCE_FAILURES = 3
 
@@ -94,6 +100,8 @@ class Connector:
         """
         with ExitStack() as stack:
             self._lock(stack)
+            with suppress(sqlite3.Error):
+                self.store.run("DELETE FROM meta WHERE name LIKE 'trouble/%'")
             stack.callback(self._stop_workers)
             self._serve_metrics(stack)
             for source in self._config.inputs:
@@ -102,12 +110,23 @@ class Connector:
             if session is None:
                 return
             stack.callback(session.close)
-            stack.callback(self._stop_workers)
             session.claim(self.store)
+            mark = DataMark(self._config, self.store)
+            mark.notice_loss()
+            stack.callback(self._keep_house, mark)
+            stack.callback(self._stop_workers)
             self._start_ledger_parts(session, once)
             _log.info("%s is connected to %s", session.me.id, self._config.gateway)
+            due_s = time.monotonic() + _HOUSEKEEPING_S
             while self._pause(_TICK_S) and not (once and self._is_settled()):
-                pass
+                if time.monotonic() >= due_s:
+                    self._keep_house(mark)
+                    due_s = time.monotonic() + _HOUSEKEEPING_S
+
+    def _keep_house(self, mark: DataMark) -> None:
+        with suppress(sqlite3.Error):  # the workers report a store that fails
+            mark.write()
+            self.store.scrub()
 
     def _lock(self, stack: ExitStack) -> None:
         data = self._config.data
@@ -137,9 +156,12 @@ class Connector:
                     raise
                 if str(error) != self._start_trouble:
                     _log.error("%s: %s; trying again", self._config.gateway, error)
+                    record_trouble(self.store, _LEDGER, str(error))
                 self._start_trouble, failures = str(error), failures + 1
                 self._pause(backoff_s(failures, 30.0))
             else:
+                if self._start_trouble:
+                    record_trouble(self.store, _LEDGER, "")
                 self._start_trouble = ""
                 return session
         return None
@@ -154,8 +176,8 @@ class Connector:
             if (worker := self._workers.get(name)) is not None:
                 worker.wake()
 
-    def _accept(self, source: str, name: str, body: bytes) -> None:
-        Inbox(self.store).accept(source, name, body)
+    def _accept(self, source: str, name: str, body: bytes, ids: SenderIds = NO_IDS) -> None:
+        Inbox(self.store).accept(source, name, body, ids)
         self._wake(_DECISIONS)
 
     def _start_input(self, source: Input, stack: ExitStack) -> None:
@@ -167,9 +189,13 @@ class Connector:
             stack.callback(listener.close)
             listener.start()
         elif isinstance(transport, Amqp):
-            self._start(f"in/{source.name}", AmqpReader(source.name, transport, accept, self._dead_letters))
+            reader = AmqpReader(source.name, transport, accept, self._dead_letters, Inbox(self.store).check_writable)
+            self._start(f"in/{source.name}", reader)
         else:
-            self._start(f"in/{source.name}", FolderReader(source.name, transport, accept, self._dead_letters))
+            report = partial(Inbox(self.store).note_left_files, source.name)
+            self._start(
+                f"in/{source.name}", FolderReader(source.name, transport, accept, self._dead_letters, report=report)
+            )
 
     def _start_ledger_parts(self, session: Session, once: bool) -> None:
         config, store = self._config, self.store

@@ -15,6 +15,7 @@ from comity.api.connect._followers.records import Records
 from comity.api.connect._followers.stream_follower import StreamFollower
 from comity.api.connect._inputs.decider import Judge
 from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.identity import Identifier
 from comity.api.connect._inputs.inbox import Inbox
 from comity.api.connect._inputs.planning import Planner
 from comity.api.connect._inputs.signing import Signer
@@ -62,13 +63,21 @@ class Session:
     def reads_whole_log(self) -> bool:
         return reads_whole_log(self.me)
 
-    def claim(self, store: Store) -> None:
+    @property
+    def _reads(self) -> str:
+        return "the whole log" if self.reads_whole_log else "its own statements"
+
+    def verify_store(self, store: Store) -> None:
         """Raises DataMismatchError if the store was filled for another ledger or participant, or with other rights."""
-        store.claim(self.ledger.genesis_sha256, self.me.id)
-        reads = "the whole log" if self.reads_whole_log else "its own statements"
-        if (before := store.meta("reads", reads)) != reads:
+        store.verify_owner(self.ledger.genesis_sha256, self.me.id)
+        if (before := store.meta("reads", reads := self._reads)) != reads:
             raise DataMismatchError(f"{self.me.id} read {before}, and now reads {reads}: use a new folder for `data`")
-        store.set_meta("reads", reads)
+
+    def claim(self, store: Store) -> None:
+        """Verify a store, and bind a new one to this ledger and participant."""
+        self.verify_store(store)
+        store.claim(self.ledger.genesis_sha256, self.me.id)
+        store.set_meta("reads", self._reads)
 
     def follower(self, store: Store, sink: EventSink) -> LogFollower | StreamFollower:
         if self.reads_whole_log:
@@ -102,6 +111,6 @@ class Session:
         links, tables = Links(store), CodeTables(self.config.code_tables)
         secret = _secret_of(self.secrets.key)
         exports = ExportPlanner(records, links, self._opener(), self.ledger.genesis, tables, self.ledger.client, secret)
-        return Judge(
-            records, Planner(records, links, exports), Signer(self.ledger, self.me.id, self.secrets.key), tables
-        )
+        signer = Signer(self.ledger, self.me.id, self.secrets.key)
+        identifier = Identifier(Inbox(store), [each.name for each in self.config.inputs])
+        return Judge(records, Planner(records, links, exports), signer, tables, identifier)

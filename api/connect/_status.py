@@ -2,23 +2,37 @@
 
 from __future__ import annotations
 
+import sqlite3
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any
 
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 from comity.api.connect._config import ConnectorConfig
+from comity.api.connect._data_mark import recorded_loss
 from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._inputs.inbox import DONE, WAITING
+from comity.api.connect._inputs.inbox import DONE, WAITING, Inbox
 from comity.api.connect._store import Store
 
 _SHOWN_REASONS = 10
 _PREFIX = "comity_connect_"
 _OUTBOX = "FROM outbox WHERE output = ?"
 _INBOX = f"FROM inbox WHERE status = '{WAITING}' AND input = ?"
+
+
+def record_trouble(store: Store, part: str, trouble: str) -> None:
+    """Keep a part's failure for `status` and `reconcile`, unless the failure is that of the store."""
+    with suppress(sqlite3.Error):
+        store.set_meta(f"trouble/{part}", trouble.encode(errors="replace").decode())
+
+
+def recorded_troubles(store: Store) -> dict[str, str]:
+    """Return the failure of each part that fails now, or failed when the connector stopped."""
+    rows = store.rows("SELECT name, value FROM meta WHERE name LIKE 'trouble/%' AND value != ''")
+    return {name.removeprefix("trouble/"): trouble for name, trouble in rows}
 
 
 def read_status(config: ConnectorConfig, store: Store) -> dict[str, Any]:
@@ -29,6 +43,8 @@ def read_status(config: ConnectorConfig, store: Store) -> dict[str, Any]:
             "lag_entries": max(0, store.meta("ledger_size", 0) - position),
             "tables_lag_entries": config.tables and max(0, position - store.meta("tables_size", 0)),
             "caught_up_s": store.meta("caught_up_s"),
+            "failing": recorded_troubles(store),
+            "data_loss": recorded_loss(store) or None,
             "channels": [
                 *(_channel(config, store, "out", each.name) for each in config.outputs),
                 *(_channel(config, store, "in", each.name) for each in config.inputs),
@@ -40,6 +56,12 @@ def _channel(config: ConnectorConfig, store: Store, direction: str, name: str) -
     rows, since, what = (_OUTBOX, "queued_s", "record") if direction == "out" else (_INBOX, "received_s", "name")
     ((waiting, oldest_s),) = store.rows(f"SELECT count(*), min({since}) {rows}", name)
     reasons = f"SELECT {what}, reason {rows} AND reason != '' ORDER BY seq LIMIT {_SHOWN_REASONS}"
+    held_up = store.rows(reasons, name)
+    if direction == "in":
+        left = Inbox(store).left_files(name)
+        times_s = [each.since_s for each in left if each.since_s is not None]
+        waiting, oldest_s = waiting + len(times_s), min(filter(None, (oldest_s, *times_s)), default=None)
+        held_up += [(each.name, each.reason) for each in left[:_SHOWN_REASONS]]
     return {
         "name": name,
         "direction": direction,
@@ -47,7 +69,7 @@ def _channel(config: ConnectorConfig, store: Store, direction: str, name: str) -
         "waiting": waiting,
         "oldest_waiting_s": 0.0 if oldest_s is None else round(max(0.0, time.time() - oldest_s), 3),
         "dead_letters": DeadLetters(config.dead_letters).count(name),
-        "held_up": [{"what": each, "reason": reason} for each, reason in store.rows(reasons, name)],
+        "held_up": [{"what": each, "reason": reason} for each, reason in held_up],
     }
 
 
@@ -69,6 +91,8 @@ class StatusCollector(Collector):
             yield GaugeMetricFamily(f"{_PREFIX}tables_lag_entries", meaning, status["tables_lag_entries"])
         meaning = "When the connector was last at the end of the log."
         yield GaugeMetricFamily(f"{_PREFIX}caught_up_timestamp_seconds", meaning, status["caught_up_s"] or 0)
+        meaning = "1 after the data folder was lost or restored, until `reconcile --repair`."
+        yield GaugeMetricFamily(f"{_PREFIX}data_loss", meaning, bool(status["data_loss"]))
         for family, name, member, meaning in (
             (CounterMetricFamily, "messages", "done", "Messages that were delivered, or decided."),
             (GaugeMetricFamily, "waiting_messages", "waiting", "Messages in the queue."),
@@ -84,7 +108,9 @@ class StatusCollector(Collector):
             for channel in status["channels"]:
                 metric.add_metric([channel["direction"], channel["name"]], channel[member])
             yield metric
-        failing = GaugeMetricFamily(f"{_PREFIX}failing", "1 while a part fails and retries.", labels=["part"])
+        failing = GaugeMetricFamily(
+            f"{_PREFIX}failing", "1 from a failure of a part until it works again.", labels=["part"]
+        )
         for part, trouble in self._troubles().items():
             failing.add_metric([part], bool(trouble))
         yield failing

@@ -6,6 +6,7 @@
     outbox     events that an output has still to deliver; they are opened and formatted only then
     delivered  ids of the events that an output has delivered, or given up as dead letters
     inbox      received messages; the body is deleted when the message is settled
+    claims     hashes of the senders' ids, each with a hash of the content that it first came with
     links      which references of national systems belong to which declaration
 
 A transaction is on disk when it returns. Commands such as `replay` use the file while the connector runs.
@@ -24,9 +25,11 @@ from typing import Any
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 
 FILE_NAME = "connector.sqlite"
-_FORMAT = 1
+_FORMAT = 2
 _BUSY_TIMEOUT_S = 120.0
-_SCHEMA = f"""
+_SCRUB_TIMEOUT_MS = 100
+# As release 0.3.0 wrote it. A new store is upgraded like an old one, so that the two cannot differ.
+_FORMAT_1 = """
 BEGIN IMMEDIATE;
 CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS state (key TEXT PRIMARY KEY, value BLOB NOT NULL);
@@ -46,9 +49,17 @@ CREATE TABLE IF NOT EXISTS inbox (
     ctis BLOB NOT NULL DEFAULT x'', body BLOB);
 CREATE INDEX IF NOT EXISTS inbox_open ON inbox (status, record);
 CREATE TABLE IF NOT EXISTS links (reference TEXT, other TEXT, PRIMARY KEY (reference, other)) WITHOUT ROWID;
-PRAGMA user_version = {_FORMAT};
 COMMIT;
 """
+_UPGRADE_TO_2: tuple[str, ...] = (
+    "ALTER TABLE outbox ADD COLUMN refused_at INTEGER",
+    "ALTER TABLE inbox ADD COLUMN transport_id TEXT NOT NULL DEFAULT ''",
+    "ALTER TABLE inbox ADD COLUMN event_id TEXT NOT NULL DEFAULT ''",
+    "ALTER TABLE inbox ADD COLUMN format INTEGER NOT NULL DEFAULT 1",
+    "CREATE INDEX inbox_format_1 ON inbox (input, name) WHERE format = 1",
+    "CREATE TABLE claims (key BLOB PRIMARY KEY, content BLOB NOT NULL, seq INTEGER NOT NULL) WITHOUT ROWID",
+    "CREATE INDEX claims_message ON claims (seq)",
+)
 
 
 class DataMismatchError(Exception):
@@ -56,9 +67,12 @@ class DataMismatchError(Exception):
 
 
 class Store:
-    """Opens the file in `folder`, creating it if necessary. A store that is not `durable` is only scratch space."""
+    """Opens the file in `folder`, creating it if necessary. A store that is not `durable` is only scratch space.
 
-    def __init__(self, folder: Path, *, durable: bool = True) -> None:
+    Without `upgrade`, a file of an earlier release stays usable by that release, and only `meta` may be used.
+    """
+
+    def __init__(self, folder: Path, *, durable: bool = True, upgrade: bool = True) -> None:
         folder.mkdir(mode=PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
         self.path = folder / FILE_NAME
         self._durable = durable
@@ -68,8 +82,16 @@ class Store:
         found = self.value("PRAGMA user_version")
         if found > _FORMAT:
             raise DataMismatchError(f"{self.path}: expected format {_FORMAT}, got {found}: use the later release")
-        if found < _FORMAT:
-            self._connection.executescript(_SCHEMA)
+        if found < _FORMAT and (upgrade or not found):
+            self._upgrade()
+
+    def _upgrade(self) -> None:
+        self._connection.executescript(_FORMAT_1)
+        with self.transaction():
+            if self.value("PRAGMA user_version") < _FORMAT:  # another process may have been first
+                for statement in _UPGRADE_TO_2:
+                    self.run(statement)
+                self.run(f"PRAGMA user_version = {_FORMAT}")
 
     @property
     def _connection(self) -> sqlite3.Connection:
@@ -147,11 +169,22 @@ class Store:
     def claim(self, ledger: bytes, participant: str) -> None:
         """Bind a new store to a ledger and a participant. Raises DataMismatchError if it is bound to others."""
         with self.transaction():
-            for name, ours in (("ledger", ledger.hex()), ("participant", participant)):
-                theirs = self.meta(name, ours)
-                if theirs != ours:
-                    raise DataMismatchError(f"{self.path} is for the {name} {theirs}, not {ours}: use a new folder")
-                self.set_meta(name, ours)
+            self.verify_owner(ledger, participant)
+            self.set_meta("ledger", ledger.hex())
+            self.set_meta("participant", participant)
+
+    def verify_owner(self, ledger: bytes, participant: str) -> None:
+        for name, ours in (("ledger", ledger.hex()), ("participant", participant)):
+            if (theirs := self.meta(name, ours)) != ours:
+                raise DataMismatchError(f"{self.path} is for the {name} {theirs}, not {ours}: use a new folder")
+
+    def scrub(self) -> None:
+        """Empty the write-ahead log, which still has deleted messages. A long reader puts that off to the next call."""
+        self.run(f"PRAGMA busy_timeout = {_SCRUB_TIMEOUT_MS}")  # writers wait meanwhile
+        try:
+            self.rows("PRAGMA wal_checkpoint(TRUNCATE)")
+        finally:
+            self.run(f"PRAGMA busy_timeout = {int(_BUSY_TIMEOUT_S * 1000)}")
 
     def copy_into(self, other: Store) -> None:
         """Replace the contents of another store with ours, as of one moment."""

@@ -9,8 +9,6 @@ from comity.api.tables._updater import TablesTarget, TablesUpdater
 from comity.ledger.errors import Misuse
 from comity.ledger.tlog.checkpoint import Checkpoint
 
-_FILE_NAME = "tables.sqlite"
-
 
 class TablesKeeper:
     """With `once`, it stops at the checkpoint that it sees first."""
@@ -19,7 +17,7 @@ class TablesKeeper:
         if not session.reads_whole_log:
             raise Misuse(f"[tables] needs the key of customs or an auditor, which {session.me.id} is not")
         keys = session.secrets.envelope_keys if tables.sealed_values else ()
-        target = TablesTarget(session.config.data / _FILE_NAME, tables.postgres, tables.schema, keys)
+        target = TablesTarget(session.config.tables_file, tables.postgres, tables.schema, keys)
         self._updater = TablesUpdater(target, session.ledger.client)
         self._ledger = session.ledger
         self._store = store

@@ -15,6 +15,7 @@ from comity.api.client.errors import ClientError
 from comity.api.connect._errors import NotTakenError, backoff_s, origin_of
 from comity.api.connect._review import Progress, replay
 from comity.api.connect._session import Session
+from comity.api.connect._status import record_trouble
 from comity.api.connect._store import Store
 from comity.api.formats.errors import MissingExtraError
 from comity.ledger.errors import LedgerError
@@ -72,6 +73,7 @@ class Worker(threading.Thread):
         has_worked = self.part.step()
         if self.trouble:
             _log.info("%s: works again", self.name)
+            record_trouble(self._store, self.name, "")
         self.trouble, self.failures = "", 0
         if has_worked:
             self.worked_s = time.monotonic()
@@ -89,6 +91,7 @@ class Worker(threading.Thread):
             trouble = origin_of(error)
         if trouble != self.trouble:
             _log.error("%s: %s; trying again", self.name, trouble)
+            record_trouble(self._store, self.name, trouble)
         self.trouble = trouble
         self.failures += 1
 
@@ -101,11 +104,15 @@ def start_outputs(session: Session, store: Store, progress: Progress) -> None:
             store.run("DELETE FROM meta WHERE name = ?", name)
     for output in session.config.outputs:
         if store.meta(f"first/{output.name}") is None:
-            first = session.ledger.checkpoint().size if output.first is None else output.first
+            first = output.first
+            if first is None:  # after a loss of the data folder, "now" is where the output had come to
+                first = store.meta(f"resume/{output.name}", session.ledger.checkpoint().size)
+                _log.info('%s: "now" is entry %d: earlier events are not sent', output.name, first)
             if first < store.meta("position", 0):
                 _log.info("%s: reading the log again for this new output", output.name)
                 replay(session, store, output, first, progress, only_new=True)
             store.set_meta(f"first/{output.name}", first)
+    store.run("DELETE FROM meta WHERE name LIKE 'resume/%'")
 
 
 class LedgerWorker:

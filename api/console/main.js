@@ -1,5 +1,6 @@
 // Starts the console.
 
+import { refreshCorridor } from "./core/corridor.js";
 import { health, refreshHealth } from "./core/gateway.js";
 import { html } from "./core/html.js";
 import { migrate } from "./core/keyring.js";
@@ -11,6 +12,7 @@ import { startShortcuts } from "./shell/shortcuts.js";
 import { render } from "./vendor/preact.js";
 
 const HEALTH_EVERY_MS = 2_000;
+const CORRIDOR_EVERY_MS = 30_000;
 
 const isReady = () => Boolean(health.value.status?.ready) && !health.value.away;
 
@@ -21,13 +23,17 @@ async function watchHealth() {
   setTimeout(watchHealth, HEALTH_EVERY_MS);
 }
 
+async function watchCorridor() {
+  setTimeout(watchCorridor, (await refreshCorridor()) ? CORRIDOR_EVERY_MS : HEALTH_EVERY_MS);
+}
+
 function applyTheme() {
   document.documentElement.dataset.theme = theme.value;
 }
 
 applyTheme();
 theme.subscribe(applyTheme);
-await Promise.all([migrate(), watchHealth()]);
+await Promise.all([migrate(), watchHealth(), watchCorridor()]);
 await startSession();
 startShortcuts();
 render(html`<${App} />`, document.body.appendChild(document.createElement("div")));

@@ -16,21 +16,25 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
-from comity.api._messages import Message, message_of
+from comity.api._messages import Message, catalogue, message_of
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile
 from comity.api.formats.report import Report
 from comity.api.formats.tabular._grid import Cell, Kind, Sheet
 from comity.api.formats.tabular._mapping import ColumnMapping
 from comity.api.formats.tabular._reader import read_sheets
+from comity.contracts.kernel.machine import AUDITOR, OFFICER, REGISTRAR, ROLES, SYSTEM, TERMINAL
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload, validate_subject
+from comity.contracts.registry.v3.contract import MAX_KEY_LIFE_MS
 from comity.ledger.algorithms import EDDSA, ES256, PublicKey
 from comity.ledger.errors import LedgerError
 
 MAX_LISTED_PARTICIPANTS = 2_000
 MAX_LIST_BYTES = 2 * 1024 * 1024
 KIND = "registry.enrol"
+# These decide for an authority, or read every record.
+_PRIVILEGED_ROLES = frozenset({REGISTRAR, OFFICER, SYSTEM, AUDITOR})
 
 # The headings of each column, in lower case and without spaces or punctuation.
 _HEADINGS = {
@@ -69,6 +73,8 @@ _COLUMN_OF = {heading: column for column, headings in _HEADINGS.items() for head
 # By these headings, the CSV reader recognises the separator and the code page.
 _MAPPING = ColumnMapping(columns={heading: heading for heading in _COLUMN_OF})
 _COLUMN_OF_FIELD = {"sub": "id", "valid_until_ms": "valid_until"}
+_FAULT_CODES = {"id": "enrol_list.bad_id", "description": "enrol_list.bad_description", "post": "enrol_list.bad_post"}
+_LEAP_YEAR_MS = 366 * 86_400_000
 _YEAR_FIRST = re.compile(r"(\d{4})[-/.年](\d{1,2})[-/.月](\d{1,2})日?([T ]00:00(:00)?)?")
 _DAY_FIRST = re.compile(r"(\d{1,2})\.(\d{1,2})\.(\d{4})( 0?0:00(:00)?)?")
 # In a column that is not read: what could be an expiry, by its cells or by its heading.
@@ -88,6 +94,11 @@ class ListedParticipant:
     payload: dict[str, Any] = field(default_factory=dict)
     kid: bytes = b""
     problems: dict[str, Message] = field(default_factory=dict)
+
+    @property
+    def is_privileged(self) -> bool:
+        """Whether it must not pass unnoticed among trucks: a list may come from a carrier."""
+        return not _PRIVILEGED_ROLES.isdisjoint(self.payload["roles"])
 
 
 def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",)) -> list[ListedParticipant]:
@@ -109,7 +120,7 @@ def _columns(cells: Mapping[int, Cell]) -> dict[str, int]:
     """Return the position of each column that a row names, if it is the heading."""
     found: dict[str, int] = {}
     for position, cell in cells.items():
-        column = _COLUMN_OF.get(re.sub(r"[\W_]+", "", unicodedata.normalize("NFKC", cell.text).casefold()))
+        column = _COLUMN_OF.get(_bare(cell.text))
         if column is not None:
             found.setdefault(column, position)
     return found if {"id", "key"} <= found.keys() else {}
@@ -140,9 +151,7 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
     texts = {name: cell.text.strip() for name, cell in cells.items()}
     listed = ListedParticipant(number, unicodedata.normalize("NFKC", texts.get("id", "")).lower())
     payload = listed.payload
-    payload["roles"] = re.findall(r"[^\s,;]+", unicodedata.normalize("NFKC", texts.get("roles", "")).lower()) or list(
-        roles
-    )
+    payload["roles"] = _roles(texts.get("roles", "")) or list(roles)
     payload |= {name: texts[name] for name in ("description", "post") if name in texts}
     try:
         key = parse_public_key(texts.get("key", ""))
@@ -160,11 +169,50 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
             check()
         except PayloadError as error:
             name = error.path.partition("[")[0]
-            listed.problems[_COLUMN_OF_FIELD.get(name, name)] = message_of(str(error).removeprefix(f"{error.path}: "))
+            column = _COLUMN_OF_FIELD.get(name, name)
+            listed.problems[column] = _fault(column, texts.get(column, ""), error)
+    if "post" in payload and TERMINAL not in payload["roles"]:
+        listed.problems.setdefault("post", Message("enrol_list.post_not_of_terminal"))
     for name, cell in cells.items():
         if cell.is_broken:
             listed.problems[name] = Message("enrol_list.formula", text=f"{cell.text!r:.40}")
     return listed
+
+
+def _bare(text: str) -> str:
+    return re.sub(r"[\W_]+", "", unicodedata.normalize("NFKC", text).casefold())
+
+
+def _roles(text: str) -> list[str]:
+    """Read roles by their ids, or by their names on the console's screens in any language."""
+    by_name = {_bare(name): role for role in ROLES for name in (role, *catalogue()[f"role.{role}"])}
+    found: list[str] = []
+    for part in re.split("[,;、\n]", unicodedata.normalize("NFKC", text).lower()):
+        names = [part] if _bare(part) in by_name else part.split()
+        found += [by_name.get(_bare(name), name) for name in names]
+    return list(dict.fromkeys(found))
+
+
+def _fault(column: str, text: str, error: PayloadError) -> Message:
+    """Say in a translated message what the contract says in English."""
+    got = f"{text!r:.70}" if text else Message("text.nothing")
+    if column == "roles" and text:
+        return Message("enrol_list.bad_role", roles=tuple(Message(f"role.{role}") for role in ROLES), got=got)
+    if column in _FAULT_CODES:
+        return Message(_FAULT_CODES[column], got=got)
+    return message_of(str(error).removeprefix(f"{error.path}: "))
+
+
+def settle_expiries(listed: Sequence[ListedParticipant], utc_offset_min: int, now_ms: int) -> None:
+    """Move each expiry to the end of the official day, and mark those that the ledger would reject."""
+    for each in listed:
+        if "valid_until_ms" in each.payload:
+            each.payload["valid_until_ms"] -= utc_offset_min * 60_000
+            if each.payload["valid_until_ms"] <= now_ms:
+                each.problems.setdefault("valid_until", Message("enrol_list.expired"))
+            elif each.payload["valid_until_ms"] > now_ms + MAX_KEY_LIFE_MS:
+                years = MAX_KEY_LIFE_MS // _LEAP_YEAR_MS
+                each.problems.setdefault("valid_until", Message("enrol_list.too_late", years=years))
 
 
 def _end_of_day_ms(text: str) -> int:

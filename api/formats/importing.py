@@ -14,6 +14,7 @@ from comity.api._messages import Message, message_json, message_of, plain
 from comity.api.formats import registry
 from comity.api.formats._combining import combine
 from comity.api.formats._control_totals import ControlTotal, control_totals, stated_totals
+from comity.api.formats._crossing.cited import cited_goods
 from comity.api.formats._overrides import apply_overrides
 from comity.api.formats._questions import Question
 from comity.api.formats._to_content import ContentBuilder, filled
@@ -72,6 +73,7 @@ class ImportOptions:
     goods_sheet: str = ""  # the sheet to read from `goods`, in place of `read.sheet`
     # Keys a derived UCR. Without it, whoever reads the UCR can test guesses of what it is derived from.
     ucr_secret: bytes = field(default=b"", repr=False)
+    cites: Sequence[bytes] = ()  # crossing certificates of the previous leg, for a file that is not one itself
 
 
 @dataclass(frozen=True, slots=True)
@@ -161,6 +163,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         report.warn(Message("sheet.unused_answers", answers=f"{'; '.join(unused):.600}"))
     apply_overrides(declaration, options.overrides, report)
     used = _add_document_hashes(declaration, options, report)
+    declaration.documents += [cited_goods(raw, options.read.previous, report).document for raw in options.cites]
     subject, *earlier = _subjects(declaration, options, report)
     builder = ContentBuilder(report, options.read.tables)
     date = declaration.date and declaration.date.isoformat()
@@ -197,7 +200,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
 
 
 def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
-    if options.overrides or options.goods or options.amendment_reason:
+    if options.overrides or options.goods or options.amendment_reason or options.cites:
         message = Message("import.wco_options")
         raise FormatError("bad_option", message, found="WCO XML")
     given = wco.WcoImportOptions(

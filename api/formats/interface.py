@@ -10,12 +10,15 @@ from functools import cached_property
 from typing import Any
 
 from comity.api._messages import Message, message_json, plain
+from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._profiles.completion import FilledField
 from comity.api.formats._profiles.profile import Profile, ProfileForm
+from comity.api.formats._receipts import ReceiptForm
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.xml import outline
+from comity.contracts.identify import IdentifierKind
 
 MAX_FILE_BYTES = 16 * 1024 * 1024
 
@@ -43,6 +46,7 @@ class ReadOptions:
     columns: Mapping[str, Any] = field(default_factory=dict)  # a saved column mapping, for spreadsheets
     sheet: str = ""  # the sheet to read, if a workbook has several
     saved: Sequence[Mapping[str, Any]] = ()  # mappings, of which the one that has the sheet's headings applies
+    previous: PreviousLeg = field(default_factory=PreviousLeg)  # for crossing certificates
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +100,15 @@ class DeclarationDraft:
 
 
 @dataclass(frozen=True, slots=True)
+class _NumberForm:
+    """The form of a country's declaration numbers, for hints and for correcting what people type."""
+
+    country: str
+    kind: IdentifierKind
+    example: str
+
+
+@dataclass(frozen=True, slots=True)
 class Format:
     """One file format.
 
@@ -115,3 +128,7 @@ class Format:
     country: str = ""  # whose document codes `document_table` translates
     document_table: str = ""  # the code table from national document codes to `Document.kind`
     profile: ProfileForm | None = None  # what an importer's profile may fill
+    short_name: str = ""  # for buttons and tabs: `R.055`
+    countries: tuple[str, ...] = ()  # whose national systems take its drafts
+    numbers: tuple[_NumberForm, ...] = ()
+    receipts: ReceiptForm | None = None

@@ -12,6 +12,7 @@ from comity.api.attachments import kinds
 from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.sealing import seal_content
 from comity.api.formats.importing import WCO, ImportResult
+from comity.contracts.declaration._citations import is_citation
 from comity.contracts.declaration.commitments import encode_openings
 from comity.contracts.declaration.goods_list import fold_if_large
 from comity.ledger.errors import Misuse
@@ -85,7 +86,7 @@ def _link_documents(content: dict[str, Any], sealed_hashes: Mapping[bytes, bytes
     documents = list(content.get("documents", ()))
     for position, document in enumerate(documents):
         name = f"documents/{position}"
-        if document.get("sha256") in sealed_hashes and name not in skip:
+        if document.get("sha256") in sealed_hashes and name not in skip and not is_citation(document):
             documents[position] = document | {"sha256": sealed_hashes[document["sha256"]]}
             linked.add(name)
     if linked:

@@ -9,13 +9,15 @@ from functools import cache
 from pathlib import Path
 
 from comity.api._messages import Message, message_of
+from comity.api.formats._receipts import ReceiptForm
 from comity.api.formats.codes import CodeTable, CodeTables
 from comity.api.formats.errors import FormatError
-from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions
+from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions, _NumberForm
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.wco.xml_reader import XmlRefused, read_document
 from comity.api.formats.xml import looks_like_xml
+from comity.contracts.identify import canonical
 from comity.ledger.parsing.text import detect_utf
 
 # Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
@@ -26,7 +28,6 @@ _WEB_PAGE = re.compile(
     r"\s*(MIME-Version:|(<[?!][^>]*>\s*)*<(!doctype html|html|table|meta|head|body)\b)", re.IGNORECASE
 )
 _UNSUPPORTED_XML: dict[str, tuple[str, Message]] = {
-    "TransitDeclaration": (Message("import.transit_declaration"), Message("import.use_r055")),
     "ESADout_CU": (Message("import.russian_declaration"), Message("import.save_as_r055")),
     "ASYCUDA": (Message("import.asycuda_declaration"), Message("import.save_as_r055")),
     "Manifest": (Message("import.manifest"), Message("import.use_decmessage")),
@@ -59,6 +60,21 @@ def document_table(country: str, tables: CodeTables) -> CodeTable | None:
     """Return the table of a country's document codes, if one of the formats has it."""
     names = [each.document_table for each in formats().values() if each.document_table and each.country == country]
     return tables.get(names[0]) if names else None
+
+
+def _receipt_form(file: InputFile) -> ReceiptForm | None:
+    """Return the reader of a file that is a receipt of some format."""
+    return next((each.receipts for each in formats().values() if each.receipts and each.receipts.detect(file)), None)
+
+
+def _number_forms() -> list[_NumberForm]:
+    return [form for each in formats().values() for form in each.numbers]
+
+
+def _typed_number(country: str, text: str) -> str:
+    """Return a declaration number in its country's spelling if it has one, and otherwise as it was typed."""
+    spellings = (canonical(form.kind, text) for form in _number_forms() if form.country == country)
+    return next(filter(None, spellings), text)
 
 
 def is_wco(file: InputFile) -> bool:

@@ -6,6 +6,8 @@ from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
+from comity.contracts._corridors.in_force import CORRIDOR_KEYS, corridor_in_state
+from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.kernel.parameters import parameter_key, parameter_value
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import parse_statement
@@ -34,6 +36,10 @@ async def fetch_visible_statement(
     if not info.found or not await may_see_entry(access, principal, info.statement):
         raise Problem("not_found")
     return info
+
+
+async def fetch_corridor(pool: ValidatorPool) -> Corridor:
+    return corridor_in_state((await pool.records(list(CORRIDOR_KEYS))).get)
 
 
 async def fetch_skew_hard_s(pool: ValidatorPool) -> int:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.gateway._shared_storage import SharedStorage
 from comity.api.runtime.tracing import TracingTarget
 from comity.ledger.algorithms import PrivateKey
 
@@ -64,13 +65,14 @@ class RequestLimits:
 
 @dataclass(frozen=True, slots=True)
 class AttachmentLimits:
-    """The attachments folder, its quotas and its retention times."""
+    """The attachments folder, its quotas and its retention times. With `shared`, nothing is stored in the folder."""
 
     directory: Path
     quota_bytes: int = 8 * 1024**3
     participant_quota_bytes: int = 512 * 1024**2
     telemetry_days: int = 400
     envelope_days: int = 5 * 366
+    shared: SharedStorage | None = None
 
 
 class CopySource(NamedTuple):
@@ -165,3 +167,9 @@ class GatewayConfig:
     # Web origins whose pages may call the gateway from a browser.
     cors_origins: tuple[str, ...] = ()
     map: MapSettings = field(default_factory=MapSettings)
+    # Trust files of the ledgers whose crossing certificates this gateway checks when declarations cite them.
+    other_ledgers: tuple[Path, ...] = field(default=(), kw_only=True)
+    # The names that the console shows for countries and territories, by language and ISO 3166 code.
+    country_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    # By post: an earlier median time at the border in ms, and its source.
+    baselines: Mapping[str, tuple[int, str]] = field(default_factory=dict, kw_only=True)

@@ -15,6 +15,7 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import cached_property
 from hashlib import sha256
 
 from nacl.secret import SecretBox
@@ -25,6 +26,7 @@ from comity.api.gateway._access.access import CACHE_TTL_S, AccessControl, Princi
 from comity.api.gateway._access.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
 from comity.api.gateway._backup_times import export_backup_times
 from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway._citations.checker import CitationChecker
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
 from comity.api.gateway._work_queues import MAX_CONCURRENT_DOCUMENTS, WorkQueues
 from comity.api.gateway.cache._reports import ReportCache
@@ -121,8 +123,7 @@ class Gateway:
         # The store comes first: it creates the folder and locks other gateways out.
         store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
         folder = None if config.attachments is None else config.attachments.directory
-        self.notices = NoticeStore(folder, config.authority)
-        self.cursors = SecretBox(self.notices.cursor_key)
+        self.notices = NoticeStore(folder, config.authority, None if store is None else store.shared)
         self.asking = EnrolmentQueue(notices=self.notices)
         self.attended = GateAlerts(notices=self.notices)
         access, binding = self.access, self.binding
@@ -150,6 +151,7 @@ class Gateway:
         self.opener = SealedDataOpener(
             config, pool=pool, access=access, attachments=self.attaching, openings=self.metrics.openings
         )
+        self.citations = CitationChecker(config, pool, self.opener)
         self.listing = ReferenceChecker(config.reference, self._is_on_log, self.metrics.registry)
         self.work = WorkQueues()
         self.heartbeat_s = HEARTBEAT_S
@@ -160,6 +162,10 @@ class Gateway:
         self._stream_places = SlotCounter()
         self.customs = CustomsCheck(self.access)
         self.stopping = asyncio.Event()
+
+    @cached_property
+    def cursors(self) -> SecretBox:
+        return SecretBox(self.notices.cursor_key)
 
     def _create_copier(self, store: AttachmentStore | None) -> AttachmentCopier | None:
         config = self.config

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -10,12 +11,14 @@ from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, gene
 
 from comity.api.gateway.expiry import ExpiryGauges, ExpiryTime
 from comity.api.gateway.files._copy_metrics import CopyMetrics
+from comity.api.gateway.files._storage.interfaces import BUCKET, DATABASE
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 from comity.api.problems import Problem
 from comity.api.runtime.logs import dropped_lines
 
+_STORAGE_WAIT_S = 2.0
 LATENCY_BUCKETS_S = (0.002, 0.005, 0.01, 0.02, 0.04, 0.06, 0.1, 0.2, 0.3, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0)
 
 
@@ -33,6 +36,9 @@ class GatewayMetrics:
     ) -> None:
         self._pool = pool
         self._store = attachments
+        self._is_shared = attachments is not None and attachments.shared is not None
+        self._reading: asyncio.Future[None] | None = None
+        self._part_being_read = DATABASE
         self._unbound = unbound_tokens
         self._open_erasures = erasures_asked
         self._count_gate_alerts = gate_alerts
@@ -105,6 +111,18 @@ class GatewayMetrics:
             "Attachments set aside because their bytes had changed",
             registry=self.registry,
         )
+        self._free_bytes = Gauge(
+            "comity_gateway_attachments_free_bytes",
+            "Space for attachments that the quota leaves, and for a folder also its disk",
+            ["storage"],
+            registry=self.registry,
+        )
+        self._storage_up = Gauge(
+            "comity_gateway_storage_up",
+            "Whether the shared database and the bucket answer",
+            ["part"],
+            registry=self.registry,
+        )
         self._erasures_asked = Gauge(
             "comity_gateway_erasures_asked",
             "Erasure requests that this authority has not answered yet",
@@ -142,7 +160,46 @@ class GatewayMetrics:
             gauge.dec()
 
     def exposition(self) -> bytes:
-        """Update the gauges and return all metrics in the Prometheus text format."""
+        """Update the gauges and return all metrics in the Prometheus text format. Blocks on the storage."""
+        self._read_storage()
+        return self._render()
+
+    async def scrape(self) -> bytes:
+        """Return the `exposition`. If the storage is slow, its gauges keep their last values."""
+        if self._reading is None or self._reading.done():
+            self._reading = asyncio.ensure_future(asyncio.to_thread(self._read_storage))
+        done, _ = await asyncio.wait([self._reading], timeout=_STORAGE_WAIT_S)
+        for reading in done:
+            reading.result()
+        if not done and self._is_shared:
+            self._storage_up.labels(self._part_being_read).set(0)
+        return self._render()
+
+    def _read_storage(self) -> None:
+        """An error, which the storage has logged, must not cost the other metrics."""
+        for part, read in ((DATABASE, self._read_database), (BUCKET, self._read_files)):
+            self._part_being_read, is_up = part, False
+            with suppress(OSError, Problem):
+                read()
+                is_up = True
+            if self._is_shared:
+                self._storage_up.labels(part).set(is_up)
+
+    def _read_database(self) -> None:
+        self._erasures_asked.set(self._open_erasures())
+        for kind, number in self._count_gate_alerts().items():
+            self._gate_alerts.labels(kind).set(number)
+        if self._store is not None:
+            for kind, (number, size_bytes) in self._store.counts().items():
+                self._attachments.labels(kind).set(number)
+                self._attachment_bytes.labels(kind).set(size_bytes)
+            self._free_bytes.labels("shared" if self._is_shared else "folder").set(self._store.free_bytes)
+
+    def _read_files(self) -> None:
+        if self._store is not None:
+            self._attachments_damaged.set(self._store.damaged)
+
+    def _render(self) -> bytes:
         pool = self._pool
         self._ending_gauges.set(self._endings, time.time_ns() // 1_000_000)
         self._in_flight.set(pool.streams.in_flight)
@@ -154,15 +211,6 @@ class GatewayMetrics:
         self._final_size.set(pool.finality.size)
         for lane in pool.lanes:
             self._validator_up.labels(lane.name).set(lane.up)
-        if self._store is not None:
-            for kind, (number, size_bytes) in self._store.counts().items():
-                self._attachments.labels(kind).set(number)
-                self._attachment_bytes.labels(kind).set(size_bytes)
-            self._attachments_damaged.set(self._store.damaged)
-        self._erasures_asked.set(self._open_erasures())
-        with suppress(Problem):  # a disk error, already logged, must not cost the other metrics
-            for kind, number in self._count_gate_alerts().items():
-                self._gate_alerts.labels(kind).set(number)
         status = pool.best_status()
         if status is not None:
             for authority in status.authorities:

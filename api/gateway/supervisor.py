@@ -11,6 +11,8 @@ from typing import Final
 
 import structlog
 
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+
 PAUSE_S: Final = 1.0
 
 log = structlog.get_logger("comity.api.gateway.supervisor")
@@ -32,6 +34,8 @@ async def keep_running(run: Callable[[], Awaitable[None]], part: str) -> None:
             # gRPC raises this as well, for a call that was cancelled.
             if task_is_cancelled():
                 raise
+        except StorageUnavailable:
+            pass  # logged once for the outage
         except Exception:
             log.error("part_failed", part=part, exc_info=True)
         await asyncio.sleep(PAUSE_S)

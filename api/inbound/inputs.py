@@ -10,8 +10,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from comity.api._messages import Message, message_of
-from comity.api.formats import decmessage, registry
-from comity.api.formats.decmessage.receipts import Receipt, is_receipt, message_references, read_receipts
+from comity.api.formats import registry
+from comity.api.formats._receipts import NationalReceipt
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report
@@ -41,7 +41,7 @@ class DeclarationFile:
 @dataclass(frozen=True, slots=True)
 class ReceiptFile:
     name: str
-    receipt: Receipt
+    receipt: NationalReceipt
 
 
 @dataclass(slots=True)
@@ -60,8 +60,8 @@ class Group:
 
 def read_input(file: InputFile, options: ReadOptions) -> list[DeclarationFile | ReceiptFile]:
     """Read a receipt, or an import declaration in any format of `api.formats`. Raise FormatError."""
-    if is_receipt(file):
-        return [ReceiptFile(file.name, receipt) for receipt in read_receipts(file, options.tables)]
+    if (form := registry._receipt_form(file)) is not None:
+        return [ReceiptFile(file.name, receipt) for receipt in form.read(file, options.tables)]
     report = Report()
     found, declaration = registry.read(file, options, report)
     for problem in report.problems:
@@ -75,7 +75,7 @@ def read_input(file: InputFile, options: ReadOptions) -> list[DeclarationFile | 
         figures = figures_of(declaration)
     except FiguresError as error:
         raise FormatError("malformed", message_of(error), found=found.title) from error
-    references = message_references(file) if found is decmessage.FORMAT else frozenset()
+    references = found.receipts.references(file) if found.receipts else frozenset()
     warnings: tuple[str, ...] = ()
     if len(figures["goods"]) < len(declaration.items):
         warnings += (f"its {len(declaration.items)} items are recorded as {len(figures['goods'])} totals by code",)
@@ -104,7 +104,7 @@ def group_inputs(inputs: Iterable[DeclarationFile | ReceiptFile], number: str = 
     return [groups[each] for each in sorted(groups)]
 
 
-def _number_of(declaration: DeclarationFile, receipts: Sequence[Receipt], given: str, *, alone: bool) -> str:
+def _number_of(declaration: DeclarationFile, receipts: Sequence[NationalReceipt], given: str, *, alone: bool) -> str:
     references = set(declaration.references)
     references.update(*(each.references for each in receipts if each.references & declaration.references))
     linked = {each.number for each in receipts if each.references & references}

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity.api.formats.decmessage.receipts import Receipt
+from comity.api.formats._receipts import NationalReceipt
 from comity.api.inbound.figures import open_part
 from comity.api.inbound.inputs import DeclarationFile, Group, ReceiptFile
 from comity.contracts.declaration.additions import (
@@ -69,10 +69,10 @@ def undecided(file: ReceiptFile) -> Step | None:
     receipt = file.receipt
     text = f": {receipt.message:.300}" if receipt.message else ""
     if receipt.is_about_export:
-        detail = f"{_label(receipt)}, but about a Chinese export: only import declarations are recorded by this command"
+        detail = f"{_label(receipt)}, but about an export: only import declarations are recorded by this command"
         return Step(file.name, Result.NO_DECISION, detail)
     if not receipt.action:
-        detail = f"the table cn-receipts has no code {receipt.code}: add it, and pass the folder with --tables"
+        detail = f"the table {receipt.table} has no code {receipt.code}: add it, and pass the folder with --tables"
         return Step(file.name, Result.UNKNOWN_CODE, detail + text)
     if receipt.action not in _EFFECTS:
         return Step(file.name, Result.NO_DECISION, _label(receipt) + (text if receipt.action == "failure" else ""))
@@ -104,7 +104,7 @@ def plan_event(event: str, payload: Mapping[str, Any], recorded: Mapping[str, An
     return [step]
 
 
-def _label(receipt: Receipt) -> str:
+def _label(receipt: NationalReceipt) -> str:
     return f"receipt {receipt.code} ({receipt.meaning})" if receipt.meaning else f"receipt {receipt.code}"
 
 

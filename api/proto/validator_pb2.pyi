@@ -451,6 +451,40 @@ class TradeReply(_message.Message):
     covered: int
     def __init__(self, figures: _Optional[_Iterable[_Union[TradeFigure, _Mapping]]] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ...) -> None: ...
 
+class TotalsQuery(_message.Message):
+    __slots__ = ("first", "last", "limit", "only_last")
+    FIRST_FIELD_NUMBER: _ClassVar[int]
+    LAST_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    ONLY_LAST_FIELD_NUMBER: _ClassVar[int]
+    first: _containers.RepeatedScalarFieldContainer[str]
+    last: _containers.RepeatedScalarFieldContainer[str]
+    limit: int
+    only_last: bool
+    def __init__(self, first: _Optional[_Iterable[str]] = ..., last: _Optional[_Iterable[str]] = ..., limit: _Optional[int] = ..., only_last: _Optional[bool] = ...) -> None: ...
+
+class Total(_message.Message):
+    __slots__ = ("group", "amounts")
+    GROUP_FIELD_NUMBER: _ClassVar[int]
+    AMOUNTS_FIELD_NUMBER: _ClassVar[int]
+    group: _containers.RepeatedScalarFieldContainer[str]
+    amounts: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, group: _Optional[_Iterable[str]] = ..., amounts: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class TotalsReply(_message.Message):
+    __slots__ = ("totals", "next", "size", "complete", "covered")
+    TOTALS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    SIZE_FIELD_NUMBER: _ClassVar[int]
+    COMPLETE_FIELD_NUMBER: _ClassVar[int]
+    COVERED_FIELD_NUMBER: _ClassVar[int]
+    totals: _containers.RepeatedCompositeFieldContainer[Total]
+    next: _containers.RepeatedScalarFieldContainer[str]
+    size: int
+    complete: bool
+    covered: int
+    def __init__(self, totals: _Optional[_Iterable[_Union[Total, _Mapping]]] = ..., next: _Optional[_Iterable[str]] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ...) -> None: ...
+
 class DwellQuery(_message.Message):
     __slots__ = ("post", "first_day", "last_day", "size", "utc_offset_min")
     POST_FIELD_NUMBER: _ClassVar[int]

@@ -104,6 +104,11 @@ class ValidatorStub:
                 request_serializer=comity_dot_api_dot_proto_dot_validator__pb2.TradeQuery.SerializeToString,
                 response_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.TradeReply.FromString,
                 _registered_method=True)
+        self.GetTotals = channel.unary_unary(
+                '/comity.validator.v1.Validator/GetTotals',
+                request_serializer=comity_dot_api_dot_proto_dot_validator__pb2.TotalsQuery.SerializeToString,
+                response_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.TotalsReply.FromString,
+                _registered_method=True)
         self.GetDwell = channel.unary_unary(
                 '/comity.validator.v1.Validator/GetDwell',
                 request_serializer=comity_dot_api_dot_proto_dot_validator__pb2.DwellQuery.SerializeToString,
@@ -245,6 +250,13 @@ class ValidatorServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetTotals(self, request, context):
+        """A range of the running totals that figures are made of.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetDwell(self, request, context):
         """How long passages took, by post, side, interval and day, from the block times of the final entries.
         """
@@ -372,6 +384,11 @@ def add_ValidatorServicer_to_server(servicer, server):
                     servicer.GetTrade,
                     request_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.TradeQuery.FromString,
                     response_serializer=comity_dot_api_dot_proto_dot_validator__pb2.TradeReply.SerializeToString,
+            ),
+            'GetTotals': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetTotals,
+                    request_deserializer=comity_dot_api_dot_proto_dot_validator__pb2.TotalsQuery.FromString,
+                    response_serializer=comity_dot_api_dot_proto_dot_validator__pb2.TotalsReply.SerializeToString,
             ),
             'GetDwell': grpc.unary_unary_rpc_method_handler(
                     servicer.GetDwell,
@@ -792,6 +809,33 @@ class Validator:
             '/comity.validator.v1.Validator/GetTrade',
             comity_dot_api_dot_proto_dot_validator__pb2.TradeQuery.SerializeToString,
             comity_dot_api_dot_proto_dot_validator__pb2.TradeReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def GetTotals(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/comity.validator.v1.Validator/GetTotals',
+            comity_dot_api_dot_proto_dot_validator__pb2.TotalsQuery.SerializeToString,
+            comity_dot_api_dot_proto_dot_validator__pb2.TotalsReply.FromString,
             options,
             channel_credentials,
             insecure,

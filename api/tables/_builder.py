@@ -130,9 +130,32 @@ class _Batch:
             if isinstance(record, Movement):
                 self._add(_movement_rows.of_change(record, statement, source))
             elif isinstance(record, Declaration) and statement is not None and statement.sub == record.ucr:
-                self._add(_rows.of_imports(record, source))
+                self._write_imports(record, source)
                 if self._is_new_version(record):
                     _contents.add_version(self._database, record, source)
+
+    def _write_imports(self, record: Declaration, source: _rows.Source) -> None:
+        """Write the import declarations that the source has changed. A corrected number replaces the wrong one."""
+        if not record.imports:
+            return
+        database, table = self._database, TABLES["imports"]
+        query = "SELECT number FROM imports WHERE ucr = ?"
+        written = {number for (number,) in database.sql.execute(query, (record.ucr,))}
+        for number in sorted(written - {each.number for each in record.imports}):
+            database.delete(table, ucr=record.ucr, number=number)
+        changed = (
+            each
+            for each in record.imports
+            if each.number not in written or source.statement in (each.since_statement, each.figures_statement)
+        )
+        database.write(table, [_rows.of_import(record, each, source) for each in changed])
+
+    def _write_trade(self, record: Declaration, source: _rows.Source) -> None:
+        rows = list(_rows.of_trade(record, source))
+        written = self._database.sql.execute("SELECT heading FROM trade WHERE ucr = ?", (record.ucr,))
+        for heading in sorted({heading for (heading,) in written} - {row["heading"] for row in rows}):
+            self._database.delete(TABLES["trade"], ucr=record.ucr, heading=heading)
+        self._rows["trade"] += rows
 
     def _note_decision(
         self, statement: Statement, signer: Participant | None, changed: list[ChangedRecord], source: _rows.Source
@@ -158,6 +181,8 @@ class _Batch:
         for record, source in self._records.values():
             if convert := _CONVERTERS.get(type(record)):
                 self._add(convert(record, source))
+            if isinstance(record, Declaration):
+                self._write_trade(record, source)
         for table, rows in self._rows.items():
             self._database.write(TABLES[table], rows)
         self._database.write_state(self._changes)

@@ -1,13 +1,13 @@
-"""Writes tables as CSV, xlsx or Parquet files, in bounded memory. A file appears complete or not at all."""
+"""Writes tables as CSV, xlsx or Parquet files, in bounded memory. No file is replaced until all are written."""
 
 from __future__ import annotations
 
-import csv
 import datetime
-import io
 import os
+import re
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack
 from itertools import chain, islice
 from pathlib import Path
 from typing import Any, BinaryIO
@@ -22,25 +22,29 @@ _SHEET_ROWS = 1_048_575  # Excel's limit, less the header
 _ROW_GROUP_ROWS = 32_768
 # A spreadsheet keeps fifteen digits of a number.
 _EXACT_IN_SPREADSHEETS = 10**15
-_FORMULA_STARTS = frozenset("=+-@\t\r\n＝＋－＠")
+# Where a spreadsheet may begin a cell that it runs. If it separates by semicolons or tabs, as in Russian and Kazakh
+# settings, it ignores our quotes, and so also begins one inside a text.
+_FORMULA_START = re.compile(r"""^(?=[\t\r\n])|(?:^|(?<=[;\t\r\n]))(?=(?:[^\S\t\r\n]|")*[-=+@＝＋－＠])""")
+_NOT_IN_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+# In xlsx, `_x0041_` stands for `A` (ST_Xstring in ECMA-376).
+_XLSX_ESCAPE = re.compile("_(?=x[0-9A-Fa-f]{4}_)")
 
 
-def _as_plain_text(text: str | None) -> str | None:
-    """Put an apostrophe before a text that a spreadsheet would run as a formula."""
-    return f"'{text}" if text and (text[0] in _FORMULA_STARTS or text.lstrip()[:1] in _FORMULA_STARTS) else text
+def _csv_cell(kind: Kind, value: Any) -> str:
+    """Quote every text. The module `csv` cannot do that and leave an absent value empty before Python 3.12."""
+    if value is None:
+        return ""
+    if kind is not Kind.TEXT:
+        return str(value)
+    return '"' + _FORMULA_START.sub("'", value).replace('"', '""') + '"'
 
 
 def _write_csv(file: BinaryIO, table: Table, rows: Rows) -> None:
-    texts = [number for number, column in enumerate(table.columns) if column.kind is Kind.TEXT]
+    kinds = [column.kind for column in table.columns]
     # Without the byte order mark, Excel misreads Cyrillic and Chinese.
-    stream = io.TextIOWrapper(file, encoding="utf-8-sig", newline="")
-    writer = csv.writer(stream)
-    writer.writerow(table.names)
-    for row in map(list, rows):
-        for number in texts:
-            row[number] = _as_plain_text(row[number])
-        writer.writerow(row)
-    stream.detach()
+    file.write(f"{','.join(table.names)}\r\n".encode("utf-8-sig"))
+    for row in rows:
+        file.write(f"{','.join(map(_csv_cell, kinds, row))}\r\n".encode())
 
 
 def _chunks(rows: Rows, size: int) -> Iterator[Iterator[tuple[Any, ...]]]:
@@ -53,7 +57,6 @@ def _chunks(rows: Rows, size: int) -> Iterator[Iterator[tuple[Any, ...]]]:
 def _write_xlsx(file: BinaryIO, table: Table, rows: Rows) -> None:
     from openpyxl import Workbook
     from openpyxl.cell import WriteOnlyCell
-    from openpyxl.cell.cell import ILLEGAL_CHARACTERS_RE
     from openpyxl.utils import get_column_letter
 
     workbook = Workbook(write_only=True)
@@ -71,7 +74,7 @@ def _write_xlsx(file: BinaryIO, table: Table, rows: Rows) -> None:
             return value
         if kind is Kind.TIME:
             return datetime.datetime.fromisoformat(value)
-        text = WriteOnlyCell(sheet, ILLEGAL_CHARACTERS_RE.sub("\ufffd", str(value)))
+        text = WriteOnlyCell(sheet, _XLSX_ESCAPE.sub("_x005F_", _NOT_IN_XML.sub("\ufffd", str(value))))
         text.data_type = "s"  # never a formula or an error value
         return text
 
@@ -89,13 +92,15 @@ def _write_parquet(file: BinaryIO, table: Table, rows: Rows) -> None:
     import pyarrow.parquet as pq
 
     types = {Kind.TEXT: pa.string(), Kind.INTEGER: pa.int64(), Kind.TIME: pa.timestamp("ms")}
+    # The stored times name no zone, so they are parsed first and marked as UTC afterwards.
+    parsed = pa.schema([(column.name, types[column.kind]) for column in table.columns])
+    types[Kind.TIME] = pa.timestamp("ms", "UTC")
     schema = pa.schema([(column.name, types[column.kind]) for column in table.columns])
     with pq.ParquetWriter(file, schema, compression="zstd") as writer:
         for chunk in _chunks(rows, _ROW_GROUP_ROWS):
-            columns = zip(zip(*chunk, strict=True), schema.types, strict=True)
-            writer.write_batch(
-                pa.record_batch([pa.array(values).cast(kind) for values, kind in columns], schema=schema)
-            )
+            columns = zip(zip(*chunk, strict=True), parsed.types, strict=True)
+            batch = pa.record_batch([pa.array(values).cast(kind) for values, kind in columns], schema=parsed)
+            writer.write_batch(batch.cast(schema))
 
 
 WRITERS: dict[str, Callable[[BinaryIO, Table, Rows], None]] = {
@@ -128,18 +133,17 @@ def write_files(
     # Times are stored as "YYYY-MM-DD HH:MM:SS.mmm", and "~" sorts after all of them.
     period = first.isoformat() if first else "", f"{last.isoformat() if last else ''}~"
     folder.mkdir(mode=PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
-    written = {}
-    with database.transaction(write=False):
+    written, partials = {}, {}
+    with database.transaction(write=False), ExitStack() as cleanup:
         for number, table in enumerate(TABLES.values(), 1):
             rows, name = _CountedRows(database.rows(table, *period)), f"{table.name}.{file_format}"
             descriptor, partial = tempfile.mkstemp(prefix=".", suffix=".part", dir=folder)
-            try:
-                with os.fdopen(descriptor, "wb") as file:
-                    WRITERS[file_format](file, table, rows)
-                os.replace(partial, folder / name)
-            finally:
-                Path(partial).unlink(missing_ok=True)
-            written[name] = rows.count
+            cleanup.callback(Path(partial).unlink, missing_ok=True)
+            with os.fdopen(descriptor, "wb") as file:
+                WRITERS[file_format](file, table, rows)
+            written[name], partials[name] = rows.count, partial
             if progress is not None:
                 progress(number, len(TABLES))
+        for name, partial in partials.items():
+            os.replace(partial, folder / name)
     return written

@@ -10,6 +10,8 @@ from comity.contracts.escort._account import CROSSED, account_of
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Finding, Reading, Timeline
+from comity.contracts.queries._figures.crossings import crossing_of, route_of
+from comity.contracts.queries._timeline_dwell import border_wait
 from comity.ledger.statement import Statement
 
 # Before version 4, the record has no list of readings or findings: they come from these statements.
@@ -40,20 +42,20 @@ def of_movement(record: Movement, source: Source) -> Rows:
             "exit_post": plan.exit_post,
             "entry_post": plan.entry_post,
             "planned_at": planned_at,
-            **_border_times(record, timeline),
+            **_crossing(record, timeline),
             "incidents": record.incident_count,
             "open_findings": len(timeline.open_findings()),
             "breaches": len(timeline.breaches),
             **source.columns(),
         },
     )
-    accounts = account_columns(record)
+    accounts = _account_columns(record)
     for lot in timeline.lots:
         load: Row = {"mrn": plan.mrn, "ucr": lot.ucr, "mass_g": lot.mass_g, "counted": lot.booked, "place": lot.place}
         yield "loads", {**load, "planned_at": planned_at, **accounts[lot.ucr], **source.columns()}
 
 
-def account_columns(record: Movement) -> dict[str, dict[str, int]]:
+def _account_columns(record: Movement) -> dict[str, dict[str, int]]:
     """Return the account of each declaration's goods. Goods that are destroyed abroad have also crossed."""
     accounts = {lot.ucr: dict.fromkeys(ACCOUNT_COLUMNS, 0) for lot in timeline_of(record).lots}
     for entry in account_of(record):
@@ -65,17 +67,18 @@ def account_columns(record: Movement) -> dict[str, dict[str, int]]:
     return accounts
 
 
-def _border_times(record: Movement, timeline: Timeline) -> Row:
-    arrivals = [step.happened_ms for step in timeline.steps if step.event == "reach_border" and not step.void]
-    arrival_ms = min(arrivals or filter(None, (record.truck_at_border_ms, record.gate_at_border_ms)), default=None)
+def _crossing(record: Movement, timeline: Timeline) -> Row:
+    route, crossing = route_of(record), crossing_of(record)
+    arrival_ms, wait_ms = border_wait(record)
     handover = next((each for each in timeline.custody if each.authority == record.plan.destination), None)
-    handover_ms = None if handover is None else handover.happened_ms
-    wait_ms = handover_ms - arrival_ms if handover_ms and arrival_ms else -1
     return {
+        "exit_code": route.exit_post,
+        "entry_code": route.entry_post,
         "at_border_at": time_or_none(arrival_ms),
-        "handed_over_at": time_or_none(handover_ms),
+        "handed_over_at": None if crossing is None else time_text(crossing.crossed_ms),
         "handover_recorded_at": None if handover is None else time_text(handover.recorded_ms),
-        "border_wait_s": wait_ms // 1000 if wait_ms >= 0 else None,
+        "border_wait_s": None if wait_ms is None else wait_ms // 1000,
+        "crossed_g": None if crossing is None else crossing.mass_g,
     }
 
 

@@ -6,9 +6,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from comity.api.tables._schema import Row, time_text
+from comity.contracts.declaration.additions import ImportDeclaration
 from comity.contracts.declaration.goods_list import LISTED
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.official_documents.record import OfficialDocument
+from comity.contracts.queries._figures.trade import import_items, trade_lines
 from comity.contracts.registry.record import Participant
 from comity.ledger.statement import Statement
 
@@ -66,25 +68,26 @@ def of_declaration(record: Declaration, source: Source) -> Rows:
     )
 
 
-def of_imports(record: Declaration, source: Source) -> Rows:
-    """Yield the import declarations that the source has changed."""
-    for each in record.imports:
-        if source.statement in (each.since_statement, each.figures_statement):
-            figures = each.figures_payload() or {}
-            masses = [item.get("mass_g") for item in figures.get("goods", ())]
-            yield (
-                "imports",
-                {
-                    "ucr": record.ucr,
-                    "number": each.number,
-                    "state": each.state,
-                    "control": each.control or None,
-                    "items": len(masses) or None,
-                    "net_mass_g": sum(masses) if masses and None not in masses else None,
-                    **_value(figures),
-                    **source.columns(),
-                },
-            )
+def of_trade(record: Declaration, source: Source) -> Iterator[Row]:
+    for line in trade_lines(record):
+        group = line._asdict()
+        sums = group.pop("sums")._asdict()
+        yield {"ucr": record.ucr, **group, **sums, "lodged_at": time_text(record.lodged_ms), **source.columns()}
+
+
+def of_import(record: Declaration, declared: ImportDeclaration, source: Source) -> Row:
+    figures = declared.figures_payload() or {}
+    items = import_items(figures)
+    return {
+        "ucr": record.ucr,
+        "number": declared.number,
+        "state": declared.state,
+        "control": declared.control or None,
+        "items": len(figures.get("goods", ())) or None,
+        "net_mass_g": None if items is None else sum(mass_g for _, mass_g in items),
+        **_value(figures),
+        **source.columns(),
+    }
 
 
 def of_version(facts: Row, content: Mapping[str, Any], sealed_fields: str) -> Row:
@@ -106,7 +109,7 @@ def of_goods(facts: Row, content: Mapping[str, Any]) -> Iterator[Row]:
             "hs": item["hs"],
             "tariff_codes": joined(f"{each['country']} {each['code']}" for each in item.get("tariff_codes", ())),
             "description": item.get("description"),
-            "origin": item.get("origin", content["origin"]),
+            "origin": item.get("origin"),
             "net_mass_g": item.get("mass_g"),
             "gross_mass_g": item.get("gross_mass_g"),
             "packages": item.get("packages"),

@@ -9,8 +9,8 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 2
-# The columns that layout 2 added to `loads`: the account of the goods.
+LAYOUT = 3
+# The columns of `loads` that have the account of the goods.
 ACCOUNT_COLUMNS = ("under_way_g", "crossed_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
 SOURCE_COLUMNS = ("entry", "statement", "recorded_at")
@@ -55,7 +55,9 @@ def time_text(time_ms: int) -> str:
 
 
 _COUNTS = frozenset(("entry", "version", "item", "items", "packages", "finding", "line", "exits", "incidents"))
-_AMOUNTS = frozenset(("quantity", "used", "value_minor", "valid_keys", "open_findings", "breaches"))
+_AMOUNTS = frozenset(
+    ("quantity", "used", "value_minor", "valid_keys", "open_findings", "breaches", "declarations", "recognised")
+)
 
 
 def _kind_of(name: str) -> Kind:
@@ -105,6 +107,14 @@ TABLES = {
             "state control items net_mass_g value_minor currency",
         ),
         _table(
+            "trade",
+            "what an accepted declaration adds to the trade in one heading",
+            "ucr heading",
+            "lodged_at",
+            "flow month home partner declarations declared_g recognised recognised_g contested_g compared_g "
+            "imported_g lodged_at",
+        ),
+        _table(
             "decisions",
             "a statement signed by customs, a registrar or an agency",
             "entry",
@@ -118,7 +128,7 @@ TABLES = {
             "planned_at",
             "state phase flags departure destination custody liable carrier receiver vehicle trailer containers "
             "exit_post entry_post planned_at at_border_at handed_over_at handover_recorded_at border_wait_s incidents "
-            "open_findings breaches",
+            "open_findings breaches exit_code entry_code crossed_g",
         ),
         _table(
             "loads",

@@ -41,15 +41,16 @@ class TablesUpdater:
         self._database: TablesDatabase | None = None
         self._postgres: PostgresCopy | None = None
         if target.postgres:
-            from comity.api.tables._postgres import PostgresCopy
+            from comity.api.tables._postgres import PostgresCopy, writer_name
 
-            self._postgres = PostgresCopy(target.postgres, target.schema)
+            self._postgres = PostgresCopy(target.postgres, target.schema, writer_name(target.sqlite))
         # The number of entries that the final destination has.
         self.size = 0
 
     def step(self, checkpoint: Checkpoint) -> bool:
         """Move towards a verified checkpoint, and return whether any entries were read."""
         database = self._database = self._database or TablesDatabase(self._target.sqlite)
+        database.clear_if_invalid()
         until = database.position.size + _ENTRIES_A_STEP
         read = update_tables(database, self._client, checkpoint, until=until)
         complete_contents(database, GatewayFiles(self._client), self._target.keys, retry_s=_FILE_RETRY_S)

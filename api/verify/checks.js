@@ -8,6 +8,7 @@
 import { accountOf } from "./account.js";
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
 import { Said, said, term } from "./languages.js";
+import { citedLegs, numberOf } from "./legs.js";
 import {
   checkUnaltered,
   decimal,
@@ -87,13 +88,13 @@ const eventOf = (kind) => new Said(`event.${kind}`, {}, EVENTS[kind] ?? kind);
 const kindSaid = (kind) => new Said(`event.${kind}`, {}, kind);
 const encoder = new TextEncoder();
 
-class Checks {
+export class Checks {
   made = [];
-  holds = (name, detail) => this.#add(name, "holds", detail);
+  holds = (name, detail) => this.add(name, "holds", detail);
   fails = (name, detail) =>
-    this.#add(name, "fails", detail instanceof Error ? ("why" in detail && detail.why) || detail.message : detail);
-  notReached = (name, needs) => this.#add(name, "not reached", `needs ${needs}`);
-  #add(name, verdict, detail) {
+    this.add(name, "fails", detail instanceof Error ? ("why" in detail && detail.why) || detail.message : detail);
+  notReached = (name, needs) => this.add(name, "not reached", `needs ${needs}`);
+  add(name, verdict, detail) {
     this.made.push({ number: this.made.length + 1, name, verdict, detail });
   }
   // Run one check and return its result, or null if it fails. An unexpected error is a bug and is
@@ -179,6 +180,7 @@ export function kindOf(data) {
     startsWith(data, tagged(8, "comity.crossing.v4"))
   )
     return "crossing";
+  if (startsWith(data, tagged(2, "comity.journey.v1"))) return "journey";
   if (startsWith(data, Uint8Array.of(0xd8, 0x62, 0x84)) || scannedText(data) !== null) return "pass";
   if (startsWith(data, Uint8Array.of(0xd2, 0x84)))
     return { receipts: "transparent-statement", proof: "receipt" }[openHeaderOf(data)] ?? "statement";
@@ -825,6 +827,7 @@ async function crossing(checks, data, context, report) {
   if (certificate.states !== null) {
     await storyOfRecord(checks, certificate, checkpoint, times, report);
     if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, null, report);
+    sayCited(checks, certificate, report);
     return;
   }
   if (times === null) checks.notReached("story", "a certificate with valid block records");
@@ -833,6 +836,16 @@ async function crossing(checks, data, context, report) {
   else report.notChecked.push(WITHOUT_RECORD, said("not.version"));
   report.notChecked.push(NOT_IN_THE_RECORD);
   if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, told?.until ?? null, report);
+  sayCited(checks, certificate, report);
+}
+
+function sayCited(checks, certificate, report) {
+  if (checks.made.some(({ verdict }) => verdict !== "holds")) return;
+  const lines = citedLegs(certificate).map(({ subject, ledger, sha256: hash, mrn, ucr }) => {
+    const values = { subject, number: numberOf({ mrn, ucr }), ledger: ledger || "?", sha256: hash || "?" };
+    return new Said("journey.not.cited", values);
+  });
+  report.notChecked.push(...new Map(lines.map((each) => [String(each), each])).values());
 }
 
 const countOmitted = (rows) => rows.reduce((sum, [, , count]) => sum + count, 0);
@@ -865,7 +878,7 @@ function parseAbridgement(value, statements) {
   return { omitted, listed: new Set(listed), partial };
 }
 
-async function parseCrossing(data) {
+export async function parseCrossing(data) {
   const parts = decode(data, MAX_BYTES.crossing);
   const lengths = { "comity.crossing.v2": 7, "comity.crossing.v3": 8, "comity.crossing.v4": 8 };
   if (!Array.isArray(parts) || parts.length !== (lengths[parts[0]] ?? 6))

@@ -3,6 +3,7 @@
 
 import { equal, hex, messageOf } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
+import { MAX_JOURNEY_BYTES, verifyJourney } from "./journey.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
 import { canVerify, fromBase64, toBase64 } from "./notes.js";
 import { describeGoods } from "./timeline.js";
@@ -11,6 +12,7 @@ import { continues, parseAnyPolicy } from "./trust.js";
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const POLICY_KEY = "comity.policy";
+const OTHER_LEDGERS_KEY = "comity.other_ledgers";
 const LANGUAGE_KEY = "comity.language";
 const SCAN_EVERY_MS = 250;
 
@@ -21,6 +23,7 @@ const KINDS = {
   "status-proof": "paper.proof",
   pass: "paper.pass",
   crossing: "paper.certificate",
+  journey: "journey.file",
 };
 const BROKEN = {
   ...Object.fromEntries(["log", "quorum", "checkpoint", "receipts", "signatures"].map((name) => [name, "signatures"])),
@@ -33,8 +36,11 @@ const BROKEN = {
 /** @type {(id: string) => any} */
 const element = (id) => document.getElementById(id);
 let language = localStorage.getItem(LANGUAGE_KEY) ?? navigator.language.slice(0, 2);
-/** @type {{ bytes: Uint8Array, parsed: any, text: Said } | null} */
+/** @typedef {{ bytes: Uint8Array, parsed: any, text: Said, logs: string[] }} Policy */
+/** @type {Policy | null} */
 let policy = null;
+/** @type {Policy[]} They count for journey files only, so that a gate never accepts another border's pass. */
+let otherLedgers = [];
 let named = null; // the SHA-256 of the certificate that a scanned code refers to
 let waiting = []; // files that were chosen before there was a policy
 /** @type {MediaStream | null} */
@@ -81,22 +87,54 @@ function trouble(text) {
 
 function showPolicy() {
   element("policy").textContent = policy === null ? words(language).policyMissing : plain(policy.text.in(language));
+  element("other-ledgers").replaceChildren(
+    ...otherLedgers.map(({ text }) => make("p", "", t("journey.trust", { text }))),
+  );
   element("keep").hidden = policy === null;
   element("remember").checked = localStorage.getItem(POLICY_KEY) !== null;
 }
 
-async function takePolicy(bytes, name) {
+async function readPolicy(bytes, name) {
   const parsed = await parseAnyPolicy(bytes);
   const [logs, witnesses] = [
     parsed.logs.map(({ key }) => key.name),
     parsed.witnesses.map(({ name: witness }) => witness),
   ];
-  policy = { bytes, parsed, text: said("trust", { name, logs, witnesses, quorum: parsed.quorum }) };
+  return { bytes, parsed, logs, text: said("trust", { name, logs, witnesses, quorum: parsed.quorum }) };
+}
+
+async function takePolicy(bytes, name) {
+  policy = await readPolicy(bytes, name);
+  policiesChanged();
+}
+
+// Add the trust file of a ledger that has none yet, or update one that was added. Return whether that was done.
+async function takeOtherLedger(bytes, name) {
+  const offered = await readPolicy(bytes, name).catch(() => null);
+  const isRival = (held) => offered?.logs.some((log) => held.logs.includes(log));
+  if (offered === null || isRival(policy)) return false;
+  const held = otherLedgers.find(isRival);
+  if (held && !equal(held.bytes, bytes) && !continues(held.parsed, offered.parsed)) return false;
+  otherLedgers = [...otherLedgers.filter((each) => each !== held), offered];
+  policiesChanged();
+  return true;
+}
+
+function policiesChanged() {
   if (localStorage.getItem(POLICY_KEY) !== null) keepPolicy();
   showPolicy();
 }
 
-const keepPolicy = () => policy && localStorage.setItem(POLICY_KEY, toBase64(policy.bytes));
+function keepPolicy() {
+  if (policy === null) return;
+  localStorage.setItem(POLICY_KEY, toBase64(policy.bytes));
+  if (otherLedgers.length)
+    localStorage.setItem(OTHER_LEDGERS_KEY, otherLedgers.map(({ bytes }) => toBase64(bytes)).join());
+}
+
+function dropKeptPolicies() {
+  for (const key of [POLICY_KEY, OTHER_LEDGERS_KEY]) localStorage.removeItem(key);
+}
 
 // --- files
 
@@ -104,9 +142,9 @@ async function take(files) {
   trouble("");
   const read = [];
   for (const file of files) {
+    const most = file.name.toLowerCase().endsWith(".journey") ? MAX_JOURNEY_BYTES : MAX_FILE_BYTES;
     if (file.type.startsWith("image/")) await takePicture(file);
-    else if (file.size > MAX_FILE_BYTES)
-      trouble(t("verify.tooLarge", { name: file.name, most: MAX_FILE_BYTES, got: file.size }));
+    else if (file.size > most) trouble(t("verify.tooLarge", { name: file.name, most, got: file.size }));
     else read.push({ name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) });
   }
   await takeRead(read);
@@ -124,6 +162,7 @@ async function takeRead(read) {
       return;
     }
     if (policy !== null) {
+      if (!others.length && (await takeOtherLedger(bytes, name))) continue;
       // An update of the current trust file is self-authenticating, so its source does not matter.
       if (!equal(policy.bytes, bytes) && continues(policy.parsed, await parseAnyPolicy(bytes).catch(() => ({}))))
         await takePolicy(bytes, name);
@@ -179,7 +218,10 @@ async function verifyAll(read) {
 async function report(name, bytes, statement) {
   let found;
   try {
-    found = await verify(bytes, { policy: policy?.bytes, statement, now: Math.floor(Date.now() / 1000) });
+    const trusted = [policy, ...otherLedgers].map((each) => each?.bytes);
+    found = await (kindOf(bytes) === "journey"
+      ? verifyJourney(bytes, trusted)
+      : verify(bytes, { policy: policy?.bytes, statement, now: Math.floor(Date.now() / 1000) }));
   } catch (error) {
     trouble(t("verify.bug", { name, error }));
     return;
@@ -206,7 +248,8 @@ function written(shown, name, found, matches) {
   const checks = make("ol", "checks");
   for (const { name: check, verdict, detail } of found.checks) {
     const line = make("li");
-    const called = known(`check.name.${check}`) ? t(`check.name.${check}`) : check;
+    const [, leg] = /^leg (\d+)$/.exec(check) ?? [];
+    const called = leg ? t("journey.leg", { leg }) : known(`check.name.${check}`) ? t(`check.name.${check}`) : check;
     const [colon, stop] = language === "zh" ? ["：", "。"] : [": ", ". "];
     line.append(
       make(
@@ -351,12 +394,11 @@ element("language").addEventListener("change", ({ target }) => {
 });
 element("files").addEventListener("change", ({ target }) => take([...target.files]).finally(() => (target.value = "")));
 element("camera").addEventListener("click", toggleCamera);
-element("remember").addEventListener("change", ({ target }) =>
-  target.checked ? keepPolicy() : localStorage.removeItem(POLICY_KEY),
-);
+element("remember").addEventListener("change", ({ target }) => (target.checked ? keepPolicy() : dropKeptPolicies()));
 element("forget").addEventListener("click", () => {
-  localStorage.removeItem(POLICY_KEY);
+  dropKeptPolicies();
   waiting = [];
+  otherLedgers = [];
   policy = null;
   showPolicy();
 });
@@ -373,5 +415,7 @@ element("language").value = language;
 if (!globalThis.isSecureContext || !globalThis.crypto?.subtle) trouble(words(language).insecure);
 else if (!(await canVerify())) trouble(words(language).noEd25519);
 const kept = localStorage.getItem(POLICY_KEY);
+const keptOthers = localStorage.getItem(OTHER_LEDGERS_KEY)?.split(",") ?? [];
 if (kept !== null) await takePolicy(fromBase64(kept, "policy"), "policy").catch((error) => trouble(error.message));
+for (const each of policy ? keptOthers : []) await takeOtherLedger(fromBase64(each, "policy"), "policy");
 document.documentElement.dataset.ready = "yes";

@@ -25,6 +25,7 @@ export function readTimeline(value) {
     removed: supplement.removed.map((each) => named(REMOVAL, each)),
     list_rulings: supplement.list_rulings.map(hex),
   };
+  timeline.departure = plan[1];
   timeline.destination = plan[2];
   timeline.containers = plan[6];
   // The extension alternates field numbers and values.

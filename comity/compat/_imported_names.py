@@ -36,6 +36,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "api.gateway.routes._proofs.certificates": {
         "CourseSelector": "contracts.proofs.certificate_selection:CourseSelector",
     },
+    "api.gateway.routes._reports.statistics": {
+        "IdentifierError": "contracts.kernel.identifiers:IdentifierError",
+        "TradeFigure": "api.gateway._models.records:TradeFigure",
+    },
     "api.history": {
         "Course": "contracts.escort.timeline:Course",
         "introduces_courses": "contracts.queries._timelines:introduces_timelines",
@@ -65,6 +69,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "course_of": "contracts.escort.changeover:course_of",
         "course_view": "contracts.escort._timeline_views:timeline_view",
     },
+    "contracts.kernel.parameters": {
+        "parse_place": "contracts.kernel.identifiers:parse_place",
+    },
     "contracts.proofs.certificate_check": {
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
     },
@@ -77,14 +84,34 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "contracts.queries.dwell": {
         "may_introduce_courses": "contracts.queries._timelines:may_introduce_timelines",
     },
+    "contracts.queries.lists": {
+        "ACCEPTED": "contracts.declaration.record:ACCEPTED",
+        "CLEARED": "contracts.declaration.record:CLEARED",
+        "RELEASED": "contracts.declaration.record:RELEASED",
+        "UNDER_CONTROL": "contracts.declaration.record:UNDER_CONTROL",
+        "net_masses": "contracts.declaration.v3.net_mass:net_masses",
+    },
+    "contracts.queries.trade": {
+        "shares_of": "contracts.queries.lists:shares_of",
+    },
     "contracts.registry.v4.contract": {
         "ROLES": "contracts.kernel.machine:ROLES",
     },
     "ledger.archive.trust": {
         "verify_checkpoint": "ledger.tlog.policy:verify_checkpoint",
     },
+    "nodes.cli.archives.dwell": {
+        "EXIT_USAGE": "nodes.exit_status:EXIT_USAGE",
+        "stop": "nodes.cli.offline:stop",
+    },
     "nodes.cli.declarations.imports": {
         "LodgedDeclaration": "api.formats._already_lodged:Candidate",
+    },
+    "nodes.cli.proofs.verify": {
+        "policy_option": "nodes.cli.offline:policy_option",
+    },
+    "nodes.cli.registrar.proposal_review": {
+        "SCHEMAS_4": "contracts.governance.payloads:SCHEMAS_4",
     },
     "nodes.config": {
         "KeyLocation": "ledger.keys.loader:KeyLocation",
@@ -104,6 +131,12 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "nodes.execution.log_index": {
         "course_dwell_writes": "nodes.execution.dwell_index:course_dwell_writes",
         "keeps_courses": "contracts.queries._timelines:keeps_timelines",
+    },
+    "nodes.execution.state_lists": {
+        "TradeShare": "contracts.queries.lists:TradeShare",
+        "counts_of": "contracts.queries.trade:counts_of",
+        "group_of": "contracts.queries.trade:group_of",
+        "shares_of": "contracts.queries.lists:shares_of",
     },
     "nodes.intake.pending": {
         "LineAdmission": "nodes.intake._backlog:LinkAdmission",

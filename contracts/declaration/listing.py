@@ -23,4 +23,7 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
             yield task_of(pending)
 
 
-LISTING = Listing(_summary, _tasks)
+# A sealed field is not in the payload, which has only its commitment. So it never reaches the index.
+_NAMES = ("consignor", "consignee", "parties.name", "parties.other_name", "documents.number", "goods.description")
+
+LISTING = Listing(_summary, _tasks, names=tuple(f"content.{name}" for name in _NAMES))

@@ -19,8 +19,8 @@ from comity.contracts.declaration.record import (
     Declaration,
     number_key,
 )
-from comity.contracts.kernel._released_tables import parse_national_number_1
-from comity.contracts.kernel.identifiers import CnNumber, IdentifierError, KzNumber
+from comity.contracts.kernel._released_tables import NUMBER_FORMATS_1, parse_national_number_1
+from comity.contracts.kernel.identifiers import CnNumber, IdentifierError, KzNumber, _parse_other_number
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.official_time import local_date
 from comity.contracts.kernel.outcome import Outcome
@@ -39,11 +39,22 @@ def _is_signed_by_home(ctx: Context) -> bool:
     return bool(ctx.issuer.authority == ctx.record.home)
 
 
+def _parse_number(ctx: Context, country: str, text: str) -> object:
+    """Since version 4, the number of a country without a format of its own may have dots."""
+    if (
+        "." in text
+        and country not in NUMBER_FORMATS_1
+        and int((ctx.working.row("contract/declaration") or (1,))[0]) >= 4
+    ):
+        return _parse_other_number(text)
+    return parse_national_number_1(country, text)
+
+
 def _number_refusal(ctx: Context) -> Outcome | None:
     """Return why the sender's authority cannot give the payload's number to this declaration, or None."""
     country, text = ctx.issuer.country, ctx.payload["number"]
     try:
-        number = parse_national_number_1(country, text)
+        number = _parse_number(ctx, country, text)
     except IdentifierError:
         return Outcome.DECLARATION_NUMBER_INVALID
     today = local_date(country, ctx.time_ms, ctx.parameters.zones)

@@ -24,6 +24,7 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
+from comity.contracts.declaration._citations import is_citation
 from comity.contracts.declaration.commitments import Opening, Salts, check_openings, commit_fields, commitments_of
 from comity.contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS, parse_sealed_name
 from comity.contracts.kernel.identifiers import IdentifierError
@@ -125,12 +126,16 @@ def _open_value(content: Mapping[str, Any], name: str) -> Any:
 
 
 def every_private_field(content: Mapping[str, Any]) -> list[str]:
-    """Return the names of all open fields of a content that may be sealed. Certificates are not among them."""
+    """Return the names of all open fields of a content that may be sealed. Certificates and citations stay open."""
     names = [name for name in SEALABLE_FIELDS if name in content]
     for position, item in enumerate(content["goods"]):
         names += [f"goods/{position}/{field}" for field in SEALABLE_ITEM_FIELDS if field in item]
     documents = enumerate(content.get("documents", ()))
-    return names + [f"documents/{position}" for position, document in documents if "certificate" not in document]
+    return names + [f"documents/{position}" for position, document in documents if not _stays_open(document)]
+
+
+def _stays_open(document: Mapping[str, Any]) -> bool:
+    return "certificate" in document or is_citation(document)
 
 
 def default_sealed_fields(content: Mapping[str, Any]) -> list[str]:

@@ -3,12 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
-from comity.contracts.escort.record import Movement
+from comity.contracts.escort.record import OFFERED, PLANNED, STARTED, Movement
 from comity.contracts.escort.views import movement_pending
+from comity.contracts.governance.changes import contract_version
 from comity.contracts.kernel.listing import Listing, Summary, Task
+from comity.contracts.kernel.machine import OFFICER, TERMINAL
 from comity.contracts.kernel.plain_view import task_of
 from comity.contracts.kernel.working_set import WorkingSet
+
+_AT_A_POST = (PLANNED, OFFERED)
+# Since this version, an officer may sign in the place of a gate.
+_FIRST_BY_HAND_VERSION = 3
 
 
 def _summary(record: Movement) -> Summary:
@@ -16,7 +23,13 @@ def _summary(record: Movement) -> Summary:
 
 
 def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
-    return map(task_of, movement_pending(record))
+    """A truck that stands at a post waits for its officers as much as for its gate: the post may have no devices."""
+    is_at_post = record.state in _AT_A_POST or (record.state == STARTED and record.truck_at_border_ms is not None)
+    for task in map(task_of, movement_pending(record)):
+        if is_at_post and task.roles == (TERMINAL,) and contract_version(working, "escort") >= _FIRST_BY_HAND_VERSION:
+            yield replace(task, roles=(TERMINAL, OFFICER))
+        else:
+            yield task
 
 
 LISTING = Listing(_summary, _tasks, ignores=("position", "position_count", "batch_count", "late_reports", "flagged"))

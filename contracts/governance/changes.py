@@ -40,6 +40,7 @@ from comity.contracts.kernel.official_time import local_date, parse_zones
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import (
     PARAMETERS,
+    _with_derived,
     check_parameter,
     decode_parameter,
     encode_parameter,
@@ -133,7 +134,7 @@ def changes_refusal(ctx: Context, changes: tuple[Change, ...]) -> Outcome | None
     strict = _is_strict_about_keys(ctx.working)
     if _shares_key_between_authorities(ctx.working, changes) or (strict and _reuses_log_key(ctx.working, changes)):
         return Outcome.GOVERNED_KEY_TAKEN
-    return _contradiction(ctx.working, changes)
+    return _contradiction(ctx.working, changes, find_contradiction)
 
 
 def _pending_change(working: WorkingSet, topic: str) -> Change | None:
@@ -172,7 +173,9 @@ def _reuses_log_key(working: WorkingSet, changes: tuple[Change, ...]) -> bool:
     return not registrars.isdisjoint(log_keys)
 
 
-def _contradiction(working: WorkingSet, changes: tuple[Change, ...]) -> Outcome | None:
+def _contradiction(
+    working: WorkingSet, changes: tuple[Change, ...], find: Callable[[Callable[[str], int | str]], str | None]
+) -> Outcome | None:
     """Check that the new parameter values are consistent with both the current and the pending values of the others.
 
     Both matter, because a pending change has its own height and may be withdrawn. A contradiction that these changes do
@@ -190,7 +193,7 @@ def _contradiction(working: WorkingSet, changes: tuple[Change, ...]) -> Outcome 
         waiting = None if name in new else _pending_change(working, f"parameter/{name}")
         return now(name) if waiting is None else _parameter_value(waiting[3])
 
-    wrong = find_contradiction(now) or find_contradiction(later)
+    wrong = find(now) or find(later)
     return Outcome.PARAMETERS_CONTRADICT if wrong and concerned else None
 
 
@@ -239,7 +242,8 @@ def _is_introduced(working: WorkingSet, name: str) -> bool:
 
 
 def _parameter_effect(effect: ChangeContext, change: Fields) -> None:
-    effect.working.put(parameter_key(change["name"]), parameter_row(_parameter_value(change["to"])))
+    for name, value in _with_derived({change["name"]: _parameter_value(change["to"])}).items():
+        effect.working.put(parameter_key(name), parameter_row(value))
 
 
 def parameter_row(value: int | str) -> tuple[int | str, ...]:

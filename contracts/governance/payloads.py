@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from comity.contracts.governance.document_changes import DOCUMENT_KIND, DOCUMENT_REQUIREMENT
+from comity.contracts.kernel._corridor import MAX_CORRIDOR_BYTES
 from comity.contracts.kernel.canonical import canonical_text
 from comity.contracts.kernel.identifiers import IdentifierError, parse_date, parse_participant_id
 from comity.contracts.kernel.outcome import Outcome
@@ -60,8 +61,8 @@ def parse_proposal_id(proposal_id: str) -> str:
     return proposal_id
 
 
-def _integer_or_text() -> Type:
-    number, words = integer(-(2**53), 2**53), text(MAX_PARAMETER_CHARS)
+def _integer_or_text(longest: int) -> Type:
+    number, words = integer(-(2**53), 2**53), text(longest)
 
     def check(path: str, value: object) -> None:
         (words if type(value) is str else number).check(path, value)
@@ -82,13 +83,18 @@ _OVERLAP = Field(
 )
 _DATE = identifier(parse_date, "date, YYYY-MM-DD")
 
-PARAMETER = Schema(
-    (
-        Field("name", text(MAX_PARAMETER_NAME_CHARS)),
-        Field("from", _integer_or_text(), meaning="the value in force, which this one replaces"),
-        Field("to", _integer_or_text()),
+
+def _parameter_change(longest: int) -> Schema:
+    return Schema(
+        (
+            Field("name", text(MAX_PARAMETER_NAME_CHARS)),
+            Field("from", _integer_or_text(longest), meaning="the value in force, which this one replaces"),
+            Field("to", _integer_or_text(longest)),
+        )
     )
-)
+
+
+PARAMETER = _parameter_change(MAX_PARAMETER_CHARS)
 CONTRACT = Schema(
     (
         Field("name", identifier(parse_contract_name, "contract name")),
@@ -213,6 +219,11 @@ CHANGE_4 = _change(
     document_kind=map_of(DOCUMENT_KIND, name="document kind change"),
     document_requirement=map_of(DOCUMENT_REQUIREMENT, name="document requirement change"),
 )
+_CHANGE_5 = _change(
+    {},
+    **{each.name: each.type for each in CHANGE_4.fields}
+    | {"parameter": map_of(_parameter_change(MAX_CORRIDOR_BYTES), name="parameter change")},
+)
 
 _PROPOSAL = Field(
     "proposal", sha256(), meaning="id of the proposing statement, so that the decision refers to exactly that text"
@@ -265,3 +276,5 @@ SCHEMAS: dict[str, Schema] = {
 SCHEMAS_3 = SCHEMAS | {"propose": _propose(CHANGE_3)}
 # Version 4 adds the kinds of document, and their requirements.
 SCHEMAS_4 = SCHEMAS | {"propose": _propose(CHANGE_4)}
+# Version 5 allows a parameter as long as a corridor.
+_SCHEMAS_5 = SCHEMAS | {"propose": _propose(_CHANGE_5)}

@@ -480,9 +480,19 @@ def parse_date(text: str) -> datetime.date:
 NATIONAL_NUMBERS: dict[str, Callable[[str], object]] = {"CN": parse_cn_number, "KZ": parse_kz_number}
 
 
+def _parse_other_number(text: str) -> Ucr:
+    """Parse a number of a country without a format of its own: as a UCR, and with dots between letters or digits."""
+    _expect_length_within("number", text, MAX_UCR_CHARS)
+    _expect_chars("number", text, 0, len(text), UCR_CHARS | {"."}, "A-Z, 0-9, -, / or .")
+    for index, char in enumerate(text):
+        if char == "." and not {text[:index][-1:], text[index + 1 : index + 2]} <= UPPER_OR_DIGIT:
+            raise IdentifierError("number", index + 1, "a dot only between letters or digits", "'.'")
+    return Ucr(text)
+
+
 def parse_national_number(country: str, text: str) -> None:
-    """Validate a declaration number issued by `country`. Countries without a known format use the UCR format."""
-    NATIONAL_NUMBERS.get(country, parse_ucr)(text)
+    """Validate a declaration number issued by `country`."""
+    NATIONAL_NUMBERS.get(country, _parse_other_number)(text)
 
 
 def parse_declaration_number(text: str) -> object:
@@ -492,4 +502,4 @@ def parse_declaration_number(text: str) -> object:
             return parse(text)
         except IdentifierError:
             continue
-    return parse_ucr(text)
+    return _parse_other_number(text)

@@ -54,7 +54,8 @@ def _no_tasks(record: Any, working: WorkingSet) -> tuple[Task, ...]:
 class Listing:
     """A contract's declaration for lists and search. That of the newest version applies to all its records.
 
-    - `names`: the text fields of payloads that search covers. Identifiers are always covered.
+    - `names`: the text fields of payloads that search covers, as paths such as `content.goods.description`, which
+      pass through lists. Identifiers are always covered.
     - `adds_tasks`: tasks that this contract adds to the records of other contracts, by contract name.
     - `prioritises`: why a record is served before others, or "", by contract name.
     - `ignores`: record fields that change often and affect no list.

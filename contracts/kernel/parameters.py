@@ -17,8 +17,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 
+from comity.contracts.kernel._corridor import NO_CORRIDOR, Corridor, check_post_code, parse_corridor
 from comity.contracts.kernel.goods_tolerances import NO_TOLERANCES, check_goods_tolerances
-from comity.contracts.kernel.identifiers import IdentifierError, parse_place
+from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.official_time import Zones, check_zones, parse_zones
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.cbor import decode, encode
@@ -73,9 +74,13 @@ def _check_posts(text: str) -> None:
         raise Misuse(f"parameter posts: expected at most {MAX_POSTS} different posts, got {len(codes)}")
     for code in codes:
         try:
-            parse_place(f"{code}@0,0" if "/" in code else code)
+            check_post_code(code)
         except IdentifierError as error:
             raise Misuse(f"parameter posts: {error}") from error
+
+
+def _check_corridor(text: str) -> None:
+    parse_corridor(text)
 
 
 def _check_bound_roles(text: str) -> None:
@@ -193,6 +198,12 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
         "1: a release, a control and the answer to an amendment must name the version or amendment",
         ("declaration", 4),
     ),
+    "corridor": TextParameter(
+        NO_CORRIDOR,
+        _check_corridor,
+        "the corridor file: time zones, languages, posts and routes; once set, it decides `posts` and `zones`",
+        ("governance", 5),
+    ),
 }
 # The original parameters. Every genesis state has a record for each, so that existing ledgers replay unchanged.
 GENESIS_PARAMETERS = (
@@ -248,10 +259,32 @@ def find_contradiction(get: Callable[[str], int | str]) -> str | None:
     return None
 
 
+def _route_contradiction(get: Callable[[str], int | str]) -> str | None:
+    """Return a message if a plan that follows a route of the corridor would be rejected, otherwise None."""
+    corridor = parse_corridor(str(get("corridor")))
+    for route in corridor.routes if corridor else ():
+        longest_s = max(route.limit_to_border_s, route.limit_to_destination_s)
+        for name, needed in (("corridor_m", route.corridor_m), ("leg_limit_s", longest_s)):
+            if needed > int(get(name)):
+                return f"{name}: the route {' - '.join(route.posts)} needs at least {needed}, got {get(name)}"
+    return None
+
+
+def _with_derived(values: Mapping[str, int | str]) -> dict[str, int | str]:
+    """Return parameter values, with those that their corridor decides. Raises Misuse if they state others."""
+    corridor = parse_corridor(str(values.get("corridor", NO_CORRIDOR)))
+    derived = corridor.derived_parameters() if corridor else {}
+    for name, value in derived.items():
+        if set(str(values.get(name, value)).split(" ")) != set(value.split(" ")):
+            raise Misuse(f"parameter {name}: the corridor file decides it, as {value}: leave it out")
+    return {**values, **derived}
+
+
 def genesis_parameters(named: Mapping[str, int | str]) -> dict[str, int | str]:
     """Return the parameters that have a record in the genesis state, with their initial values."""
     for name, value in sorted(named.items()):
         check_parameter(name, value)
+    named = _with_derived(named)
     return {
         name: named.get(name, rule.default)
         for name, rule in PARAMETERS.items()
@@ -293,6 +326,7 @@ class Parameters:
     second_scale: int = 0
     outvoted_scale_limit: int = 1
     named_decisions: int = 0
+    corridor: Corridor | None = None
 
     def mass_within_tolerance(self, one_g: int, other_g: int) -> bool:
         """Return whether two masses differ by at most the relative or the fixed tolerance, using only integers."""
@@ -319,5 +353,8 @@ def _parameters_of(records: tuple[bytes | None, ...]) -> Parameters:
     zones = parse_zones(str(values.pop("zones")))
     bound_roles = str(values.pop("bound_roles"))
     tolerances = str(values.pop("goods_tolerances"))
+    corridor = parse_corridor(str(values.pop("corridor")))
     numbers = {name: int(value) for name, value in values.items()}
-    return Parameters(posts=posts, zones=zones, bound_roles=bound_roles, goods_tolerances=tolerances, **numbers)
+    return Parameters(
+        posts=posts, zones=zones, bound_roles=bound_roles, goods_tolerances=tolerances, corridor=corridor, **numbers
+    )

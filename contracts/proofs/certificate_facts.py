@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from comity.contracts.declaration._citations import Citation, citations_of, noted_citation
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.views import movement_view
 from comity.contracts.proofs._recorded_history import RecordedHistory, SupportingDocument
@@ -56,6 +57,10 @@ def certificate_facts(report: CertificateReport) -> Facts:
         }
     if report.story is not None:
         facts |= _story(report.story) | {"state": report.state}
+    if cited := _cited_legs(report):
+        facts["cites"] = [
+            {"declaration": ucr, **each._asdict(), "sha256": each.sha256.hex(), "checked": False} for ucr, each in cited
+        ]
     if isinstance(report.story, RecordedHistory):
         facts |= _timeline(report.story)
     if report.abridgement is not None:
@@ -69,6 +74,16 @@ def certificate_facts(report: CertificateReport) -> Facts:
             "replayed_until": report.replayed_until,
         }
     return facts
+
+
+def _cited_legs(report: CertificateReport) -> list[tuple[str, Citation]]:
+    """Return what the statements of a valid certificate cite on other ledgers, each with the subject that cites it."""
+    found: list[tuple[str, Citation]] = []
+    for _, statement in report.certificate.statements if report.holds and report.certificate else ():
+        payload: Any = statement.payload
+        noted = noted_citation(payload) if statement.kind.endswith(".note") else None
+        found += [(statement.sub, each) for each in (*citations_of(payload.get("content", {})), noted) if each]
+    return list(dict.fromkeys(found))
 
 
 def _timeline(story: RecordedHistory) -> Facts:

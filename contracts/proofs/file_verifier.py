@@ -48,7 +48,7 @@ def kind_of(data: bytes, name: str = "") -> FileKind | None:
 
 
 def verify_file(data: bytes, name: str, context: Context) -> Verification:
-    """Verify a proof, receipt, status proof, crossing pass, crossing certificate or evidence bundle, offline.
+    """Verify a proof, receipt, status proof, crossing pass, crossing certificate, journey or evidence, offline.
 
     An invalid or unrecognised file gives failed checks, never an exception.
 
@@ -193,12 +193,28 @@ _MAX_CROSSING_BYTES = 4 * 1024 * 1024
 
 def _check_crossing(data: bytes, context: Context) -> Verification:
     from comity.contracts.proofs.certificate_check import check_certificate
-    from comity.contracts.proofs.certificate_facts import certificate_facts
+    from comity.contracts.proofs.certificate_facts import _cited_legs, certificate_facts
 
     report = check_certificate(context.policy, data)
-    found = Verification("crossing", report.checks, report.not_checked, certificate_facts(report), report.summary)
+    cited = tuple(
+        f"the previous leg that {ucr} cites: {each.number} on {each.ledger or '?'}, SHA-256 {each.sha256.hex() or '?'}"
+        for ucr, each in _cited_legs(report)
+    )
+    not_checked = (*report.not_checked, *cited)
+    found = Verification("crossing", report.checks, not_checked, certificate_facts(report), report.summary)
     found.tree, found.pin = report.checkpoint, None if report.quorum is None else report.quorum.pin
     return found
+
+
+# A test keeps these equal to those of `contracts.proofs._journey.file`.
+_JOURNEY = b"\x82\x71comity.journey.v1"
+_MAX_JOURNEY_BYTES = 16 * 1024 * 1024
+
+
+def _check_journey(data: bytes, context: Context) -> Verification:
+    from comity.contracts.proofs._journey.check import journey_verification
+
+    return journey_verification(data, context)
 
 
 KINDS: tuple[FileKind, ...] = (
@@ -259,5 +275,13 @@ KINDS: tuple[FileKind, ...] = (
         _MAX_CROSSING_BYTES,
         lambda data: data.startswith((_CROSSING, _ABRIDGED_CROSSING, *_TIMELINE_CROSSINGS)),
         _check_crossing,
+    ),
+    FileKind(
+        "journey",
+        "a journey file",
+        ".journey",
+        _MAX_JOURNEY_BYTES,
+        lambda data: data.startswith(_JOURNEY),
+        _check_journey,
     ),
 )

@@ -25,6 +25,7 @@ class Context:
         present: True if the file was fetched just now. Retired keys are then accepted only for their last checkpoint.
         is_prefix: Returns whether a tree is a prefix of a pinned one, using the log's tiles. None if they are
         unavailable.
+        other_policies: The trust files of further ledgers, for a journey file.
     """
 
     policy: bytes
@@ -35,6 +36,7 @@ class Context:
     seals: tuple[str, ...] | None = None
     present: bool = False
     is_prefix: Callable[[Checkpoint, Pin], bool] | None = None
+    other_policies: tuple[bytes, ...] = ()
 
 
 @dataclass(slots=True)

@@ -5,7 +5,8 @@ of its movement are computed again, and compared with those counted so far. So a
 needs no rule of its own here.
 
 Guarantee: the result for a statement is the same whether it is read from the state after its block or from any later
-state. A validator can therefore rebuild its index from the present records.
+state. A validator can therefore rebuild its index from the present records. The one exception is a movement with so
+many findings that its record has dropped one that delayed an offer.
 """
 
 from __future__ import annotations
@@ -69,9 +70,12 @@ _SPANS_OF = {
     for each in _SPANS.values()
     for what in (*each.begins, *each.ends, *each.abandons)
 }
+_ANSWER_ENDS = (*_SPANS["answer"].ends, *_OFFER_ENDS)
 _happened_ms = attrgetter("happened_ms")
 # The fields of a `Measurement` without its MRN. Tuples are much cheaper to build and compare.
 _Interval = tuple[str, str, str, int, int]
+# An interval's name, its duration, and when its end happened and was recorded.
+_Wait = tuple[str, int, int, int]
 
 
 def _spans(steps: Iterable[Step]) -> Iterator[tuple[str, int, Step]]:
@@ -96,6 +100,48 @@ def _spans(steps: Iterable[Step]) -> Iterator[tuple[str, int, Step]]:
                 began[name] = step.happened_ms
 
 
+def _blocked_ms(blocks: Sequence[tuple[int, int]], from_ms: int, until_ms: int) -> int:
+    """Return how much of a period is covered by sorted periods, which may overlap."""
+    total_ms = 0
+    for began_ms, ended_ms in blocks:
+        if (covered_ms := min(ended_ms, until_ms) - max(began_ms, from_ms)) > 0:
+            total_ms, from_ms = total_ms + covered_ms, ended_ms
+    return total_ms
+
+
+def _waits(record: Movement, timeline: Timeline, steps: Sequence[Step], time_ms: int) -> Iterator[_Wait]:
+    """Yield the intervals, each charged to the side whose turn it was.
+
+    The destination side cannot accept an offer while the departure side has a finding to answer. That time moves from
+    `answer` to the `offer` before it.
+    """
+    blocks = sorted(
+        (each.happened_ms, each.answered_ms if each.answered_ms and each.answered_ms <= time_ms else time_ms)
+        for each in timeline.findings
+        if each.authority == record.plan.departure and each.recorded_ms <= time_ms
+    )
+    for name, began_ms, step in _spans(steps):
+        ended_ms = step.happened_ms
+        took_ms = ended_ms - began_ms
+        if blocks and name == "answer":
+            took_ms -= _blocked_ms(blocks, began_ms, ended_ms)
+        elif blocks and name == "offer":
+            ends_ms = [each.happened_ms for each in steps if each.what in _ANSWER_ENDS and each.happened_ms >= ended_ms]
+            took_ms += _blocked_ms(blocks, ended_ms, min(ends_ms, default=ended_ms))
+        yield name, took_ms, ended_ms, step.recorded_ms
+
+
+def border_wait(record: Movement) -> tuple[int | None, int | None]:
+    """Return when a movement reached the border, and its `border` interval in ms. Each is None until it is known."""
+    steps = [step for step in timeline_of(record).steps[:_STEPS_READ] if step.what in _SPANS_OF and not step.void]
+    for name, began_ms, step in _spans(steps):
+        if name == "border":
+            return began_ms, step.happened_ms - began_ms
+    rerouted_ms = max((step.happened_ms for step in steps if step.what == "rerouted"), default=0)
+    arrivals_ms = [step.happened_ms for step in steps if step.what in (_TRUCK, _GATE)]
+    return min((each for each in arrivals_ms if each >= rerouted_ms), default=None), None
+
+
 def _post_at(record: Movement, timeline: Timeline, side: str, recorded_ms: int) -> str:
     """Return the post of one side as it was planned at a block time."""
     name = "exit_post" if side == DEPARTURE else "entry_post"
@@ -110,15 +156,15 @@ def _intervals(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequ
     """Return the intervals within a movement's first steps, as of a block time."""
     timeline = timeline_of(record)
     steps = [step for step in timeline.steps[:step_count] if step.what in _SPANS_OF and not 0 < step.void <= time_ms]
-    spans = [(name, began_ms, step.happened_ms, step.recorded_ms) for name, began_ms, step in _spans(steps)]
+    spans = list(_waits(record, timeline, steps, time_ms))
     compared = BORDER_WAIVED if waivers_ms else BORDER_NOT_WAIVED
     spans += [(compared, *each[1:]) for each in spans if each[0] == "border"]
     if waivers_ms:
         reached_ms = [step.happened_ms for step in steps if step.what in (_TRUCK, _GATE)]
-        spans += [("waiver", min([each, *reached_ms]), each, each) for each in waivers_ms]
+        spans += [("waiver", each - min([each, *reached_ms]), each, each) for each in waivers_ms]
     return [
-        (_post_at(record, timeline, side, recorded_ms), side, name, ended_ms, ended_ms - began_ms)
-        for name, began_ms, ended_ms, recorded_ms in spans
+        (_post_at(record, timeline, side, recorded_ms), side, name, ended_ms, took_ms)
+        for name, took_ms, ended_ms, recorded_ms in spans
         for side in INTERVALS[name].sides
     ]
 

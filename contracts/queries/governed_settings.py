@@ -14,6 +14,7 @@ from comity.contracts.governance.changes import contract_version
 from comity.contracts.governance.extra_cosigners import agreed_keys, read_agreed_cosigners
 from comity.contracts.governance.legal_basis import periods_from_row
 from comity.contracts.governance.record import CONTRACT_LIST, OPEN_LIST, ROOT, SCHEDULE, last_change_key, pending_key
+from comity.contracts.kernel._corridor import parse_corridor
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, parameter_key, parameter_value
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.cbor import decode
@@ -35,6 +36,8 @@ def parameter_keys() -> list[str]:
 def parameters_view(records: Mapping[str, bytes]) -> list[View]:
     """Return each parameter with its value, limits, last change and pending change."""
     working = WorkingSet(records)
+    corridor = parse_corridor(str(parameter_value(records.get, "corridor")))
+    derived = corridor.derived_parameters() if corridor else {}
     return [
         {
             "name": name,
@@ -43,7 +46,7 @@ def parameters_view(records: Mapping[str, bytes]) -> list[View]:
             "lowest": rule.lowest if isinstance(rule, IntegerParameter) else None,
             "highest": rule.highest if isinstance(rule, IntegerParameter) else None,
             "meaning": rule.meaning,
-            **topic_view(working, f"parameter/{name}"),
+            **topic_view(working, f"parameter/{'corridor' if name in derived else name}"),
         }
         for name, rule in PARAMETERS.items()
     ]

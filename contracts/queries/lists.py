@@ -15,24 +15,30 @@ them. Declarations, movements and participants have lists with further facets; a
     work           who must act, in which role, contract               urgent, with priority, longest waiting
     due            authority that has custody                          earliest deadline first
     trade          month, heading, home, partner, whether recognised   by time of lodging
+    shares         post, flow, as `trade`; also the importer's headings by time of lodging
     trips          viewer (carrier, receiver, declarants)              by time of planning
     crossings      authority of departure                              by time of handover
+    citations      the goods of another ledger that are cited, or `open`  by UCR
 """
 
 from __future__ import annotations
 
-import datetime
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, fields
-from functools import cache, lru_cache
+from functools import cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from comity.contracts.declaration.record import ACCEPTED, CLEARED, RELEASED, UNDER_CONTROL, Declaration
-from comity.contracts.declaration.v3.net_mass import net_masses
+from comity.contracts.declaration._citations import MAX_CITATIONS, recorded_citations
+from comity.contracts.declaration.record import CLEARED, Declaration
+from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import DISCHARGED, REFUSED, Movement, active_terminal_authorities, movement_parties
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.queries._figures.trade import BILATERAL, trade_lines
+from comity.contracts.queries._figures.trade import HEADING_DIGITS as HEADING_DIGITS
+from comity.contracts.queries._figures.trade import SEVERAL as SEVERAL
 from comity.contracts.queries.work import LISTINGS, contract_of_type, work_of
 from comity.contracts.registry.record import Participant
 
@@ -43,8 +49,10 @@ RECORDS = "records"
 WORK = "work"
 DUE = "due"
 TRADE = "trade"
+_SHARES = "shares"
 TRIPS = "trips"
 CROSSINGS = "crossings"
+_CITATIONS = "citations"
 # The facets of each list, in the order in which a row has them.
 FACETS: dict[str, tuple[str, ...]] = {
     DECLARATIONS: ("viewer", "home", "partner", "status", "recognition"),
@@ -54,20 +62,22 @@ FACETS: dict[str, tuple[str, ...]] = {
     WORK: ("by", "role", "contract"),
     DUE: ("custody",),
     TRADE: ("month", "heading", "home", "partner", "recognised"),
+    _SHARES: ("post", "flow", "month", "heading", "home", "partner", "recognised"),
     TRIPS: ("viewer",),
+    _CITATIONS: ("cited",),
     CROSSINGS: ("departure",),
 }
 # Lists sorted by a number and then by record key. The others are sorted by key alone.
-NUMBERED = frozenset({DECLARATIONS, RECORDS, WORK, DUE, TRADE, TRIPS, CROSSINGS})
+NUMBERED = frozenset({DECLARATIONS, RECORDS, WORK, DUE, TRADE, _SHARES, TRIPS, CROSSINGS})
 # The viewer that stands for everyone who may see all records.
 ALL = "*"
 FLAGGED = ("flagged",)
 RECOGNISED = "recognised"
 OPEN, OVER = "open", "over"
 NUMBER_BYTES = 8
-HEADING_DIGITS = 4
-_DAY_S = 86_400
-_IN_TRADE = (ACCEPTED, UNDER_CONTROL, RELEASED, CLEARED)
+_VOID = ("rejected", "refused", "invalidated")
+# In place of `recognised`, for a heading that only the importer uses.
+_IMPORTED = "imported"
 
 # In the work list, the rank is stored above the time in the sort number.
 _RANK_SHIFT = 56
@@ -93,8 +103,13 @@ def phase_of(state: str) -> str:
     return OVER if state in (DISCHARGED, REFUSED) else OPEN
 
 
-def rows_of(record: Any, declarant_of: DeclarantOf, working: WorkingSet | None = None) -> tuple[Row, ...]:
-    """Return a record's list rows in no particular order. `working` has the other records that listings may read."""
+def rows_of(
+    record: Any, declarant_of: DeclarantOf, working: WorkingSet | None = None, posts: Sequence[str] = ()
+) -> tuple[Row, ...]:
+    """Return a record's list rows in no particular order. `working` has the other records that listings may read.
+
+    For a declaration, `posts` are those that its goods are carried through.
+    """
     record_type: type = type(record)
     contract = contract_of_type(record_type)
     if contract is None:
@@ -102,7 +117,7 @@ def rows_of(record: Any, declarant_of: DeclarantOf, working: WorkingSet | None =
     if isinstance(record, Movement):
         rows = _movement_rows(record, declarant_of)
     elif isinstance(record, Declaration):
-        rows = _declaration_rows(record)
+        rows = _declaration_rows(record, posts)
     elif isinstance(record, Participant):
         rows = (Row(PARTICIPANTS, (ALL, role, *(FLAGGED if record.flagged else ("",)))) for role in record.roles)
     else:
@@ -135,19 +150,31 @@ def _dated_movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterato
     plan = record.plan
     for viewer in filter(None, (ALL, plan.carrier, plan.receiver, *map(declarant_of, record.came_with()))):
         yield Row(TRIPS, (viewer,), _number(plan.planned_ms))
-    for handover in record.custody_passages()[1:2]:
-        yield Row(CROSSINGS, (plan.departure,), _number(handover.since_ms))
+    if (crossed_ms := crossed_at_ms(plan, timeline_of(record))) is not None:
+        yield Row(CROSSINGS, (plan.departure,), _number(crossed_ms))
 
 
-def _declaration_rows(record: Declaration) -> Iterator[Row]:
+def _declaration_rows(record: Declaration, posts: Sequence[str]) -> Iterator[Row]:
     since_ms = max(record.since_ms, record.recognition.since_ms)
     facets = (record.home, record.partner, record.status, record.recognition.state)
     for viewer in filter(None, (ALL, record.declarant, record.carrier)):
         yield Row(DECLARATIONS, (viewer, *facets), _number(since_ms))
-    for share in shares_of(record):
-        recognised = "" if share.recognised_g is None else RECOGNISED
-        group = (share.month, share.heading, share.home, share.partner, recognised)
-        yield Row(TRADE, group, _number(record.lodged_ms))
+    yield from _citation_rows(record)
+    for line in trade_lines(record):
+        recognised = RECOGNISED if line.sums.recognised else "" if line.sums.declarations else _IMPORTED
+        group = (line.month, line.heading, line.home, line.partner, recognised)
+        if line.flow == BILATERAL and line.sums.declarations:
+            yield Row(TRADE, group, _number(record.lodged_ms))
+        for post in ("", *posts):
+            yield Row(_SHARES, (post, line.flow, *group), _number(record.lodged_ms))
+
+
+def _citation_rows(record: Declaration) -> Iterator[Row]:
+    citations = recorded_citations(record)
+    if citations and record.status not in _VOID:
+        yield from (Row(_CITATIONS, (each.key,)) for each in citations[:MAX_CITATIONS])
+        if record.status != CLEARED:
+            yield Row(_CITATIONS, (OPEN,))
 
 
 def _record_rows(contract: Contract, record: Any) -> Iterator[Row]:
@@ -166,10 +193,6 @@ def _work_rows(contract: str, record: Any, working: WorkingSet) -> Iterator[Row]
             yield Row(WORK, (task.by, role, contract), order)
 
 
-# Used instead of a heading for a goods list that has several.
-SEVERAL = "several"
-
-
 @dataclass(frozen=True, slots=True)
 class TradeShare:
     """A declaration's contribution to one month's trade in one Harmonized System heading and direction."""
@@ -183,24 +206,12 @@ class TradeShare:
 
 
 def shares_of(record: Any) -> tuple[TradeShare, ...]:
-    """Return a declaration's contributions to trade statistics; none unless it is accepted and still valid.
-
-    The month is the UTC month of lodging, so that later decisions do not change it.
-    """
-    if not isinstance(record, Declaration) or record.status not in _IN_TRADE:
-        return ()
-    month = _month_of(record.lodged_ms // 1000 // _DAY_S)
-    masses = net_masses(record.content, HEADING_DIGITS, SEVERAL)
-    recognised = record.recognised()
+    """Return a declaration's contributions to bilateral trade; none unless it is accepted and still valid."""
     return tuple(
-        TradeShare(month, heading, record.home, record.partner, mass_g, mass_g if recognised else None)
-        for heading, mass_g in sorted(masses.items())
+        TradeShare(month, heading, home, partner, sums.declared_g, sums.recognised_g if sums.recognised else None)
+        for flow, month, heading, home, partner, sums in trade_lines(record)
+        if flow == BILATERAL and sums.declarations
     )
-
-
-@lru_cache(64)
-def _month_of(day: int) -> str:
-    return f"{datetime.datetime.fromtimestamp(day * _DAY_S, datetime.UTC):%Y-%m}"
 
 
 @cache

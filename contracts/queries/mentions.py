@@ -11,6 +11,7 @@ payloads of the registry and governance are not covered.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
+from itertools import islice
 from typing import Any
 
 from comity.contracts.attachment_references import attachment_references
@@ -45,6 +46,8 @@ BATCH = "batch"
 # The subject of a record, unless it is one of the identifiers above; and a title or description.
 SUBJECT, NAME = "subject", "name"
 NAME_CHARS = 64
+# Each word of a name costs a row of the index, which is written with the block.
+MAX_NAMES_PER_STATEMENT = 100
 LOOKUP_KINDS = (*MENTIONED.values(), BATCH, SUBJECT, NAME, TEXT, FINGERPRINT)
 NOT_COVERED = ("registry", "governance")
 
@@ -158,8 +161,19 @@ def search_terms(kind: str, subject: str, payload: Mapping[Any, Any], issuer: st
     contract = kind.partition(".")[0]
     if contract not in _SUBJECTS:
         found[SUBJECT, subject] = None
-    for field in LISTINGS[contract].names if contract in LISTINGS else ():
-        name = payload.get(field)
-        if type(name) is str and name:
-            found[NAME, name[:NAME_CHARS].replace("\x00", " ")] = None
+    paths = LISTINGS[contract].names if contract in LISTINGS else ()
+    names = dict.fromkeys(name[:NAME_CHARS] for path in paths for name in _texts_at(payload, path))
+    for name in islice(names, MAX_NAMES_PER_STATEMENT):
+        found[NAME, name.replace("\x00", " ")] = None
     return found
+
+
+def _texts_at(value: Any, path: str) -> Iterator[str]:
+    if isinstance(value, list | tuple):
+        for each in value:
+            yield from _texts_at(each, path)
+    elif path and isinstance(value, Mapping):
+        field, _, rest = path.partition(".")
+        yield from _texts_at(value.get(field), rest)
+    elif not path and type(value) is str and value:
+        yield value

@@ -1,7 +1,7 @@
 """Trade statistics: totals of declared and recognised goods by month, heading and direction.
 
 The result depends only on the records and uses only integers, so validators and auditors get the same report.
-`contracts.queries.lists.shares_of` gives each declaration's contribution.
+`contracts.queries._figures.trade` defines each declaration's contribution.
 """
 
 from __future__ import annotations
@@ -12,7 +12,8 @@ from typing import Any, NamedTuple
 
 from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.v3.net_mass import net_masses
-from comity.contracts.queries.lists import SEVERAL, TradeShare, shares_of
+from comity.contracts.queries._figures.trade import BILATERAL, SEVERAL, TRANSIT, trade_lines
+from comity.contracts.queries.lists import TradeShare
 
 MAX_MONTHS = 24
 _CODE_DIGITS = 10
@@ -42,13 +43,13 @@ def counts_of(share: TradeShare) -> tuple[int, int, int, int]:
     return 1, share.declared_g, int(share.recognised_g is not None), share.recognised_g or 0
 
 
-def trade_of(records: Iterable[Any], first_month: str, last_month: str) -> list[TradeTotal]:
-    """Sum the trade of all records in a range of months."""
+def trade_of(records: Iterable[Any], first_month: str, last_month: str, flow: str = BILATERAL) -> list[TradeTotal]:
+    """Sum the bilateral trade, or the transit, of all records in a range of months."""
     sums: dict[tuple[str, str, str, str], tuple[int, ...]] = {}
     for record in records:
-        for share in shares_of(record):
-            if first_month <= share.month <= last_month:
-                group, counts = group_of(share), counts_of(share)
+        for line in trade_lines(record):
+            if line.flow == flow and line.sums.declarations and first_month <= line.month <= last_month:
+                group, counts = (line.month, line.heading, line.home, line.partner), line.sums[:4]
                 before = sums.get(group, (0,) * len(counts))
                 sums[group] = tuple(old + new for old, new in zip(before, counts, strict=True))
     return [TradeTotal(*group, *sums[group]) for group in sorted(sums)]
@@ -68,17 +69,17 @@ class GoodsTotal(NamedTuple):
     values: dict[str, int]  # by currency, in its smallest unit
 
 
-def goods_of(records: Iterable[Any], first_month: str, last_month: str) -> list[GoodsTotal]:
+def goods_of(records: Iterable[Any], first_month: str, last_month: str, flow: str = BILATERAL) -> list[GoodsTotal]:
     """Sum the declarations that `trade_of` counts by full HS code, origin and destination."""
     sums: dict[tuple[str, str, str, str], list[int]] = {}
     values: dict[tuple[str, str, str, str], Counter[str]] = {}
     for record in records:
-        shares = shares_of(record)
-        if not shares or not first_month <= shares[0].month <= last_month:
+        lines = trade_lines(record)
+        if not lines or lines[0].flow != flow or not first_month <= lines[0].month <= last_month:
             continue
         content = record.content
         for hs, (mass_g, value) in _by_code(content).items():
-            group = (shares[0].month, hs, content.origin, content.destination)
+            group = (lines[0].month, hs, content.origin, content.destination)
             counts = (1, mass_g, record.exits, int(bool(value)))
             before = sums.get(group, [0] * len(counts))
             sums[group] = [old + new for old, new in zip(before, counts, strict=True)]
@@ -114,7 +115,14 @@ def months_between(first_month: str, last_month: str) -> int:
 
 
 def document(
-    origin: str, size: int, first_month: str, last_month: str, figures: Iterable[Mapping[str, Any]]
+    origin: str,
+    size: int,
+    first_month: str,
+    last_month: str,
+    figures: Iterable[Mapping[str, Any]],
+    post: str = "",
+    flow: str = BILATERAL,
 ) -> dict[str, Any]:
-    """Build the trade report for the first `size` entries of the log `origin`."""
-    return {"origin": origin, "size": size, "from": first_month, "to": last_month, "figures": list(figures)}
+    """Build the trade report for the first `size` entries of the log `origin`. It names the filters that were used."""
+    filters = ({"post": post} if post else {}) | ({"transit": True} if flow == TRANSIT else {})
+    return {"origin": origin, "size": size, "from": first_month, "to": last_month, **filters, "figures": list(figures)}

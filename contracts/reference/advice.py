@@ -192,7 +192,8 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.DECLARATION_NUMBER_INVALID: Advice(
         "The number does not have the form of this country's declaration numbers.",
-        "Copy it from the national system without changes.",
+        "Copy it from the national system. Outside Kazakhstan and China, a number is up to 35 of `A-Z`, `0-9`, `-` "
+        "and `/`; from version 4 of `declaration`, it may have dots between letters or digits.",
     ),
     O.DECLARATION_NUMBER_TAKEN: Advice(
         "Another declaration has this number.",
@@ -356,8 +357,9 @@ ADVICE: dict[Outcome, Advice] = {
         "Ask its registrar to enrol the receiver, or correct the name. The receiver is liable after the handover.",
     ),
     O.POST_NOT_ALLOWED: Advice(
-        "Both authorities have agreed on a list of posts. A post of the plan is not in it, or is on the wrong side.",
-        "Choose posts from the parameter `posts`: an exit post of the departure side, and an entry post of "
+        "Both authorities have agreed on a list of posts. A post of the plan is not in it, is on the wrong side "
+        "or at another position, or does not face the other post.",
+        "Choose posts from `comity governance corridor`: an exit post of the departure side, and an entry post of "
         "the other side.",
     ),
     O.CORRIDOR_TOO_WIDE: Advice(

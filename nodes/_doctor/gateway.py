@@ -10,6 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from email.utils import parsedate_to_datetime
 from pathlib import Path
+from typing import Any
 
 import grpc
 import httpx
@@ -19,6 +20,7 @@ from comity.api.gateway.config import CopySource, GatewayConfig, TlsPaths, Valid
 from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.api.runtime.connection_errors import detail_of, explain_connection_error
+from comity.contracts._corridors.in_force import corridor_gaps, corridor_of
 from comity.nodes._doctor import certificates, link, machine, node_http
 from comity.nodes._doctor.findings import Finding, failed, ok, warning
 from comity.nodes.config import Address, load_gateway_config
@@ -49,6 +51,8 @@ async def check_gateway(path: Path, report: Callable[[Finding], None]) -> dict[s
             report(finding)
     if status is not None:
         report(node_http.judge_readiness(status.get("ready") is True, str(status.get("state"))))
+        for finding in _check_corridor(config, http, status):
+            report(finding)
     if usable_tls is not None:
         for finding in await asyncio.gather(*(_check_validator(each, usable_tls) for each in config.validators)):
             report(finding)
@@ -79,6 +83,18 @@ def _own_status(config: GatewayConfig, http: Address) -> dict[str, object] | Non
     except ValueError:
         return None
     return status if isinstance(status, dict) and status.get("gateway") == config.name else None
+
+
+def _check_corridor(config: GatewayConfig, http: Address, status: dict[str, Any]) -> list[Finding]:
+    """Check the corridor in force, which only a gateway that reaches a validator knows."""
+    page = node_http.fetch(http, "/v1/parameters", tls=config.public_tls is not None)
+    if page is None or page[0] != 200 or not status.get("authorities"):
+        return []
+    corridor = corridor_of({each["name"]: each["value"] for each in json.loads(page[1])["parameters"]})
+    advice = "Agree on a corridor file: comity governance propose --corridor FILE (docs/corridors.md)."
+    gaps = corridor_gaps(corridor, (each["country"] for each in status["authorities"]))
+    detail = "; ".join(f"{name} {value}" for name, value in corridor.derived_parameters().items())
+    return [warning("corridor", "", gap, advice) for gap in gaps] or [ok("corridor", "", detail)]
 
 
 def _check_backup(folder: Path, what: str) -> Finding:

@@ -45,6 +45,7 @@ _EXTRA_OF_MODULE: Final[dict[str, str]] = {
     "pylopdf_fonts_zh_cn": "certificate",
     "distributed": "dask",
     "dask": "dask",
+    "boto3": "storage",
     "pika": "connect",
     "standardwebhooks": "connect",
     "paho": "bridge",
@@ -135,8 +136,9 @@ def _exit_for_missing_extra(command: str, error: ModuleNotFoundError) -> NoRetur
     if module not in _MODULES:
         raise error
     extras = _extras_for(command, module)
+    missing = "protobuf" if module == "google" else module
     click.echo(
-        f"error: comity {command} needs {module}, which is not installed: pip install 'comity[{extras}]' "
+        f"error: comity {command} needs {missing}, which is not installed: pip install 'comity[{extras}]' "
         f"(in a checkout: pip install -e '.[{extras}]')",
         err=True,
     )

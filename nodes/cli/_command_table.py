@@ -24,6 +24,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
             "_connect.commands:connect", "Connect a customs system, a broker or a carrier to the ledger."
         ),
         "crossing": CommandEntry("proofs.crossing:crossing", "Create and print a crossing certificate."),
+        "declaration": CommandEntry("_statements.commands:declaration", "Accept, release or recognise a declaration."),
         "disclosure": CommandEntry("files.envelope:disclosure", "Disclose selected private fields to a third party."),
         "dismiss": CommandEntry("declarations._dismiss:dismiss", "Close all open work of a suspended declarant."),
         "document": CommandEntry(
@@ -38,11 +39,15 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "identify": CommandEntry(
             "declarations.identify:identify_command", "Detect and check the kind of an identifier."
         ),
-        "import": CommandEntry("declarations.imports:import_", "Import declarations: R.055, DecMessage, WCO, Excel."),
+        "import": CommandEntry(
+            "declarations.imports:import_", "Import declarations: R.055, R.048, DecMessage, WCO, Excel."
+        ),
         "inbound": CommandEntry(
             "declarations.inbound:inbound", "Record and compare the importing side's declarations."
         ),
+        "journey": CommandEntry("proofs._journey:journey", "Join the certificates of several borders into one file."),
         "keys": CommandEntry("keys:keys", "Create, show and test keys."),
+        "movement": CommandEntry("_statements.commands:movement", "Plan a movement, and record each step of it."),
         "pass": CommandEntry(
             "proofs.crossing_pass:crossing_pass", "Fetch, show and verify passes for the border gate."
         ),
@@ -65,8 +70,9 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "trade": CommandEntry(
             "archives.trade:trade_command", "Show what was declared and recognised, from an archive."
         ),
+        "traffic": CommandEntry("archives._traffic:traffic_command", "Show trucks and tonnes by day, from an archive."),
         "trust": CommandEntry("proofs.trust:trust", "Create, update and show the trust file for --policy."),
-        "verify": CommandEntry("proofs.verify:verify", "Verify a proof, pass, certificate or evidence offline."),
+        "verify": CommandEntry("proofs.verify:verify", "Verify a proof, pass, certificate, journey or evidence."),
     },
     "Operator commands": {
         "backup": CommandEntry("servers._backup:backup", "Back up the ledger and the attachments."),
@@ -90,6 +96,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
     },
     "Demo commands": {
         "demo": CommandEntry("demo:demo", "Run a corridor once: two authorities, trucks, a proof."),
+        "examples": CommandEntry("_examples:examples", "Copy the example files, queries and systemd units."),
         "up": CommandEntry("up:up", "Run two authorities with live traffic, and a console for each."),
     },
 }

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import secrets
+import sys
 import time
 from pathlib import Path
+from textwrap import wrap
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -29,15 +31,53 @@ def enrol_list(
     gateway: str, key: KeyLocation, registrar: str, path: Path, roles: tuple[str, ...], defaults: dict[str, Any]
 ) -> list[dict[str, Any]]:
     """Enrol the rows that are not enrolled yet, and return each row's result. A faulty row stops everything."""
+    from comity.api.formats._enrolment_list import settle_expiries
+
     listed = _read(path, roles or ("truck",))
     with open_client(gateway, registrar, key) as client:
+        settle_expiries(listed, _utc_offset_min(client, registrar), time.time_ns() // 1_000_000)
+        _stop_if_faulty(path, listed)
         # Rejections count against the registrar, so a second run must not simply send every row again.
         results = {each.row: _compare(client, each) for each in listed}
+        for each in listed:
+            is_unasked = each.is_privileged and not set(each.payload["roles"]) <= set(roles)
+            if is_unasked and results[each.row]["state"] == "new" and not _is_confirmed(each):
+                results[each.row] = {"state": "failed", "detail": "not confirmed"}
         new = [each for each in listed if results[each.row]["state"] == "new"]
         private = private_key(key)
         for start in range(0, len(new), _BATCH):
             results |= _send(client, private, registrar, new[start : start + _BATCH], defaults)
-    return [{"row": each.row, "id": each.id, **results[each.row]} for each in listed]
+    return [
+        {
+            "row": each.row,
+            "id": each.id,
+            "roles": each.payload["roles"],
+            "privileged": each.is_privileged,
+            **results[each.row],
+        }
+        for each in listed
+    ]
+
+
+def _utc_offset_min(client: Client, registrar: str) -> int:
+    from comity.contracts._corridors.in_force import corridor_of
+
+    corridor = corridor_of({each["name"]: each["value"] for each in client.parameters()["parameters"]})
+    return corridor.utc_offset_min(client.participant(registrar)["record"]["country"]) or 0
+
+
+def _is_confirmed(listed: ListedParticipant) -> bool:
+    """Warn of a privileged row, and ask about it if somebody is there to answer."""
+    roles = ", ".join(listed.payload["roles"])
+    # As the console shows them: the first 80 bits of the thumbprint.
+    digits = " ".join(wrap(f"{int.from_bytes(listed.kid[:10]):025}", 5))
+    warning = f"WARNING: row {listed.row} enrols {listed.id} as {roles}, with the key {digits}"
+    click.secho(warning, err=True, bold=True)
+    return not _is_interactive() or click.confirm("Have you compared these digits with the key's owner?", err=True)
+
+
+def _is_interactive() -> bool:
+    return sys.stdin.isatty() and sys.stderr.isatty()
 
 
 def _read(path: Path, roles: tuple[str, ...]) -> list[ListedParticipant]:
@@ -51,10 +91,14 @@ def _read(path: Path, roles: tuple[str, ...]) -> list[ListedParticipant]:
         stop(f"{path}: {error.strerror or error}", EXIT_USAGE)
     except FormatError as error:
         stop(f"{path}: {error}", EXIT_USAGE)
+    _stop_if_faulty(path, listed)
+    return listed
+
+
+def _stop_if_faulty(path: Path, listed: list[ListedParticipant]) -> None:
     faults = [f"row {each.row}, {name}: {text}" for each in listed for name, text in each.problems.items()]
     if faults:
         stop("\n  ".join((f"{path}: nobody was enrolled", *faults)), EXIT_USAGE)
-    return listed
 
 
 def _compare(client: Client, listed: ListedParticipant) -> dict[str, Any]:
@@ -107,6 +151,8 @@ def report(results: list[dict[str, Any]], as_json: bool) -> None:
         for each in results:
             if "detail" in each:
                 click.echo(f"row {each['row']}, {each['id']}: {each['detail']}")
+            elif each["privileged"] and each["state"] == "enrolled":
+                click.secho(f"row {each['row']}, {each['id']}: ENROLLED AS {', '.join(each['roles'])}", bold=True)
         done, unchanged = states.count("enrolled"), states.count("unchanged")
         click.echo(f"{done} enrolled, {unchanged} enrolled before, {len(states) - done - unchanged} not enrolled")
     if "failed" in states:

@@ -18,6 +18,8 @@ from comity.ledger.parsing.codes import hash_digits
 from comity.ledger.statement import parse_statement, parse_statement_sequence
 from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli import _enrol_list
+from comity.nodes.cli._corridor import corridor_in_force, place_of_post
+from comity.nodes.cli._enrol_request import requested_key
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.connection import (
     gateway_option,
@@ -85,6 +87,7 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
     help="Participant id to enrol. It can never be erased: name the post or the firm, not a person.",
 )
 @click.option("--public-key", type=click.Path(path_type=Path, dir_okay=False), help="The participant's .pub file.")
+@click.option("--request", metavar="DIGITS", help="Instead of --public-key: the 25 digits that the console shows.")
 @click.option("--role", "roles", multiple=True, help="A role; repeat for each. For a list: truck, if not given.")
 @click.option("--valid-from-ms", type=int, help="Block time from which the key is valid; immediately if not given.")
 @click.option("--valid-until-ms", type=int, help="Block time at which the key expires; never if not given.")
@@ -116,15 +119,22 @@ def enrol(
     as_json: bool,
     list_path: Path | None = None,
     document_kinds: tuple[str, ...] = (),
+    request: str | None = None,
 ) -> None:
     """Enrol a participant's key, or a list of participants, and wait until both authorities have made it final.
 
     If a row of a list is faulty, nobody is enrolled. A second run skips the rows that are enrolled already.
+    A row with a role of customs or of an auditor gets a warning, and at a terminal a question.
     """
     for option, at_ms in (("--valid-from-ms", valid_from_ms), ("--valid-until-ms", valid_until_ms)):
         if at_ms is not None and (unit := likely_time_unit(at_ms)):
             got = f"{at_ms}, which looks like {unit}"
             stop(f"{option}: expected milliseconds since 1970, got {got}", EXIT_USAGE)
+    if request is not None and (public_key or list_path):
+        stop("--request takes the key from the gateway: leave out --public-key and --list", EXIT_USAGE)
+    if post is not None and "/" in post and "@" not in post:
+        with open_client(gateway) as client:
+            post = place_of_post(corridor_in_force(client), post, "--post")
     optional: dict[str, Any] = {
         "document_kinds": list(document_kinds) or None,
         "valid_from_ms": valid_from_ms,
@@ -138,9 +148,13 @@ def enrol(
             stop("--list takes the ids and keys from the file: leave out --participant and --public-key", EXIT_USAGE)
         _enrol_list.report(_enrol_list.enrol_list(gateway, key, registrar, list_path, roles, given), as_json)
         return
-    if participant is None or public_key is None or not roles:
+    public = None if public_key is None else read_public_key(public_key)
+    if request is not None:
+        with open_client(gateway, registrar, key) as client:
+            public = requested_key(client, request, participant, roles)
+    if participant is None or public is None or not roles:
         stop("expected --participant, --public-key and --role, or else --list", EXIT_USAGE)
-    payload: dict[str | int, cbor.Value] = {"key": read_public_key(public_key).cose_key, "roles": list(roles)}
+    payload: dict[str | int, cbor.Value] = {"key": public.cose_key, "roles": list(roles)}
     payload.update(given.items())
     statement = signed_statement(private_key(key), "registry.enrol", registrar, participant, payload)
     with open_client(gateway) as client:
@@ -228,11 +242,13 @@ def _batches(statements: list[bytes], most: int, most_bytes: int) -> Iterator[li
 
 def _result(result: Any, raw: bytes) -> dict[str, Any]:
     from comity.api.client.http import ProblemError
+    from comity.contracts.kernel.outcome import Outcome
 
     statement_id = parse_statement(raw).id_hex
     if isinstance(result, ProblemError):
         failed = {"id": statement_id, "state": "failed", "problem": result.code, "detail": result.detail}
-        return failed | rejection_advice(result)
+        advice = rejection_advice(result)
+        return failed | ({"outcome": Outcome(advice["outcome_code"]).fact} if advice else {}) | advice
     return {"id": statement_id, "state": result.state, "index": result.index, "duplicate": result.duplicate}
 
 

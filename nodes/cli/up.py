@@ -33,9 +33,31 @@ from comity.nodes.cli import require_extras
     show_default=True,
     help="Days of simulated traffic with which a new network begins.",
 )
+@click.option(
+    "--validators",
+    type=click.IntRange(1, 2),
+    default=2,
+    show_default=True,
+    help="Validators of each authority in a new network. One is enough for a first trial.",
+)
+@click.option(
+    "--clerks/--no-clerks",
+    default=True,
+    show_default=True,
+    help="Whether simulated officers decide on what you lodge and request. Without them, your own systems can.",
+)
 @click.option("--bridge", is_flag=True, help="Trucks use VDA 5050, and `comity bridge` signs for them.")
 @click.option("--quiet", is_flag=True, help="Print only the addresses.")
-def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool, history_days: int = 0) -> None:
+def up(
+    keep: Path | None,
+    trucks: int,
+    patience: int,
+    bridge: bool,
+    quiet: bool,
+    history_days: int = 0,
+    validators: int = 2,
+    clerks: bool = True,
+) -> None:
     """Run two authorities with live traffic, and a console for each, until Ctrl-C.
 
     Prints the addresses of both consoles. In a console, one click creates a key, which is enrolled automatically. Only
@@ -46,4 +68,4 @@ def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool,
     from comity.nodes.demo.up import UpOptions, run_up
 
     pace = TrafficTiming(trucks=trucks, step_s=2.0, patience_s=float(patience), positions=48)
-    raise SystemExit(run_up(UpOptions(keep, pace, quiet, bridge, history_days)))
+    raise SystemExit(run_up(UpOptions(keep, pace, quiet, bridge, history_days, validators, clerks)))

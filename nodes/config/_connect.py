@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import parse_qsl, urlsplit
 
 from comity.api.connect._config import (
     CERTIFICATE_FILE,
@@ -135,16 +135,6 @@ def _folder(table: ConfigTable, taken: set[str | Path]) -> Folder:
     return Folder(path)
 
 
-def _secret_text(table: ConfigTable, key: str) -> str:
-    path = table.file(key)
-    try:
-        return path.read_text(encoding="utf-8-sig").strip()
-    except (OSError, UnicodeError) as error:
-        raise table.fault(
-            key, f"{path} cannot be read: {getattr(error, 'strerror', None) or 'it is not text'}"
-        ) from error
-
-
 def _secret_bytes(secret: str) -> int:
     digits = secret.removeprefix("whsec_")
     try:
@@ -154,7 +144,7 @@ def _secret_bytes(secret: str) -> int:
 
 
 def _secrets(table: ConfigTable) -> tuple[str, ...]:
-    secrets = tuple(_secret_text(table, "secret_file").split())
+    secrets = tuple(table.secret("secret_file").split())
     if min(map(_secret_bytes, secrets), default=0) < _LEAST_SECRET_BYTES:
         expected = f"on each line whsec_ and at least {_LEAST_SECRET_BYTES} bytes in base64"
         raise table.fault("secret_file", f"expected {expected}: `comity connect secret FILE` makes one")
@@ -177,13 +167,24 @@ def _optional_file(table: ConfigTable, key: str) -> Path | None:
 def _webhook(table: ConfigTable) -> Webhook:
     url = read_url(table, "webhook", "https://", "http://")
     _require_tls(table, "webhook", url, url.lower().startswith("https:"))
-    return Webhook(url, _secrets(table), _optional_file(table, "ca_certificate"))
+    return Webhook(url, _secrets(table), _optional_file(table, "ca_certificate"), table.flag("delivered_on_409"))
 
 
 def _listener(table: ConfigTable) -> Listener:
     address, certificate = table.address("listen"), _optional_file(table, "certificate")
     _require_tls(table, "listen", str(address), certificate is not None)
     return Listener(address.host, address.port, _secrets(table), certificate, _optional_file(table, "certificate_key"))
+
+
+def _check_amqp_options(table: ConfigTable, query: str) -> None:
+    import pika
+
+    try:
+        pika.URLParameters(f"amqp://localhost/?{query}")
+    except Exception as error:  # pika evaluates some values, which can fail in any way
+        names = ", ".join(name for name, _ in parse_qsl(query))
+        advice = "TLS always verifies the broker, and ca_certificate names a private CA"
+        raise table.fault("amqp", f"expected options such as heartbeat=60, got {names:.100}: {advice}") from error
 
 
 def _amqp(table: ConfigTable, *destinations: str) -> Amqp:
@@ -196,11 +197,19 @@ def _amqp(table: ConfigTable, *destinations: str) -> Amqp:
     if not is_valid or parts.password is not None or not url.startswith("amqp"):
         # The URL is not repeated: it may have a password.
         raise table.fault("amqp", "expected amqps://USER@HOST:PORT/VHOST, with the password in password_file")
+    _check_amqp_options(table, parts.query)
     _require_tls(table, "amqp", url, parts.scheme == "amqps")
     key = _transport_key(table, *destinations)
-    name, password = table.text(key), _secret_text(table, "password_file")
+    name, password = table.text(key), table.secret("password_file")
     queue, exchange = (name, "") if key == "queue" else ("", name)
-    return Amqp(url, password, queue, exchange, _optional_file(table, "ca_certificate"))
+    return Amqp(
+        url,
+        password,
+        queue,
+        exchange,
+        _optional_file(table, "ca_certificate"),
+        bool(queue) and table.flag("create_queue"),
+    )
 
 
 # ---- outputs
@@ -231,6 +240,7 @@ def _output(name: str, table: ConfigTable, taken: set[str | Path]) -> Output:
         first=_first(table) if "from" in table else 0,
         opens=table.flag("open") if chosen == CLOUDEVENTS and "open" in table else True,
         profiles=table.file("profiles") if chosen in format_names() and "profiles" in table else None,
+        trusts_refusals=key != "folder" and table.flag("trust_refusals"),
     )
     table.end()
     return output
@@ -270,6 +280,7 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
         declarants=_optional_table(table, "declarants", _participant),
         carrier=_participant(table, "carrier") if "carrier" in table else "",
         amends=table.flag("amend"),
+        has_unique_ids=table.flag("unique_ids") if "unique_ids" in table else True,
         openings=table.file("openings") if "openings" in table else None,
         mappings=table.file("mappings") if "mappings" in table else None,
         sheet_fields=_optional_table(table, "sheet_fields", ConfigTable.text),

@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Malformed
+from comity.nodes.config._baselines import read_baselines
+from comity.nodes.config._country_names import read_country_names
 from comity.nodes.config._map import read_map_settings
 from comity.nodes.config._observability import read_log_level, read_tracing
 from comity.nodes.config._table import MAX_CONFIG_BYTES, ConfigError, ConfigTable, read_config
@@ -35,14 +37,17 @@ def _code_tables(table: ConfigTable) -> Path:
     return folder
 
 
-def _attachment_settings(table: ConfigTable) -> dict[str, Any]:
+def _attachment_settings(table: ConfigTable, owner: str) -> dict[str, Any]:
     """Read `[attachments]` into the members of `GatewayConfig` that it sets."""
     from comity.api.attachments.envelope import EnvelopePrivateKey
     from comity.api.gateway.config import AttachmentLimits
+    from comity.nodes.config._shared_storage import read_shared_storage
 
-    numbers = [item.name for item in fields(AttachmentLimits) if item.name in table and item.name != "directory"]
+    numbers = [item.name for item in fields(AttachmentLimits) if item.name in table and isinstance(item.default, int)]
     limits = AttachmentLimits(
-        table.file("directory"), **{name: table.number(name, 1, MAX_ATTACHMENT_LIMIT) for name in numbers}
+        table.file("directory"),
+        shared=read_shared_storage(table, owner),
+        **{name: table.number(name, 1, MAX_ATTACHMENT_LIMIT) for name in numbers},
     )
     paths = table.files("envelope_keys") if "envelope_keys" in table else ()
     keys = tuple(_key_in(table, "envelope_keys", path, EnvelopePrivateKey.from_pem) for path in paths)
@@ -83,6 +88,18 @@ def _key_in(table: ConfigTable, setting: str, path: Path, parse: Callable[[bytes
         raise table.fault(setting, f"{path}: cannot be read: {error.strerror or error}") from error
     except Malformed as error:
         raise table.fault(setting, f"{path}: {error.args[0]}") from error
+
+
+def _trust_files(table: ConfigTable, key: str) -> tuple[Path, ...]:
+    from comity.ledger.tlog.policy import parse_policy
+
+    paths = table.files(key)
+    for path in paths:
+        try:
+            parse_policy(path.read_bytes())
+        except (OSError, Malformed) as error:
+            raise table.fault(key, f"{path}: {error}") from error
+    return tuple(paths)
 
 
 def _networks(table: ConfigTable, key: str) -> tuple[str, ...]:
@@ -134,7 +151,9 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         names = [item.name for item in fields(gateway.RequestLimits) if item.name in given]
         limits = gateway.RequestLimits(**{name: given.number(name, 1, MAX_GATEWAY_LIMIT) for name in names})
         given.end()
-    attachments = _attachment_settings(table.subtable("attachments")) if "attachments" in table else {}
+    authority, origin = table.text("authority"), table.text("origin")
+    owner = f"{authority} of {origin}"
+    attachments = _attachment_settings(table.subtable("attachments"), owner) if "attachments" in table else {}
     reference = None
     if "reference" in table:
         given = table.subtable("reference")
@@ -146,8 +165,8 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         given.end()
     config = gateway.GatewayConfig(
         name=table.text("name"),
-        authority=table.text("authority"),
-        origin=table.text("origin"),
+        authority=authority,
+        origin=origin,
         validators=tuple(validators),
         http_host=http.host,
         http_port=http.port,
@@ -162,11 +181,14 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         reference=reference,
         code_tables=_code_tables(table) if "code_tables" in table else None,
         policy=table.file("policy") if "policy" in table else None,
+        other_ledgers=_trust_files(table, "other_ledgers") if "other_ledgers" in table else (),
         unbound_tokens=table.flag("unbound_tokens", True),
         console=table.flag("console", True),
         trusted_proxies=_networks(table, "trusted_proxies") if "trusted_proxies" in table else gateway.LOOPBACK,
         cors_origins=_origins(table, "cors_origins") if "cors_origins" in table else (),
         map=read_map_settings(table.subtable("map")) if "map" in table else gateway.MapSettings(),
+        country_names=read_country_names(table.subtable("country_names")) if "country_names" in table else {},
+        baselines=read_baselines(table.tables("baselines")) if "baselines" in table else {},
         tracing=read_tracing(table.subtable("tracing")) if "tracing" in table else None,
         log_level=read_log_level(table),
     )

@@ -86,6 +86,16 @@ class ConfigTable(TomlTable):
             raise self.fault(key, "expected a file: this key cannot be stored in a hardware token")
         return (self._path.parent / text).resolve()
 
+    def secret(self, key: str) -> str:
+        """Return the text of the file that a setting names."""
+        path = self.file(key)
+        try:
+            return path.read_text(encoding="utf-8-sig").strip()
+        except (OSError, UnicodeError) as error:
+            raise self.fault(
+                key, f"{path} cannot be read: {getattr(error, 'strerror', None) or 'it is not text'}"
+            ) from error
+
     def signing_key(self, key: str) -> KeyLocation:
         text = self.text(key)
         try:

@@ -60,6 +60,10 @@ def _kept_files(report: Mapping[str, Any], out: Path) -> Iterator[tuple[str, str
             "verify the certificates",
             f"comity verify {shlex.quote(str(out / 'papers'))}/*.crossing --policy {policy}",
         )
+    if report.get("journeys"):
+        folder = shlex.quote(str(out))
+        policies = f"--policy {folder}/policy/cn-kz.trust --policy {folder}/policy/kz-az.trust"
+        yield "verify the journeys", f"comity verify {folder}/papers/*.journey {policies}"
     if report.get("shift"):
         yield "read the shift's log", str(out / "shift.txt")
     yield "read every check", str(out / "report.json")

@@ -15,17 +15,23 @@ import signal
 import sys
 import tempfile
 import time
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from importlib.metadata import version
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from rich.console import Console
 
 from comity.ledger._folders import is_vacant
 from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity.nodes.demo._farm_goods.run import FARM_GOODS, check_farm_goods, farm_goods_scenario, run_farm_goods
+from comity.nodes.demo._middle_corridor.run import (
+    MIDDLE_CORRIDOR,
+    check_middle_corridor,
+    middle_corridor_scenario,
+    run_middle_corridor,
+)
 from comity.nodes.demo._summary import next_steps, result_line
 from comity.nodes.demo.authoring.scaling import with_crossings
 from comity.nodes.demo.authoring.scenario import SHIPPED, Scenario, ScenarioTiming, shipped_scenario
@@ -74,6 +80,20 @@ class DemoOptions:
     connect: bool = False
 
 
+class _Program(NamedTuple):
+    """A scenario that is a program and not a file."""
+
+    scenario: Callable[[], Scenario]
+    online: Callable[[DemoRun], Awaitable[Network]]
+    offline: Callable[[DemoRun, Network], None]
+
+
+_PROGRAMS: Final = {
+    FARM_GOODS: _Program(farm_goods_scenario, run_farm_goods, check_farm_goods),
+    MIDDLE_CORRIDOR: _Program(middle_corridor_scenario, run_middle_corridor, check_middle_corridor),
+}
+
+
 class _InvalidOptions(Exception):
     """The options are invalid."""
 
@@ -111,10 +131,10 @@ def _scenario(options: DemoOptions) -> Scenario:
         raise _InvalidOptions("--connect works only with the default scenario")
     if options.bridge and mosquitto_program() is None:
         raise _InvalidOptions("--bridge needs an MQTT broker: apt-get install mosquitto")
-    if _is_farm_goods(options):
+    if program := _program(options):
         if options.trucks is not None:
-            raise _InvalidOptions(f"--trucks does not work with {FARM_GOODS}")
-        return farm_goods_scenario()
+            raise _InvalidOptions(f"--trucks does not work with {options.scenario}")
+        return program.scenario()
     scenario = load_scenario(_scenario_file(options.scenario))
     if options.trucks is not None and not 1 <= options.trucks <= TRUCKS_MAX:
         raise _InvalidOptions(f"--trucks: expected 1 to {TRUCKS_MAX}, got {options.trucks}")
@@ -133,8 +153,8 @@ def _scenario(options: DemoOptions) -> Scenario:
         raise _InvalidOptions(f"--trucks: {error}") from error
 
 
-def _is_farm_goods(options: DemoOptions) -> bool:
-    return options.scenario == Path(FARM_GOODS) and not Path(FARM_GOODS).is_file()
+def _program(options: DemoOptions) -> _Program | None:
+    return None if options.scenario is None or options.scenario.is_file() else _PROGRAMS.get(str(options.scenario))
 
 
 def _scenario_file(named: Path | None) -> Path:
@@ -166,14 +186,15 @@ def _run_to_the_end(
     count = (
         f"{format_count(len(scenario.declarations), 'declaration')}, {format_count(len(scenario.crossings), 'truck')}"
     )
-    board = Dashboard(title=scenario.title if _is_farm_goods(options) else f"{scenario.title}: {count}")
+    program = _program(options)
+    board = Dashboard(title=scenario.title if program else f"{scenario.title}: {count}")
     display = choose_display(board, console, silent=options.json, verbose=options.verbose)
     seed = options.seed if options.seed is not None else random.SystemRandom().getrandbits(32)
     run = DemoRun(
         scenario, write_script(scenario), places, board, display, StepRecorder(display.step), random.Random(seed)
     )
     run.bridged, run.connected = options.bridge, options.connect
-    online, offline = (run_farm_goods, check_farm_goods) if _is_farm_goods(options) else (run_online, run_offline)
+    online, offline = (program.online, program.offline) if program else (run_online, run_offline)
     status, why = EXIT_FAILED, ""
     try:
         # On SIGTERM, stop the child processes as on Ctrl-C.

@@ -25,6 +25,8 @@ from rich.console import Console
 from comity.api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
 from comity.api.runtime.proxies import httpx_mounts
 from comity.api.tokens import sign_token
+from comity.contracts.kernel.machine import AGENCY
+from comity.contracts.official_documents.kinds import BY_AGENCY
 from comity.contracts.queries.dwell import post_code
 from comity.contracts.registry.v1_2.contract import MAX_KEYS
 from comity.ledger.algorithms import PrivateKey
@@ -54,6 +56,7 @@ ROLES: Final = (
     ("customs.registrar", "registrar"),
     ("declarant", "declarant"),
     ("carrier", "carrier"),
+    ("agency", "agency"),
     ("auditor", "auditor"),
 )
 _FIRMS: Final = ("declarant", "carrier")
@@ -69,6 +72,8 @@ class UpOptions:
     quiet: bool = False
     bridge: bool = False
     history_days: int = 0
+    validators: int = 2  # of each authority, in a new network
+    clerks: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +106,7 @@ async def demonstration(
     *,
     bridged: bool = False,
     history_days: int = 0,
+    validators: int = 2,
 ) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
 
@@ -108,7 +114,7 @@ async def demonstration(
     """
     scenario = load_scenario(shipped_scenario())
     history_days = 0 if (root / "network").exists() else history_days
-    network = _network(root, scenario, history_days)
+    network = _network(root, scenario, history_days, validators)
     # A network that an earlier release made rejects the fields of newer contract versions.
     versions = cast(Genesis, parse_entry(network.genesis.read_bytes())).contracts
     scenario = replace(scenario, contracts=(f"declaration:{versions.get('declaration', 1)}",))
@@ -202,11 +208,18 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
     root = options.keep.resolve() if options.keep is not None else Path(tempfile.mkdtemp(prefix="comity-up-"))
     try:
         root.mkdir(parents=True, exist_ok=True)
-        say("Two authorities start: four validators and two gateways.")
+        say("Two authorities start, each with its validators and a gateway.")
         changed = (lambda _: None) if options.quiet else _teller(say)
         if options.history_days and not (root / "network").exists():
             say(f"They first verify and execute {options.history_days} days of simulated traffic.")
-        starting = demonstration(root, options.pace, changed, bridged=options.bridge, history_days=options.history_days)
+        starting = demonstration(
+            root,
+            options.pace,
+            changed,
+            bridged=options.bridge,
+            history_days=options.history_days,
+            validators=options.validators,
+        )
         async with starting as started:
             for name in started.clients:
                 say(f"\n{started.scenario.authority(name).title}")
@@ -214,12 +227,12 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
                     say(f"  {title:<13} {started.entrance(name, role)}")
             say("\nOpen one in a browser and press the button. Two browsers show both sides. Ctrl-C ends all of it.")
             traffic, stopped = asyncio.create_task(started.traffic.run()), asyncio.create_task(stop.wait())
-            clerks = asyncio.create_task(Clerks(started.traffic, started.clients).run())
+            clerks = [asyncio.create_task(Clerks(started.traffic, started.clients).run())] if options.clerks else []
             done, _ = await asyncio.wait([stopped, traffic], return_when=asyncio.FIRST_COMPLETED)
             say("Ending.")
-            for task in (traffic, stopped, clerks):
+            for task in (traffic, stopped, *clerks):
                 task.cancel()
-            await asyncio.gather(traffic, stopped, clerks, return_exceptions=True)
+            await asyncio.gather(traffic, stopped, *clerks, return_exceptions=True)
             if traffic in done:
                 traffic.result()
     finally:
@@ -241,7 +254,7 @@ def _teller(say: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
     return tell
 
 
-def _network(root: Path, scenario: Scenario, history_days: int = 0) -> Network:
+def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: int = 2) -> Network:
     folder = root / "network"
     if folder.exists():
         return load_network(folder)
@@ -249,6 +262,7 @@ def _network(root: Path, scenario: Scenario, history_days: int = 0) -> Network:
         folder,
         origin=scenario.origin,
         authorities=[(each.name, each.country) for each in scenario.authorities],
+        validators_per_authority=validators,
         parameters=scenario.parameters,
         documents=True,
         time_ms=int(time.time() - history_days * DAY_S) * 1000,
@@ -293,6 +307,7 @@ async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traff
     async def one(participant: Any) -> None:
         authority = scenario.authority(participant.authority)
         payload = {"key": keys[participant.id].public.cose_key, "roles": list(participant.roles)}
+        payload |= {"description": participant.description} if participant.description else {}
         try:
             await traffic.say(authority.registrar, authority.name, "registry.enrol", participant.id, payload)
         except RejectedStatement as error:
@@ -353,6 +368,10 @@ async def _enrol_visitors(
                     "roles": asked["roles"],
                     "valid_until_ms": int(time.time() * 1000) + VISITOR_KEY_MS,
                 }
+                if AGENCY in asked["roles"]:
+                    kinds = (await ask("/v1/document-kinds")).get("kinds", ())
+                    own = [each["name"] for each in kinds if each["issued_by"] == BY_AGENCY]
+                    payload |= {"document_kinds": own} if own else {}
                 firm = traffic.scenario.participants.get(asked["participant"])
                 joins_firm = firm is not None and set(firm.roles) <= set(_FIRMS)
                 if joins_firm:

@@ -22,6 +22,7 @@ from typing import TypeAlias
 import structlog
 
 from comity.contracts.execute import BlockExecution, execute_block, next_deadline_ms
+from comity.contracts.governance._idle_blocks import IDLE_BLOCK_INTERVAL_MS, needs_idle_block
 from comity.contracts.governance.authority_keys import INVALIDATION_KEY, AuthorityKeys, read_authority_keys
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.releases import ReleaseNeeded
@@ -145,8 +146,8 @@ class BlockProcessor:
         # Called in the executing thread with the new ledger size, straight after each block that extends the ledger.
         self.on_grown = on_grown
         self.applied = chain.applied
-        # When the next deadline is due, as of the last block. Other threads read it during execution.
-        self.next_due_ms = next_deadline_ms(chain.state)
+        # When a block is due even without statements, as of the last block. Other threads read it during execution.
+        self.next_due_ms = self._next_due_ms()
         self._authorities = [authority.name for authority in chain.genesis.authorities]
         # Why our keys cannot sign now: their hardware token is unavailable. `sign_now` retries.
         self.key_trouble: str | None = None
@@ -283,7 +284,8 @@ class BlockProcessor:
         last = chain.last_block
         time_ms = max(block.time_ms, last.time_ms if last is not None else chain.genesis.time_ms)
         execution, (accepted, found), changes = self._execute_what_fits(block, time_ms)
-        if not accepted and not execution.fired:
+        is_idle_block = not block.statements and needs_idle_block(self._state, chain.height)
+        if not (accepted or execution.fired or is_idle_block):
             if index - chain.applied >= ADVANCE_EVERY:
                 chain.advance(index)
             results = tuple((raw, result) for raw, result in found if not isinstance(result, int))
@@ -339,9 +341,16 @@ class BlockProcessor:
         if self._state_lists is not None:
             self._state_lists.added()
         self._state.written(changes)
-        self.next_due_ms = next_deadline_ms(self._chain.state)
+        self.next_due_ms = self._next_due_ms()
         if INVALIDATION_KEY in changes:
             self.keys = read_authority_keys(self._chain.state, self._authorities)
+
+    def _next_due_ms(self) -> int | None:
+        deadline_ms, last = next_deadline_ms(self._chain.state), self._chain.last_block
+        if last is None or not needs_idle_block(self._state, last.height):
+            return deadline_ms
+        idle_ms = last.time_ms + IDLE_BLOCK_INTERVAL_MS
+        return idle_ms if deadline_ms is None else min(deadline_ms, idle_ms)
 
     def _execute_what_fits(
         self, block: Block, time_ms: int

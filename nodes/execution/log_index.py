@@ -40,7 +40,7 @@ from comity.nodes.execution._statement_results import read_results
 from comity.nodes.execution.dwell_index import DwellRange, dwell_writes, passages_in, timeline_dwell_writes
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
-VERSION = 6
+VERSION = 7
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"

@@ -15,6 +15,9 @@ RECORD_PREFIX = b"record/"
 LISTED = (
     "declaration/",
     "escort/",
+    "document/",
+    "phytosanitary/",
+    "trip/",
     "registry/",
     "successor/",
     "parameter/",

@@ -19,14 +19,14 @@ Only the executing thread may call `additions`, `catch_up` and `list_waiting`. A
     listed/k/ record key                                   -> the rows of this record
     listed/d/ state key NUL record key                     -> nothing: the record's rows depend on this key
     listed/w/ record key                                   -> nothing: marks a deferred record, whose rows are stale
-    listed/s/ record key                                   -> what this declaration adds to the trade of its month
-    listed/t/ month NUL heading NUL home NUL partner       -> the sums: declarations and grams, recognised ones, grams
+    listed/s/ record key                                   -> what this record adds to the totals
+    listed/t/ kind NUL rest of the group                   -> the sums (`contracts.queries._figures.totals`)
 """
 
 from __future__ import annotations
 
-from collections import OrderedDict
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter, OrderedDict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from heapq import merge
 from itertools import chain as chained
@@ -35,17 +35,18 @@ from typing import Any, cast
 
 from comity.contracts.catalogue import read_record
 from comity.contracts.kernel.working_set import WorkingSet, cached_record
+from comity.contracts.queries._figures import totals
+from comity.contracts.queries._figures.totals import Total
+from comity.contracts.queries._figures.trade import BILATERAL
 from comity.contracts.queries.lists import (
     FACETS,
     NUMBER_BYTES,
     NUMBERED,
     Row,
-    TradeShare,
     row_inputs,
     rows_of,
-    shares_of,
 )
-from comity.contracts.queries.trade import TradeTotal, counts_of, group_of
+from comity.contracts.queries.trade import TradeTotal
 from comity.contracts.queries.work import LISTINGS, TrackedState
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
@@ -55,7 +56,7 @@ from comity.nodes.execution.log_index import IndexIncomplete
 from comity.nodes.execution.record_index import RecordIndex
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 9
+VERSION = 10
 PREFIX = b"listed/"
 AT = PREFIX + b"at"
 ROW = PREFIX + b"r/"
@@ -65,6 +66,7 @@ WAITING = PREFIX + b"w/"
 SHARES_OF = PREFIX + b"s/"
 TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
+_MOVEMENT = "escort/"
 LISTED_PREFIXES = tuple(sorted(f"{name}/" for name in LISTINGS))
 SLICE_RECORDS = 200
 # A block that changes this many listed records is large. A small block also lists this many deferred records.
@@ -75,10 +77,12 @@ WAITING_MAX_RECORDS = 4096
 RECENT_READ_BLOCKS = 1000
 PAGE_MAX_LISTED = 500
 COUNT_MAX = 10_000
+_PAGE_MAX_TOTALS = 1_000
 RECORD_CACHE_SIZE = 8_192
 DECLARANT_CACHE_SIZE = 16_384
 MAX_ROWS_BYTES = 1024 * 1024
 _NUL = b"\x00"
+_CARRIED = totals.CARRIED.encode() + _NUL
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +98,7 @@ class RecordsDeferred(IndexIncomplete):
 
 
 class StateLists:
-    """Maintains the lists of state records and the monthly trade totals, and reads pages from them."""
+    """Maintains the lists of state records and the running totals, and reads pages from them."""
 
     def __init__(self, store: Store, chain: Chain, records: RecordIndex) -> None:
         self._store = store
@@ -104,6 +108,8 @@ class StateLists:
         self._changed: dict[str, tuple[Any, tuple[bytes, ...]]] = {}
         self._declarants: dict[str, str] = {}
         self._done = 0
+        # For the write in progress: the totals of `carried` that it changes, by declaration.
+        self._carried: dict[str, set[bytes]] = {}
         # Deferred records, least recently changed first: the others are likely to change again.
         self._waiting = OrderedDict.fromkeys(
             key[len(WAITING) :].decode() for key, _ in store.iterate(WAITING, WAITING + b"\xff")
@@ -167,7 +173,7 @@ class StateLists:
     def _begin(self) -> None:
         """Reset the state of the write in progress, which a failed write may have left behind."""
         self._changed, self._deferring, self._listed = {}, (), ()
-        self._new_dependencies = {}
+        self._new_dependencies, self._carried = {}, {}
 
     def _set_dependency(self, row: bytes, exists: bool) -> None:
         read, _, key = row[len(DEPENDENCY) :].decode().rpartition("\x00")
@@ -183,10 +189,18 @@ class StateLists:
         self, writes: dict[bytes, bytes | None], keys: Sequence[str], changes: Mapping[str, bytes | None]
     ) -> None:
         self._listed = keys
+        self._put_all(writes, keys, changes)
+        writes.update({WAITING + key.encode(): None for key in keys if key in self._waiting})
+
+    def _put_all(
+        self, writes: dict[bytes, bytes | None], keys: Sequence[str], changes: Mapping[str, bytes | None]
+    ) -> None:
+        """List each record once. Declarations come last, because their posts follow from the movements."""
         for key in keys:
-            self._put(writes, key, changes[key] if key in changes else self._chain.state.get(key), changes)
-            if key in self._waiting:
-                writes[WAITING + key.encode()] = None
+            if not key.startswith(DECLARED):
+                self._put(writes, key, changes)
+        for key in dict.fromkeys([*(key for key in keys if key.startswith(DECLARED)), *self._carried]):
+            self._put(writes, key, changes)
 
     def added(self) -> None:
         """Record that the block has been written with its additions."""
@@ -202,20 +216,20 @@ class StateLists:
         self._rows.update(self._changed)
         self._begin()
 
-    def _put(
-        self, writes: dict[bytes, bytes | None], key: str, raw: bytes | None, changes: Mapping[str, bytes | None]
-    ) -> None:
-        """Replace a record's old rows with its current ones."""
+    def _put(self, writes: dict[bytes, bytes | None], key: str, changes: Mapping[str, bytes | None]) -> None:
+        """Replace a record's old rows and totals with its current ones."""
+        raw = changes[key] if key in changes else self._chain.state.get(key)
         record = None if raw is None else cached_record(raw) or read_record(key.partition("/")[0], raw)[1]
-        if key.startswith(DECLARED):
-            self._add_up(writes, key, record)
-        decides = row_inputs(record)
+        decides = None if key.startswith(DECLARED) else row_inputs(record)
         known = self._rows.get(key)
         if known is not None and decides is not None and known[0] == decides:
             return
+        posts = self._posts(writes, key) if key.startswith(DECLARED) else []
+        if key.startswith((DECLARED, _MOVEMENT)):
+            self._add_up(writes, key, totals.totals_of(record, posts))
         before = known[1] if known is not None else self._stored_rows(key)
         state = TrackedState(lambda read: changes[read] if read in changes else self._chain.state.get(read))
-        rows = rows_of(record, lambda ucr: self._declarant(ucr, changes), WorkingSet(state))
+        rows = rows_of(record, lambda ucr: self._declarant(ucr, changes), WorkingSet(state), posts)
         dependencies = [DEPENDENCY + f"{read}\x00{key}".encode() for read in state.read]
         after = tuple(sorted([_row_key(row, key) for row in rows] + dependencies))
         self._changed[key] = (decides, after)
@@ -228,20 +242,34 @@ class StateLists:
                 self._new_dependencies[row] = exists
         writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
-    def _add_up(self, writes: dict[bytes, bytes | None], key: str, record: Any) -> None:
-        """Replace a declaration's old contribution to the trade totals with its current one."""
+    def _add_up(self, writes: dict[bytes, bytes | None], key: str, added: Iterable[Total]) -> None:
+        """Replace a record's old contribution to the totals with its current one."""
         place = SHARES_OF + key.encode()
         stored = self._store.get(place)
         before: list[Any] = [] if stored is None else cast(Any, cbor.decode(stored, max_bytes=MAX_ROWS_BYTES))
-        after: list[Any] = [_group_and_sums(share) for share in shares_of(record)]
+        after: list[Any] = [[_group_key(each.group), *each.amounts] for each in added]
         if after == before:
             return
         writes[place] = cbor.encode(after) if after else None
-        for sign, shares in ((-1, before), (1, after)):
-            for group, *added in shares:
-                found = writes.get(TRADE + group) or self._store.get(TRADE + group)
-                sums: Any = [0] * len(added) if found is None else cbor.decode(found, max_bytes=MAX_ROWS_BYTES)
-                writes[TRADE + group] = cbor.encode([old + sign * new for old, new in zip(sums, added, strict=True)])
+        changes = Counter(map(tuple, after))
+        changes.subtract(map(tuple, before))
+        for (group, *amounts), times in changes.items():
+            if not times:
+                continue
+            row = TRADE + group
+            found = writes[row] if row in writes else self._store.get(row)
+            sums: Any = [0] * len(amounts) if found is None else cbor.decode(found, max_bytes=MAX_ROWS_BYTES)
+            sums = [old + times * new for old, new in zip(sums, amounts, strict=True)]
+            writes[row] = cbor.encode(sums) if any(sums) else None
+            if group.startswith(_CARRIED):
+                self._carried.setdefault(DECLARED + group.split(_NUL)[1].decode(), set()).add(row)
+
+    def _posts(self, writes: Mapping[bytes, bytes | None], key: str) -> list[str]:
+        """Return the posts that a declaration's goods are carried through, after the write in progress."""
+        prefix = TRADE + _CARRIED + key.removeprefix(DECLARED).encode() + _NUL
+        rows: dict[bytes, bytes | None] = dict(self._store.iterate(prefix, prefix + b"\xff"))
+        rows.update({row: writes[row] for row in self._carried.get(key, ())})
+        return sorted(row[len(prefix) :].decode() for row, value in rows.items() if value is not None)
 
     def _stored_rows(self, key: str) -> tuple[bytes, ...]:
         stored = self._store.get(ROWS_OF + key.encode())
@@ -268,18 +296,15 @@ class StateLists:
             return False
         self._begin()
         writes: dict[bytes, bytes | None] = {}
-        last, count = None, 0
         names = chained.from_iterable(self._records.keys(each, self._after) for each in LISTED_PREFIXES)
-        for count, key in enumerate(names, 1):
-            self._put(writes, key, self._chain.state.get(key), {})
-            if count == SLICE_RECORDS:
-                last = key
-                break
+        keys = list(islice(names, SLICE_RECORDS))
+        self._put_all(writes, keys, {})
+        last = keys[-1] if len(keys) == SLICE_RECORDS else None
         writes[AT] = _encode_at(self._chain.size, last)
         # Synced: otherwise a later block could persist the rebuild position while these rows are lost.
         self._store.write(writes, sync=True)
         self.added()
-        self._done += count
+        self._done += len(keys)
         self._after = last
         return last is not None
 
@@ -313,17 +338,36 @@ class StateLists:
         return sum(1 for _ in islice(records, min(count_to, COUNT_MAX)))
 
     def trade(self, first_month: str, last_month: str) -> list[TradeTotal]:
-        """Return the trade totals of these months (as `2026-12`), by month, heading and sides. Raises
-        IndexIncomplete.
+        """Return the bilateral trade of these months (as `2026-12`). Raises IndexIncomplete."""
+        self._begin_read()
+        prefix = (totals.TRADE, "", BILATERAL)
+        found = self._totals(_group_key((*prefix, first_month)), _group_key((*prefix, last_month)))
+        return [TradeTotal._make((*group[3:], *amounts[:4])) for group, amounts in found if amounts[0]]
+
+    def totals(
+        self, first: Sequence[str], last: Sequence[str], *, limit: int = 0, only_last: bool = False
+    ) -> tuple[list[Total], tuple[str, ...]]:
+        """Return a page of totals, and the `first` of the next page, if there is one. Raises IndexIncomplete.
+
+        They run from the group `first` to the groups that begin with `last`. With `only_last`, groups that share their
+        first two texts are represented by the last of them.
         """
         self._begin_read()
-        found = []
-        for key, value in self._store.iterate(TRADE + first_month.encode(), TRADE + last_month.encode() + b"\xff"):
-            sums: Any = cbor.decode(value, max_bytes=MAX_ROWS_BYTES)
-            if sums[0]:
-                month, heading, home, partner = key[len(TRADE) :].decode().split("\x00")
-                found.append(TradeTotal(month, heading, home, partner, *sums))
-        return found
+        limit = min(limit or _PAGE_MAX_TOTALS, _PAGE_MAX_TOTALS)
+        read = self._last_totals if only_last else self._totals
+        found = list(islice(read(_group_key(first), _group_key(last)), limit + 1))
+        return found[:limit], found[limit].group if len(found) > limit else ()
+
+    def _totals(self, first: bytes, last: bytes, *, reverse: bool = False) -> Iterator[Total]:
+        for key, value in self._store.iterate(TRADE + first, TRADE + last + b"\x01", reverse=reverse):
+            amounts: Any = cbor.decode(value, max_bytes=MAX_ROWS_BYTES)
+            yield Total(tuple(key[len(TRADE) :].decode().split("\x00")), tuple(amounts))
+
+    def _last_totals(self, first: bytes, last: bytes) -> Iterator[Total]:
+        while (found := next(self._totals(first, last), None)) is not None:
+            shared = _group_key(found.group[:2])
+            yield next(self._totals(shared, shared, reverse=True), found)
+            first = shared + b"\x01"
 
     def _begin_read(self) -> None:
         """Note a read, which stops records from being deferred for a while. Raises IndexIncomplete."""
@@ -363,8 +407,8 @@ class StateLists:
             yield key[len(group) :]
 
 
-def _group_and_sums(share: TradeShare) -> list[bytes | int]:
-    return ["\x00".join(group_of(share)).encode(), *counts_of(share)]
+def _group_key(group: Sequence[str]) -> bytes:
+    return "\x00".join(group).encode()
 
 
 def _row_key(row: Row, key: str) -> bytes:

@@ -367,7 +367,7 @@ class StatementQueue:
     # --- timeouts -----------------------------------------------------------------------------------------------------
 
     async def run_housekeeping(self) -> None:
-        """Periodically re-forward statements, time out waiters, and propose an empty block when a deadline is due."""
+        """Periodically re-forward statements, time out waiters, and propose an empty block when one is due."""
         while True:
             await asyncio.sleep(HOUSEKEEPING_S)
             stuck = self._ordering.leader is None or bool(self._missing_authorities())

@@ -387,6 +387,21 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         except IndexIncomplete as error:
             return validator_pb2.TradeReply(size=error.size, complete=False, covered=error.covered)
 
+    async def GetTotals(self, request: validator_pb2.TotalsQuery, context: Any) -> validator_pb2.TotalsReply:
+        await self._admit(context)
+
+        def read() -> validator_pb2.TotalsReply:
+            found, following = self._state_lists.totals(
+                request.first, request.last, limit=request.limit, only_last=request.only_last
+            )
+            totals = [validator_pb2.Total(group=each.group, amounts=each.amounts) for each in found]
+            return validator_pb2.TotalsReply(totals=totals, next=following, size=self._chain.size, complete=True)
+
+        try:
+            return await self._from_lists(read, context)
+        except IndexIncomplete as error:
+            return validator_pb2.TotalsReply(size=error.size, complete=False, covered=error.covered)
+
     async def GetDwell(self, request: validator_pb2.DwellQuery, context: Any) -> validator_pb2.DwellReply:
         await self._admit(context)
         span, final_size = await self._span(request, context)

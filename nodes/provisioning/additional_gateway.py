@@ -128,7 +128,7 @@ def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, di
 
 def _non_default(limits: RequestLimits | AttachmentLimits, kind: type) -> dict[str, int]:
     """Return the limits that differ from their defaults."""
-    numbers = [each for each in fields(kind) if each.name != "directory"]
+    numbers = [each for each in fields(kind) if isinstance(each.default, int)]
     return {each.name: getattr(limits, each.name) for each in numbers if getattr(limits, each.name) != each.default}
 
 

@@ -43,6 +43,7 @@ from comity.ledger.tlog.note import (
     parse_note,
     parse_vkey,
 )
+from comity.nodes.provisioning._founding_corridor import corridor_refusal
 from comity.nodes.provisioning.rehearsal_network import MAX_NODES_PER_AUTHORITY
 from comity.nodes.transport.certificates import check_ca
 
@@ -290,6 +291,7 @@ def parse_terms(data: bytes) -> NetworkTerms:
     if terms.text() != text:
         raise _bad_terms("terms are not in their canonical form")
     wrong = find_contradiction(lambda name: parameters.get(name, PARAMETERS[name].default))
+    wrong = wrong or corridor_refusal(parameters, contracts)
     if wrong is not None:
         raise _bad_terms(wrong)
     return terms
@@ -344,6 +346,9 @@ class Agreement:
         for one, other in combinations(found.values(), 2):
             _check_independent(one, other)
         _check_reachable([each for part in found.values() for each in part.validators])
+        refusal = corridor_refusal(terms.parameters, terms.contracts, [part.country for part in found.values()])
+        if refusal is not None:
+            raise Untrue("no_network", refusal)
         agreement = cls(terms, tuple(found[name] for name in sorted(found)))
         try:
             Genesis.decode(agreement.genesis.encode())

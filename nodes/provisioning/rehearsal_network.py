@@ -41,6 +41,7 @@ from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.config import Address, ConfigError, parse_address
 from comity.nodes.membership.member_policy import policy_of_members
+from comity.nodes.provisioning._founding_corridor import corridor_refusal
 from comity.nodes.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
 from comity.nodes.provisioning.node_folders import (
     FileContents,
@@ -215,6 +216,10 @@ def init_network(
         if witness is None or neutral is None
         else (GenesisWitness(f"{witness}-1", witness, certificates.certificate_der(neutral.certificate_pem)),),
     )
+
+    refusal = corridor_refusal(genesis.parameters, genesis.contracts, [country for _, country in authorities])
+    if refusal is not None:
+        raise ConfigError(refusal)
 
     def addresses(name: str, count: int) -> list[Address]:
         return [Address(host.format(name=name), next(ports)) for _ in range(count)]

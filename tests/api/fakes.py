@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, field, replace
-from itertools import count
+from itertools import count, zip_longest
 from typing import Any
 
 import grpc
@@ -21,6 +21,7 @@ from comity.api.proto import validator_pb2_grpc as service
 from comity.contracts.catalogue import read_record
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.queries import search
+from comity.contracts.queries._figures.totals import totals_of
 from comity.contracts.queries.lists import rows_of
 from comity.contracts.queries.mentions import BATCH, mentions
 from comity.contracts.queries.work import LISTINGS
@@ -406,6 +407,21 @@ class FakeValidator(service.ValidatorServicer):
     async def GetTrade(self, request: wire.TradeQuery, context: Any) -> wire.TradeReply:
         figure = wire.TradeFigure(month=request.first_month, heading="1001", declarations=2, declared_g=7)
         return wire.TradeReply(figures=[figure], size=self.size, complete=True)
+
+    async def GetTotals(self, request: wire.TotalsQuery, context: Any) -> wire.TotalsReply:
+        """Add up all records, as a reference for a validator's running totals. No declaration has a post."""
+        if self.indexed is not None:
+            return wire.TotalsReply(size=self.size, complete=False, covered=self.indexed)
+        sums: dict[tuple[str, ...], list[int]] = {}
+        first, last = tuple(request.first), tuple(request.last)
+        for key, raw in self.ledger.records.items():
+            if (contract := key.partition("/")[0]) in LISTINGS:
+                for group, amounts in totals_of(read_record(contract, raw)[1]):
+                    if first <= group and group[: len(last)] <= last:
+                        sums[group] = [sum(each) for each in zip_longest(sums.get(group, ()), amounts, fillvalue=0)]
+        groups = list({each[:2] if request.only_last else each: each for each in sorted(sums)}.values())
+        totals = [wire.Total(group=each, amounts=sums[each]) for each in groups[: request.limit or None]]
+        return wire.TotalsReply(totals=totals, size=self.size, complete=True)
 
     async def GetDwell(self, request: wire.DwellQuery, context: Any) -> wire.DwellReply:
         if self.indexed is not None:

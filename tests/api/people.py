@@ -97,7 +97,7 @@ def movement(mrn: str, *, ucr: str = UCR, truck: str = "kz/truck/t-001", state: 
         receiver="cn/carrier/receiver",
         declarations=((ucr, 1),),
         containers=(),
-        exit_post="KZ-BAKHTY",
+        exit_post="KZ/BAKHTY@46660000,82750000",
         entry_post="CNBKT",
         route=(),
         corridor_m=500,

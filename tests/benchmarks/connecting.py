@@ -63,7 +63,7 @@ def output_table(transport, folder, stack):
     broker = stack.enter_context(rabbitmq_support.RabbitMq(folder / "rabbitmq").prepared())
     broker.start()
     (folder / "password").write_text(rabbitmq_support.PASSWORD)
-    return f'amqp = "{broker.url}"\npassword_file = "password"\nqueue = "events"'
+    return f'amqp = "{broker.url}"\npassword_file = "password"\nqueue = "events"\ncreate_queue = true'
 
 
 def delivered(folder):

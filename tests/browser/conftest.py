@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser
+from playwright.sync_api import Browser, Page
 
-from tests.browser.console_support import Computers, browsing, chromium, without_gateway
+from tests.browser.console_support import Computers, browsing, chromium, page_without_gateway, without_gateway
 from tests.browser.corridor import Corridor
 
 MINIMUM_NODE = 20
@@ -49,6 +49,12 @@ def computers(browser: Browser) -> Iterator[Computers]:
     yield computers
     computers.close()
     assert computers.problems == []
+
+
+@pytest.fixture
+def offline(computers: Computers) -> Page:
+    """A page that has the console's modules, and no gateway."""
+    return page_without_gateway(computers)
 
 
 @pytest.fixture(scope="module")

@@ -122,6 +122,19 @@ def upload(page: Page, selector: str, name: str, data: bytes) -> None:
     page.set_input_files(selector, {"name": name, "mimeType": "application/octet-stream", "buffer": data})
 
 
+def paste(page: Page, selector: str, text: str) -> None:
+    """Paste text into a field, without the system's clipboard, which all browsers of a machine share."""
+    page.focus(selector)
+    page.locator(selector).evaluate(
+        """(field, text) => {
+          const clipboardData = new DataTransfer();
+          clipboardData.setData("text/plain", text);
+          field.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+        }""",
+        text,
+    )
+
+
 def downloaded(page: Page, selector: str) -> bytes:
     """Click, and return the file that the browser saves."""
     with page.expect_download() as saving:
@@ -177,6 +190,12 @@ _CALL = """async (calls) => {
 
 def without_gateway(computers: Computers) -> Callable[[list[list[Any]]], list[Any]]:
     """Load the console from its files. The result runs calls given as language, module, function and arguments."""
+    page = page_without_gateway(computers)
+    return lambda calls: page.evaluate(_CALL, calls)
+
+
+def page_without_gateway(computers: Computers) -> Page:
+    """Open the console from its files."""
 
     def serve(route: Route) -> None:
         folder, _, name = urlsplit(route.request.url).path[1:].partition("/")
@@ -190,4 +209,4 @@ def without_gateway(computers: Computers) -> Callable[[list[list[Any]]], list[An
     page.route("**/*", serve)
     page.goto("http://localhost/console/index.html")
     expect(page.locator("h1")).to_be_visible()
-    return lambda calls: page.evaluate(_CALL, calls)
+    return page

@@ -51,6 +51,13 @@ def record_of(corridor: Corridor, collection: str, subject: str) -> dict[str, An
     return corridor.do(corridor.running.traffic.record(KZ, collection, subject))
 
 
+def opened_content(corridor: Corridor, ucr: str, statement: str | None = None) -> dict[str, Any]:
+    """A declaration's present content, or that of a statement, as Kazakhstan's officers get it."""
+    with client_of(corridor, f"{KZ}/officer") as client:
+        content: dict[str, Any] = client.open_content(ucr, statement=statement)["content"]
+        return content
+
+
 def lodge_wheat(corridor: Corridor, ucr: str, invoice: Document | None = None) -> str:
     """Have a declaration of wheat accepted, so that it waits for release and for recognition.
 
@@ -72,6 +79,13 @@ def lodge_wheat(corridor: Corridor, ucr: str, invoice: Document | None = None) -
     say(corridor, f"{KZ}/officer", "declaration.register", ucr, {})
     say(corridor, f"{KZ}/officer", "declaration.accept", ucr, {"number": f"57608/011125/{corridor.serial():07}"})
     return ucr
+
+
+def request_new_price(corridor: Corridor, ucr: str) -> None:
+    """The declarant of the wheat asks to double the price of its item, and forgets the invoice total."""
+    content = {name: value for name, value in wheat().items() if name != "original"}
+    content["goods"][0]["value"]["amount"] *= 2
+    say(corridor, DECLARANT, "declaration.request_amendment", ucr, {"content": content, "reason": "New contract"})
 
 
 def issue_certificate(corridor: Corridor, number: str) -> str:

@@ -49,6 +49,9 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
     corridor.decided_by_the_other_side(disputed)
     invoice = Document("invoice-2026-117.pdf", "application/pdf", scenes.INVOICE)
     ucr = scenes.lodge_wheat(corridor, f"KZ26-WHEAT-{corridor.serial()}", invoice)
+    amended, controlled = (scenes.lodge_wheat(corridor, f"KZ26-{corridor.serial()}") for _ in range(2))
+    scenes.request_new_price(corridor, amended)
+    scenes.say(corridor, f"{KZ}/officer", "declaration.control", controlled, {"control": "documentary"})
     certificate = scenes.issue_certificate(corridor, f"2026/{corridor.serial()}")
     there, missing = ["vehicle KZ/123ABC02", "photo"], ["seal HS0000184", "mass"]
     scenes.halt_lane(corridor, "7", why="incomplete", there=there, missing=missing)
@@ -60,6 +63,8 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
         "read": address("sign", "escort.read", held.mrn),
         "rule": address("sign", "escort.rule", held.mrn),
         "declaration": address("declaration", ucr),
+        "amendment": address("sign", "declaration.accept_amendment", amended),
+        "correct": address("correct", controlled, "control"),
         "reject": address("sign", "declaration.refuse", ucr),
         "certificates": "#/certificates",
         "certificate": address("sign", "document.recognise", certificate),
@@ -189,7 +194,14 @@ def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tupl
     go(page, "#/keys")
     yield from _opened(page, "dialog-enrol", "[data-enrol]")
     go(page, "#/enrol")
-    upload(page, "#list", "trucks.csv", f"id;key\nkz/truck/t-201;{key}\nkz/truck/t-202;0123".encode())
+    hidden = PrivateKey.generate(ES256).public.cose_key.hex()
+    rows = [
+        "id;key;role",
+        f"kz/truck/t-201;{key};",
+        "kz/truck/t-202;0123;",
+        f"kz/truck/t-304;{hidden};customs.registrar",
+    ]
+    upload(page, "#list", "trucks.csv", "\n".join(rows).encode())
     expect(page.locator(".stat-value")).to_have_count(3)
     yield "enrol-list", page
     page.close()
@@ -203,9 +215,11 @@ def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tupl
     expect(page.locator(".goods-row.faulty")).to_be_visible()
     yield "lodge-faulty", page
     upload(page, "#import", "wheat.xml", (EXAMPLES / "wheat-r055.xml").read_bytes())
-    page.click("[data-add=quantity]")
+    page.click("[data-details]")
     page.fill("[name$='quantities.0.amount']", "33")
     page.select_option("[name$='quantities.0.unit']", "TNE")
+    page.fill("[name='content.consignee']", "新疆样例粮油有限公司")
+    expect(page.locator(".goods-details [data-add$=tariff_codes]")).to_be_visible()
     yield "lodge-national", page
     page.fill("[name=subject]", f"KZ26-SCREENS-{corridor.serial()}")
     page.click("[data-review]")
@@ -235,7 +249,7 @@ def designed_forms(computers: Computers, corridor: Corridor, **options: Any) -> 
     page.route("**/v1/view/**", _offer_everything)
     for contract, event in page.evaluate(DESIGNED_FORMS):
         go(page, address("sign", f"{contract}.{event}", "new" if event == "issue" else subjects[contract]))
-        expect(page.locator("[data-review]")).to_be_visible()
+        expect(page.locator("[data-review], [data-sign]")).to_be_visible()
         if event == "issue":
             page.select_option("[name='#kind']", "origin")
         settled(page)

@@ -26,12 +26,14 @@ def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certi
     expect(carrier.locator("[name='containers.0']")).to_have_value(trip.container)
     carrier.fill("[name=vehicle]", trip.truck.vehicle)
     carrier.fill("[name=truck]", trip.truck.id)
+    carrier.fill("[name=note]", "Ready after noon")
     sign(carrier)
     carrier.click("[data-follow]")
     expect(carrier.locator("tr", has_text=trip.ucr)).to_contain_text("Awaiting customs")
 
     officer = computers.enter(corridor, link={"to": "decide"})
     officer.locator("#work tr", has_text=trip.ucr).locator("[data-plan]").click()
+    expect(officer.locator("form .notice")).to_contain_text("Ready after noon")
     expect(officer.locator("[name=carrier]")).to_have_value(trip.carrier)
     officer.select_option("[name=receiver]", "cn/baketu-logistics")
     if officer.locator("[data-name=way]").count():
@@ -51,6 +53,8 @@ def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certi
         corridor.do(step())
     row.get_by_role("link", name="Pass").click()
     expect(carrier.locator(".pass")).to_contain_text(trip.container)
+    expect(carrier.locator(".pass dt").first).to_have_text(re.compile("Valid until.*(Действует|Жарамдылық).*有效期至"))
+    expect(carrier.locator(".pass dd").first).to_have_text(re.compile(r"UTC\+5.*UTC\+8"))
     text = downloaded(carrier, "button:has-text('Save as text')")
     assert parse_pass(decode_pass_code(text)).facts.mrn == trip.mrn
     assert len(re.findall(rb"/Type\s*/Page\b", carrier.pdf())) == 1
@@ -65,8 +69,12 @@ def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certi
     expect(carrier.locator("#print")).to_have_count(0)
 
     go(carrier, "#/trips")
-    bundle = zipfile.ZipFile(io.BytesIO(downloaded(carrier, "#certificates")))
-    assert trip.mrn in {parse_certificate(bundle.read(name)).mrn for name in bundle.namelist()}
+    bundle = zipfile.ZipFile(io.BytesIO(downloaded(carrier, "#proof-files")))
+    assert parse_certificate(bundle.read(f"{trip.mrn}.crossing")).mrn == trip.mrn
+    assert trip.ucr in bundle.read("index.csv").decode()
+    # Printing every trip of this network would take a minute.
+    carrier.route(re.compile("/v1/certificates"), lambda route: route.fulfill(body=route.request.url))
+    assert downloaded(carrier, "#certificates").endswith(b"index=true&pdf=true&language=en&second=zh")
 
     stranger = computers.enter(corridor, "carrier")
     expect(stranger.locator("main")).to_contain_text("No truck is under way")
@@ -77,7 +85,7 @@ def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certi
 def test_an_officer_plans_an_empty_run_of_a_vehicle_with_a_driver(corridor, computers):
     officer = computers.enter(corridor, link={"to": "plan"})
     officer.check("[data-name=load][value=empty]")
-    officer.fill("[name=vehicle]", "kz/ 777 авс 02")
+    officer.fill("[name=vehicle]", "777 авс-02")
     officer.check("[data-name=driver][value=manned]")
     if officer.locator("[data-name=way]").count():
         officer.check("[data-name=way][value=new]")

@@ -97,7 +97,7 @@ def test_a_declarant_corrects_a_file_attaches_an_invoice_signs_amends_and_copies
     page.fill("[name='content.goods.1.mass_g']", "950")
     page.fill("[name=reason]", "Weighed again")
     page.click("[data-review]")
-    expect(page.locator(".changes tbody td")).to_have_text(["Goods · № 2 · Mass", "900 kg", "950 kg"])
+    expect(page.locator(".changes tbody td")).to_have_text(["Goods · № 2 · Net mass", "900 kg", "950 kg"])
     page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
 
@@ -140,6 +140,9 @@ def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computer
     expect(page.get_by_role("alert")).to_contain_text("This file cannot be read")
     fill_in_the_parties(page)
     upload(page, "#import", "timber.xlsx", file.getvalue())
+    expect(page.locator(".goods .table-foot")).to_contain_text("Items: 300")
+    expect(page.locator(".error-summary")).to_have_count(0)
+    page.click("[data-review]")
     expect(page.locator(".error-summary")).to_contain_text("in rows 277")
     page.click("[data-faulty]")
     page.fill(".goods-row.faulty [name$=hs]", "440712")

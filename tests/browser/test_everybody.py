@@ -285,7 +285,7 @@ def test_only_the_button_signs_and_the_keyboard_alone_can_reach_it(computers, co
     page.press("[data-action='escort.resume']", "Enter")
 
     # A barcode scanner types a number and Enter, and may do so again.
-    page.select_option("[name='seals.0.class']", "H")
+    page.check("[data-name='seals.0.class'][value=H]")
     page.focus("[name='seals.0.id']")
     seal = f"HS{corridor.serial():07}9"
     page.keyboard.type(f"hs {seal[2:]}\n")

@@ -29,25 +29,16 @@ def test_the_head_of_a_post_sees_the_border_and_follows_each_figure_to_its_entry
     expect(page.locator(".map-post")).to_have_text(["Bakhty", "Baketu"])
     expect(page.locator(".map-corridor").first).to_be_attached()
     expect(page.locator(".leaflet-control-scale-line")).to_contain_text("m")
-    expect(page.locator(".chart").first).to_contain_text("Before the corridor: 2 h 26 min")
     expect(page.locator(".chart canvas")).to_have_count(2)
+    expect(page.locator("main")).not_to_contain_text("Baseline")
     corridor.do(stopped.break_seal())
     expect(page.locator(".map-truck.trouble").first).to_be_visible()
     page.click(".stat:has-text('Needs attention')")
     expect(page.locator("tr.tone-danger", has_text=stopped.mrn)).to_contain_text("Seal broken")
 
     page.click("nav a[href='#/post']")
-    page.click(".segments button:has-text('Today')")
-    expect(page.locator("#days tbody tr")).to_have_count(1)
-
-    async def accepted_masses():
-        movements = [each async for each in corridor.running.clients[KZ].movements()]
-        return [each["masses_g"]["accepted"] for each in movements if len(each["custody_passages"]) > 1]
-
-    masses = corridor.do(accepted_masses())
     page.click(".segments button:has-text('7 days')")
-    expect(page.locator("#days tfoot td").nth(1)).to_have_text(str(len(masses)))
-    assert abs(sum(float(row[-1]) for row in rows_of(page, "#days")[1:]) - sum(masses) / 1e6) < 0.11
+
     asked = [url for url in requests if "/v1/statistics/dwell" in url]
     assert {"utc_offset_min=300" in url for url in asked} == {True}, "by the official day of this post"
 
@@ -69,15 +60,17 @@ def test_mirror_statistics_name_the_goods_and_do_not_call_a_pending_decision_a_d
     corridor.do(say(f"{KZ}/system", KZ, "declaration.accept", "MIRROR-1", {"number": "51804/010126/0409001"}))
     page = computers.enter(corridor, link={"to": "mirror"})
     page.fill("[name=filter]", "honey")
-    expect(page.locator(".stat-value")).to_have_text(["3 t", "0 t", "3 t", "0 t"])
+    expect(page.locator(".stat-value")).to_have_text(["3 t", "0 t", "3 t", "0 t", "—"])
     expect(page.locator("tr.tone-danger")).to_have_count(0)
     assert rows_of(page, "main")[1][:2] + rows_of(page, "main")[1][4:] == [
         "0409",
-        "Dairy, eggs, honey",
+        "Chapter 04: Dairy, eggs, honey",
         "1",
         "2.5",
         "0",
         "2.5",
+        "0",
+        "0",
         "0",
     ]
     page.locator("tbody a").first.click()

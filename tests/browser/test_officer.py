@@ -48,7 +48,7 @@ def test_an_officer_is_alerted_and_decides_beside_the_evidence(computers, corrid
     kz.click("[data-review]")
     expect(kz.locator(".error-summary li")).to_have_text([re.compile("Номер пломбы"), re.compile("Класс")])
     kz.fill("[name='seals.0.id']", f"нс {corridor.serial():07}")  # Cyrillic letters
-    kz.select_option("[name='seals.0.class']", "H")
+    kz.check("[data-name='seals.0.class'][value=H]")
     sign(kz)
     assert corridor.record(held)["state"] == "started"
     assert corridor.record(held)["seals"][-1]["id"].startswith("HC")
@@ -153,7 +153,7 @@ def test_a_certificate_is_issued_by_one_side_and_recognised_by_the_other(compute
     kz.select_option("[name='#kind']", "origin")
     kz.fill("[name=number]", number)
     kz.fill("[name=mass_g]", "120,000")
-    kz.fill("[name='holders.0']", scenes.DECLARANT)
+    kz.select_option("[name='holders.0']", scenes.DECLARANT)
     kz.click("[data-add=goods]")
     kz.fill("[name='goods.0.hs']", "1001")
     upload(kz, "[name='#original']", "empty.pdf", b"")
@@ -230,7 +230,7 @@ def test_a_refusal_names_its_field_and_the_form_comes_back_filled_in(computers, 
     expect(page.locator("#sides")).to_contain_text("Вскрыта")
     expect(page.locator("[name='seals.0.container']")).to_have_value(seal["container"])
     page.fill("[name='seals.0.id']", f"HS{corridor.serial():07}")
-    page.select_option("[name='seals.0.class']", "H")
+    page.check("[data-name='seals.0.class'][value=H]")
     page.click("#decision summary")
     page.click("[data-add=containers]")
     page.fill("[name='containers.0']", "CSQU3054384")  # the check digit is wrong
@@ -262,7 +262,9 @@ def test_a_photo_is_signed_as_the_other_side_will_see_it_or_not_at_all(computers
     expect(page.locator(".error-summary")).to_contain_text("can no longer be read")
     photo.write_bytes(base64.b64decode(page.evaluate(LARGE_PNG)))
     page.set_input_files("[name=photo_sha256]", photo)
-    sign(page)
+    page.click("[data-review]")
+    expect(page.locator(".review img")).to_have_js_property("naturalWidth", 2560)
+    page.click("[data-sign]")
     expect(page.locator(".photo", has_text="Incident").locator("img")).to_have_js_property("naturalWidth", 2560)
 
     full = {"status": 507, "json": {"type": "urn:comity:problem:attachments-full"}}

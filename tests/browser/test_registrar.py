@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import re
+import time
 from urllib.parse import quote
 
 import httpx
 from playwright.sync_api import expect
 
+from comity.api._messages import catalogue
 from comity.api.client.http import Unreachable
 from comity.ledger.algorithms import ES256, PrivateKey
-from tests.browser.console_support import go, sign, upload
+from tests.browser.console_support import go, settled, sign, upload
 from tests.browser.corridor import CN, KZ
 
 REGISTRAR = "customs.registrar"
@@ -91,6 +93,86 @@ def test_a_registrar_enrols_200_trucks_finds_one_and_revokes_its_key(corridor, c
     expect(page.locator("#history tbody tr")).to_have_count(2)
     go(page, "#/keys?state=revoked&role=truck&q=batch")
     expect(page.locator("#participants .record-link")).to_have_text(["kz/truck/batch-199"])
+
+
+def test_a_list_of_trucks_enrols_a_role_of_customs_only_after_its_own_confirmation(corridor, computers):
+    names = [f"kz/truck/mixed-{corridor.serial()}" for _ in range(4)]
+    year = time.gmtime().tm_year + 2
+    ends = [f"Беспилотный грузовик;31.12.{year}", "customs.registrar;", "Должностное лицо;", "водитель;31.12.2020"]
+    rows = [
+        f"{name};{PrivateKey.generate(ES256).public.cose_key.hex()};{end}"
+        for name, end in zip(names, ends, strict=True)
+    ]
+    sheet = "\n".join(["id;key;role;valid until", *rows]).encode()
+    page = computers.enter(corridor, REGISTRAR, link={"to": "enrol"}, language="ru")
+    upload(page, "#list", "trucks.csv", sheet)
+    expect(page.locator("tr", has_text=names[0])).to_contain_text(f"31.12.{year} 23:59")
+    expect(page.locator("tr", has_text=names[3])).to_contain_text(re.compile("Неизвестная роль.*день уже прошёл"))
+    expect(page.locator("#privileged .digits")).to_have_count(2)
+    page.check(f"[data-confirm='{names[2]}']")
+    page.click("[data-review]")
+    expect(page.locator(".review")).not_to_contain_text(names[1])
+    page.click("[data-sign]")
+    expect(page.locator(".stat-value").first).to_have_text("2 / 2")
+    page.click("[data-again]")
+    upload(page, "#list", "trucks.csv", sheet)
+    expect(page.locator("[data-confirm]")).to_have_attribute("data-confirm", names[1])
+
+
+def test_an_agency_gets_its_kinds_at_enrolment_and_is_offered_only_those(corridor, computers, monkeypatch):
+    registrar = computers.enter(corridor, REGISTRAR, link={"to": "keys"})
+    who, number = f"kz/agency/plants-{corridor.serial()}", f"0701/2026-ФС {corridor.serial()}"
+
+    async def absent(*_):
+        raise Unreachable("the demonstration's registrar, who enrols everybody, is out")
+
+    with monkeypatch.context() as patched:
+        patched.setattr(corridor.running.traffic, "say", absent)
+        agency = computers.open(f"{corridor.running.console(KZ)}#try=agency&as={who}&name=Plant+Health")
+        agency.click("#try")
+        registrar.click(f"[data-enrol='{who}']")
+        registrar.get_by_label("Phytosanitary certificate").check()
+        sign(registrar)
+    registrar.click("[data-close]")
+    settled(agency)
+
+    def issue(printed):
+        go(agency, "#/certificates")
+        go(agency, "#/sign/document.issue/new")
+        expect(agency.locator("[name='#kind'] option")).to_contain_text(["", "Phytosanitary certificate"])
+        agency.select_option("[name='#kind']", "phytosanitary")
+        agency.fill("[name=number]", printed)
+        agency.fill("[name=mass_g]", "24 t")
+        agency.fill("[name='holders.0']", "kz/abai-agro")
+
+    issue(number)
+    expect(agency.locator("[name='#kind'] option")).to_have_count(2)
+    sign(agency)
+    issue(number)
+    agency.fill("[name=valid_until]", "2020-01-01")
+    agency.click("[data-review]")
+    expect(agency.locator(".error-summary")).to_contain_text("The last day has passed")
+    agency.fill("[name=valid_until]", "")
+    agency.click("[data-review]")
+    expect(agency.locator(".error-summary")).to_contain_text("exists already")
+    agency.fill("[name=number]", f"{number} А")
+    agency.fill("[name='#replaces']", number.lower())
+    sign(agency)
+    agency.get_by_role("link", name=catalogue()["record.show"][0]).click()
+    expect(agency.locator(".record-body .record-link")).to_have_text(number)
+    expect(agency.locator(".record-body")).to_contain_text("Plant Health")
+
+    go(registrar, f"#/participant/{quote(who, safe='')}")
+    expect(registrar.locator("h1")).to_have_text("Plant Health")
+    registrar.click("[data-do=assign_kinds]")
+    registrar.get_by_label("Phytosanitary certificate").uncheck()
+    registrar.fill("[name=reason]", "Merged")
+    sign(registrar)
+    go(agency, "#/sign/document.issue/new")
+    expect(agency.locator("#decision .notice")).to_contain_text("no kinds of document")
+
+    visitor = computers.enter(corridor, "agency", link={"to": "sign/document.issue/new"})
+    visitor.select_option("[name='#kind']", "phytosanitary")
 
 
 def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor, computers, monkeypatch):

@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -45,7 +44,6 @@ def test_an_integrator_gets_from_the_installed_package_to_an_answered_declaratio
     wheel = installed.build("wheel", installed.ROOT, tmp_path / "dist")
     programs = installed.empty_environment(tmp_path / "env", "connect")
     installed.pip(programs, "install", f"{wheel}[connect]")
-    shutil.copy(DOCS / "examples" / "wheat-r055.xml", tmp_path)
     china = corridor.running.console(CN).removesuffix("/console/")
     output = follow("integrator", GATEWAY_CN=china, PATH=f"{programs}:{os.defpath}")
     assert "in.customs: 2 done" in output

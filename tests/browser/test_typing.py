@@ -59,10 +59,10 @@ def test_money_is_shown_in_its_currencys_ordinary_unit(call):
     assert [each.replace("\u00a0", " ") for each in shown] == ["5,200.00 USD", "5 200,05 KZT", "0.05 CNY", "5,200 JPY"]
 
 
-def test_a_time_is_entered_in_the_official_time_of_the_country(call):
-    at_ms = 1_795_305_600_000  # 2026-11-22 00:00 UTC; without a gateway, the country is Kazakhstan
-    calls = [["ru", "core/format", "localIso", at_ms], ["ru", "core/format", "fromLocalIso", "2026-11-22T05:00"]]
-    assert call(calls) == ["2026-11-22T05:00", at_ms]
+def test_a_time_in_an_unknown_zone_is_marked_as_utc(call):
+    at_ms = 1_795_305_600_000  # 2026-11-22 00:00 UTC; without a gateway, no zone is known
+    calls = [["ru", "core/format", "time", at_ms], ["ru", "core/format", "fromLocalIso", "2026-11-22T00:00"]]
+    assert call(calls) == ["00:00\u00a0UTC", at_ms]
 
 
 def test_an_identifier_is_signed_in_canonical_form_however_it_was_typed(call):

@@ -109,8 +109,8 @@ def test_the_pages_are_given_the_catalogue_and_have_no_texts_of_their_own() -> N
 
 
 def test_the_console_looks_up_a_message_by_its_code_and_never_by_its_english_text() -> None:
-    # Only a printed pass reads the English texts, to show them beside the translation.
-    readers = {name for name, text in SOURCES.items() if re.search(r"\b(WORDS|englishOf)\b", text)}
+    # Only a printed pass reads the texts of other languages, to show them beside the user's.
+    readers = {name for name, text in SOURCES.items() if re.search(r"\b(WORDS|textIn)\b", text)}
     assert {name for name in readers if name.startswith("console/")} == {
         "console/catalogue.js",
         "console/core/i18n.js",

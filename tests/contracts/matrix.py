@@ -532,6 +532,7 @@ TABLES = {
     ("governance", 2): _governance(),
     ("governance", 3): _governance(),
     ("governance", 4): _governance(GOVERNANCE_4),
+    ("governance", 5): _governance(GOVERNANCE_4),
     ("trip", 1): _trip(),
     ("phytosanitary", 1): _phytosanitary(PHYTOSANITARY, PHYTOSANITARY_FACTS),
     ("phytosanitary", 2): _phytosanitary(

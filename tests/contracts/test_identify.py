@@ -28,6 +28,7 @@ EXAMPLES = {
     "place": ("CNBKT", {"ucr", "seal"}),
     "hs": ("100199", {"ucr", "seal", "mass", "participant"}),
     "ucr": ("KZ26/AGRO-000001-0000002", set[str]()),
+    "dotted_number": ("27001/28.12.2026/0000123", {"participant"}),
     "seal": ("HS00000001", {"ucr"}),
     "seal_class": ("H", {"ucr", "seal"}),
     "mass": ("33000000", {"ucr", "seal", "participant"}),

@@ -289,6 +289,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("governance", 2): (PROPOSAL_STATES, partial(proposal_in, version=2)),
     ("governance", 3): (PROPOSAL_STATES, partial(proposal_in, version=3)),
     ("governance", 4): (PROPOSAL_STATES, partial(proposal_in, version=4)),
+    ("governance", 5): (PROPOSAL_STATES, partial(proposal_in, version=5)),
     ("phytosanitary", 1): (CERTIFICATE_STATES, certificate_in),
     ("phytosanitary", 2): (CERTIFICATE_STATES, partial(certificate_in, version=2)),
 }

@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from comity.contracts._corridors.file import format_corridor_file
+from comity.contracts._corridors.in_force import pilot_corridor
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.exit_status import EXIT_OK
 from tests.docs.documented_commands_support import PAGES, ROOT, documented_commands
@@ -51,7 +53,8 @@ def test_another_corridor_is_founded_beside_the_first_and_shares_nothing_with_it
 ) -> None:
     monkeypatch.chdir(tmp_path)
     first = [words for words in documented_commands(PAGES[0]) if words[1] == "network" and words[3] != "cn-gacc"]
-    another = documented_commands(PAGE)
+    another = documented_commands(PAGE, "Another corridor")
+    Path("khorgos.toml").write_text(format_corridor_file(pilot_corridor()).replace("BAKHTY", "NURZHOLY"))
     assert [words[2] for words in another if words[1] == "network"] == list(STEPS)
     found(first, tmp_path / "there")
     found(another, tmp_path / "there again")
@@ -69,3 +72,8 @@ def test_another_corridor_is_founded_beside_the_first_and_shares_nothing_with_it
     assert kept.name == made.name
     assert kept.origin != made.origin
     assert made.data.is_relative_to(tmp_path / "validators" / "khorgos-kz-kgd-1")
+
+
+def test_the_page_shows_the_example_file() -> None:
+    (shown,) = re.findall(r"(?s)```toml\n(.*?)```", PAGE.read_text())
+    assert shown in (ROOT / "docs" / "examples" / "corridor.toml").read_text()

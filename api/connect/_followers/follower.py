@@ -17,6 +17,9 @@ NOTE = "#"
 _SUMMARY = f"{NOTE}summary/"
 # By `cti`: the id of a statement of our own that has a declaration's content.
 OWN_CONTENT = f"{NOTE}own-content/"
+# By record: those of `CAUSES` that it has not had. An answer to one of them is then early, and cannot be late.
+NOT_YET = f"{NOTE}not-yet/"
+CAUSES = ("declaration.control", "declaration.request_amendment")
 
 
 def summary_of(raw: bytes | None) -> Summary:
@@ -51,7 +54,15 @@ class Batch:
             if "content" in statement.payload:
                 self.changes[OWN_CONTENT + statement.cti.hex()] = statement.id
 
+    def _note_causes(self, event: RecordEvent) -> None:
+        key = NOT_YET + event.key
+        if event.kind == "declaration.lodge":
+            self.changes[key] = " ".join(CAUSES).encode()
+        elif event.kind in CAUSES and (left := self.get(key)):
+            self.changes[key] = b" ".join(each for each in left.split() if each != event.kind.encode()) or None
+
     def add(self, event: RecordEvent) -> None:
+        self._note_causes(event)
         before = self.summary(event.key)
         events, after = with_derived_events(event, before)
         if after != before:

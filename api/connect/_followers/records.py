@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from comity.api.attachments.documents import Document
-from comity.api.connect._followers.follower import OWN_CONTENT
+from comity.api.connect._followers.follower import NOT_YET, OWN_CONTENT
 from comity.api.connect._store import Store
 from comity.api.formats.importing import ImportResult
 from comity.contracts.catalogue import read_record
@@ -29,6 +29,8 @@ class Intent:
     seed: bytes
     payload: Mapping[str, Any] = field(default_factory=dict)
     imported: tuple[ImportResult, Document] | None = None  # the national file that the payload was made from
+    other_seeds: tuple[bytes, ...] = ()  # with which another release may have signed it
+    names_version: bool = False  # whether the message itself says which version or amendment it is about
 
     @property
     def key(self) -> str:
@@ -65,7 +67,8 @@ class Records:
         return None if version is None else int(version)
 
     def cti(self, intent: Intent) -> bytes:
-        return bound_cti(self._ledger, intent.subject, intent.seed)
+        others = (bound_cti(self._ledger, intent.subject, seed) for seed in intent.other_seeds)
+        return next(filter(self.has_cti, others), None) or bound_cti(self._ledger, intent.subject, intent.seed)
 
     def is_signed(self, intent: Intent) -> bool:
         return self.has_cti(self.cti(intent))
@@ -76,6 +79,10 @@ class Records:
     def own_content_statement(self, cti: bytes) -> bytes | None:
         """Return the id of our statement with this `cti`, if it is on the log and has a declaration's content."""
         return self._store.get(OWN_CONTENT + cti.hex())
+
+    def kinds_not_yet_had(self, key: str) -> list[str]:
+        """Return those of `CAUSES` that a declaration is known never to have had."""
+        return (self._store.get(NOT_YET + key) or b"").decode().split()
 
     def try_out(self, statement: Statement, now_ms: int) -> tuple[Outcome, str]:
         """Return what the contracts would say now, so that early answers do not use up our allowance of rejections.

@@ -6,7 +6,7 @@ import logging
 import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from comity.api.client.errors import MalformedStatement, ProblemError, RejectedStatement
 from comity.api.client.exchange import is_temporary_error
@@ -15,12 +15,13 @@ from comity.api.connect._config import ConnectorConfig, Input
 from comity.api.connect._dead_letters import DeadLetters, plain_file_name
 from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s, for_one_message
 from comity.api.connect._followers.records import Intent, Records
-from comity.api.connect._inputs.documents import read_documents
+from comity.api.connect._inputs.documents import open_event, read_documents
+from comity.api.connect._inputs.identity import Identifier
 from comity.api.connect._inputs.inbox import DEAD, DONE, Inbox, InboxMessage
 from comity.api.connect._inputs.planning import Plan, Planner
 from comity.api.connect._inputs.retry_order import RetryOrder
 from comity.api.connect._inputs.signing import SignedIntent, Signer
-from comity.api.connect._inputs.timing import OWN_FAULTS, is_early
+from comity.api.connect._inputs.timing import OWN_FAULTS, is_early, overtakes_its_cause
 from comity.api.connect._ledger import Ledger
 from comity.api.formats.codes import CodeTables
 from comity.contracts.kernel.outcome import Outcome
@@ -51,9 +52,23 @@ class Judge:
     planner: Planner
     signer: Signer
     tables: CodeTables
+    identifier: Identifier
 
-    def plan(self, source: Input, name: str, body: bytes, digest: bytes) -> Plan:
-        return self.planner.plan(source, read_documents(source, name, body, self.tables), digest)
+    def plan(self, source: Input, message: InboxMessage, body: bytes) -> Plan:
+        event_id, data = open_event(body)
+        if event_id:
+            message = replace(message, ids=message.ids._replace(event=event_id))
+        documents = read_documents(source, message.name, data, self.tables)
+        identities = self.identifier.identify(source, message, data, documents)
+        whole = Plan()
+        for document, identity in zip(documents, identities, strict=True) if identities else ():
+            plan = self.planner.plan(source, document, identity)
+            ctis = [*plan.done, *([self.records.cti(plan.next)] if plan.next else [])]
+            self.identifier.claim_statements(message, identity, ctis)
+            whole = Plan(plan.next, whole.done + plan.done, plan.subject or whole.subject)
+            if plan.next is not None:
+                break
+        return whole
 
     def sign(self, intent: Intent) -> SignedIntent | None:
         """Return the statement if the contracts would accept it, or None if it would change nothing."""
@@ -69,7 +84,10 @@ class Judge:
         reason = f"{intent.kind} about {intent.subject}: {outcome.fact}" + (f" ({detail})" if detail else "")
         if outcome in OWN_FAULTS:
             return NotTakenError(reason, f"registry/{self.records.me.id}")
-        if is_early(intent.kind, intent.payload, self.records.get(intent.key), outcome):
+        record, not_had = self.records.get(intent.key), self.records.kinds_not_yet_had(intent.key)
+        if is_early(intent.kind, intent.payload, record, outcome) or overtakes_its_cause(
+            intent.kind, record, outcome, intent.names_version, not_had
+        ):
             return NotYetError(f"too early for {reason}", intent.key)
         return BadMessageError(f"{reason}. {advice_of(outcome).do}")
 
@@ -125,7 +143,7 @@ class Decider:
         if source is None:
             raise BadMessageError(f"the configuration no longer has the input {message.input}")
         try:
-            plan = self._judge.plan(source, message.name, self._inbox.body(message), message.digest)
+            plan = self._judge.plan(source, message, self._inbox.body(message))
         except BadMessageError:
             self._check_order(message, batch)
             raise
@@ -137,7 +155,7 @@ class Decider:
         self._check_order(message, batch)
         signed = None if intent is None else self._judge.sign(intent)
         if intent is None or signed is None:
-            self._finish(message, plan.done)
+            self._finish(message, plan.done, plan.subject)
             return
         self._inbox.add_ctis(message, [signed.statement.cti])
         if signed.openings and source.openings is not None:
@@ -169,12 +187,12 @@ class Decider:
         for key in self._retry_order.leave(message.seq):
             self._inbox.wake(key)
 
-    def _finish(self, message: InboxMessage, done: list[bytes]) -> None:
+    def _finish(self, message: InboxMessage, done: list[bytes], subject: str) -> None:
         self._wake_successors(message)
         if done:
             self._inbox.add_ctis(message, done)
         self._inbox.settle(message, DONE)
-        _log.info("%s: %s is done", message.input, plain_file_name(message.name))
+        _log.info("%s: %s is done%s", message.input, plain_file_name(message.name), subject and f": {subject}")
 
     def _submit(self, batch: list[_OutgoingStatement]) -> None:
         raws = [each.signed.statement.raw for each in batch]
@@ -187,7 +205,7 @@ class Decider:
             if isinstance(result, Receipt) or outcome in _ON_THE_LOG:
                 self._in_flight[each.intent.key] = each.intent, time.monotonic() + _RESEND_S
             elif outcome is Outcome.NOTHING_CHANGES:
-                self._finish(each.message, [])
+                self._finish(each.message, [], each.intent.subject)
             elif outcome is not None:
                 rejection = self._judge.rejection(each.intent, outcome, result.detail)
                 self._put_aside(each.message, rejection, [each.intent.key])

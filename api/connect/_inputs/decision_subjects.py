@@ -7,13 +7,14 @@ A `version` takes precedence, because a system may know a declaration by its fir
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from dataclasses import replace
 from typing import Any
 
 from comity.api._payload_fields import fields_of
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.records import Intent, Records
-from comity.api.connect._links import DeclarationLink
+from comity.api.connect._links import DeclarationLink, ExportFile, Links
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload
@@ -21,6 +22,8 @@ from comity.contracts.payloads import validate_payload
 _ANSWERS = ("declaration.accept_amendment", "declaration.refuse_amendment")
 # They report what became of the goods, so a message need not name a version.
 _REPORTS = ("declaration.clear", "declaration.declare_import")
+# They judge the content, though no contract version lets them name it.
+_JUDGEMENTS = ("declaration.accept", "declaration.reject")
 
 
 def makes_version(kind: str, payload: Mapping[str, Any]) -> bool:
@@ -29,35 +32,66 @@ def makes_version(kind: str, payload: Mapping[str, Any]) -> bool:
     return corrects or kind == "declaration.accept_amendment"
 
 
-def with_subject(records: Records, intent: Intent, linked: DeclarationLink, own_versions: int = 0) -> dict[str, Any]:
-    """Return the payload with the version and amendment that it is about, if the contract in force takes them.
+def with_subject(
+    records: Records,
+    links: Links,
+    intent: Intent,
+    linked: DeclarationLink,
+    own_versions: int = 0,
+    stated: object = None,
+) -> Intent:
+    """Return the intent with the version and amendment that it is about, if the contract in force takes them.
 
-    `own_versions` is how many versions the earlier steps of the same message have made.
-    Raises BadMessageError and NotYetError.
+    `own_versions` is how many versions the earlier steps of the same message have made. `stated` is the version in the
+    message, for a statement that has no such field. Raises BadMessageError and NotYetError.
     """
     payload, kind, key = dict(intent.payload), intent.kind, intent.key
-    if not kind.startswith("declaration.") or "version" not in fields_of(kind):
-        return payload
+    takes_version = kind.startswith("declaration.") and "version" in fields_of(kind)
+    if not (takes_version or kind in _JUDGEMENTS or (kind.startswith("declaration.") and stated is not None)):
+        return intent
     record: Declaration | None = records.get(key)
+    if record is None and not takes_version:
+        return intent
     if record is None:
         _check_fields(kind, payload)
         raise NotYetError(f"the ledger has no record {key}", key)
-    if linked.version:
-        payload.setdefault("version", linked.version)
+    if (version := linked.version if stated is None else stated) is not None:
+        payload.setdefault("version", version)
     if type(payload.get("version")) is int:
         payload["version"] += own_versions
-    statements = _statements_of(records, linked)
+    statements = statements_of(records, linked.files)
     if statements and record.content_statement is not None:
         (_name_amendment if kind in _ANSWERS else _name_version)(payload, record, statements, key)
-    if "version" not in payload and "amendment" not in payload and kind not in _REPORTS:
-        if record.version != 1 + own_versions:
-            raise BadMessageError(
-                f"{key} has {record.version} versions: name the one decided on, by version or reference"
-            )
-        payload["version"] = record.version
+    if kind in _ANSWERS and "amendment" not in payload:
+        _check_only_amendment(records, links, record, key)
+    is_named = "version" in payload or "amendment" in payload
+    if not is_named and takes_version:
+        _name_only_version(payload, kind, record, linked, own_versions)
     if "version" not in fields_of(kind, records.contract_version("declaration")):
         _check_here(record, kind, payload.pop("version", record.version), payload.pop("amendment", None), key)
-    return payload
+    return replace(intent, payload=payload, names_version=is_named)
+
+
+def _name_only_version(
+    payload: dict[str, Any], kind: str, record: Declaration, linked: DeclarationLink, own_versions: int
+) -> None:
+    if kind in _REPORTS:
+        if linked.shared_versions:  # the last draft under a number has replaced the others
+            payload["version"] = linked.shared_versions[-1]
+    elif record.version == 1 + own_versions:
+        payload["version"] = record.version
+    else:
+        raise BadMessageError(
+            f"declaration/{record.ucr} has {record.version} versions: name the one decided on, by version or reference"
+        )
+
+
+def _check_only_amendment(records: Records, links: Links, record: Declaration, key: str) -> None:
+    """The sender takes a file for requested once it is sent, so its answer may be about one that the ledger lacks."""
+    if record.amendment is not None and None in statements_of(records, links.amending_files(record.ucr)):
+        raise BadMessageError(
+            f"several amendments of {key} were sent: name the one answered, by reference or amendment"
+        )
 
 
 def _check_fields(kind: str, payload: Mapping[str, Any]) -> None:
@@ -69,14 +103,14 @@ def _check_fields(kind: str, payload: Mapping[str, Any]) -> None:
         raise BadMessageError(f"{kind}: {error}") from error
 
 
-def _statements_of(records: Records, linked: DeclarationLink) -> set[bytes | None]:
+def statements_of(records: Records, files: Collection[ExportFile]) -> set[bytes | None]:
     """Return the statements that have the contents of the files under a reference; None for a file that has none."""
-    found = {file.cti: file.same_as or records.own_content_statement(file.cti) for file in linked.files}
-    found |= {file.cti: file.same_as for file in linked.files if file.same_as}
+    found = {file.cti: file.same_as or records.own_content_statement(file.cti) for file in files}
+    found |= {file.cti: file.same_as for file in files if file.same_as}
     # A release that kept no statement ids has signed these, so they tell nothing.
     found = {cti: statement for cti, statement in found.items() if statement or not records.has_cti(cti)}
     if any(found.values()):  # a lodging that failed, and was sent again in a corrected file, was never decided on
-        amending = {file.cti for file in linked.files if file.amends}
+        amending = {file.cti for file in files if file.amends}
         return {statement for cti, statement in found.items() if statement or cti in amending}
     return set(found.values())
 
@@ -110,7 +144,7 @@ def _check_here(record: Declaration, kind: str, version: object, amendment: obje
     """Compare for a contract version that cannot. Unlike the contract, this misses a change that is not final yet."""
     if amendment not in (None, record.additions.amendment_statement):
         raise BadMessageError(f"the amendment that it names is not the one that is pending for {key}")
-    if version == record.version + 1 and record.amendment is not None and kind not in _ANSWERS:
+    if type(version) is int and version > record.version and kind not in _ANSWERS:
         raise NotYetError(f"version {version} of {key} is not accepted yet", key)
     if version != record.version:
         raise BadMessageError(f"it is about version {version!r:.20} of {key}, which has version {record.version}")

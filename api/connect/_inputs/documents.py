@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import base64
+import codecs
 import json
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Any, cast
@@ -12,9 +15,8 @@ from typing import Any, cast
 from comity.api._payload_json import payload_from_json
 from comity.api.connect._config import FIELD_NAMES, Input
 from comity.api.connect._errors import BadMessageError
-from comity.api.formats import decmessage, registry, xml
+from comity.api.formats import registry, xml
 from comity.api.formats.codes import CodeTables
-from comity.api.formats.decmessage.receipts import is_receipt, message_references
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity.api.formats.report import Report
@@ -76,13 +78,51 @@ def is_incomplete(data: bytes) -> bool:
     return False
 
 
+def canonical_form(data: bytes) -> bytes:
+    """Return the same bytes for a message in any encoding, with any line ends, indentation or order of members."""
+    with suppress(FormatError, UnparsableInput, ValueError):
+        if _looks_like_json(data):
+            return json.dumps(parse_json_text(data), sort_keys=True, default=repr).encode()
+        if xml.looks_like_xml(data):
+            outline = [
+                (each.name, each.text, sorted((one.name, one.text) for one in each.attributes), len(each.children))
+                for each in xml.parse(data, Report()).walk()
+            ]
+            return json.dumps(outline).encode()
+    return data.removeprefix(codecs.BOM_UTF8).replace(b"\r\n", b"\n")
+
+
+def open_event(data: bytes) -> tuple[str, bytes]:
+    """Return the source and id of a structured CloudEvent, if this is one, and the message to read.
+
+    Data in JSON stay in their event. Raises BadMessageError.
+    """
+    event = None
+    with suppress(UnparsableInput, ValueError):  # reading the message reports it
+        event = parse_json_text(data) if _looks_like_json(data) else None
+    if not isinstance(event, dict) or "specversion" not in event:
+        return "", data
+    if event.get("data_base64") is not None:
+        try:
+            data = base64.b64decode("".join(str(event["data_base64"]).split()), validate=True)
+        except ValueError as error:
+            raise BadMessageError(f"data_base64: expected base64: {error}") from error
+    elif isinstance(event.get("data"), str):
+        data = event["data"].encode(errors="replace")
+    return _event_id(event), data
+
+
+def _event_id(event: Mapping[str, Any]) -> str:
+    return "" if event.get("id") in (None, "") else f"{event.get('source')} {event['id']}"
+
+
 def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) -> list[Document]:
     """Return what a message has: usually one document. Raises BadMessageError."""
     file = InputFile(data, name)
     try:
         if _looks_like_json(data):
             return [_json_decision(source, data)]
-        if is_receipt(file):
+        if registry._receipt_form(file):
             return list(read_input(file, ReadOptions(tables)))
         if registry.is_wco(file):
             return [Export(file)]
@@ -112,8 +152,9 @@ def references_in(file: InputFile) -> frozenset[str]:
     """Return the ids by which answers name a national declaration before it has a customs number."""
     if not file.xml_outline:
         return frozenset()
-    if decmessage.FORMAT.detect(file):
-        return message_references(file)
+    for each in registry.formats().values():
+        if each.receipts and each.detect(file):
+            return each.receipts.references(file)
     ids = (each.text for each in xml.parse(file.data, Report()).walk() if each.name == "EDocId" and each.text)
     return frozenset(islice(ids, 1))
 
@@ -123,8 +164,7 @@ def _json_decision(source: Input, data: bytes) -> Decision:
         raise BadMessageError(f"too large: expected JSON of at most {MAX_DECISION_BYTES} bytes")
     document = parse_json_text(data)
     if isinstance(document, dict) and "specversion" in document and isinstance(document.get("data"), dict):
-        has_id = document.get("id") not in (None, "")
-        identity = {"id": f"{document.get('source')} {document['id']}"} if has_id else {}
+        identity = {"id": event_id} if (event_id := _event_id(document)) else {}
         document = identity | _without_nulls(document["data"])
     if not isinstance(document, dict):
         raise BadMessageError("expected one JSON object, got a list: send each decision as a message of its own")

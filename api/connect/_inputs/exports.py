@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -15,7 +15,9 @@ from comity.api.connect._content import ContentOpener
 from comity.api.connect._dead_letters import plain_file_name
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.records import Intent, Records
+from comity.api.connect._inputs.decision_subjects import statements_of
 from comity.api.connect._inputs.documents import read_options, references_in
+from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._links import DeclarationLink, ExportFile, Links
 from comity.api.formats._already_lodged import (
     Candidate,
@@ -58,15 +60,18 @@ class ExportPlanner:
         self._client = client
         self._ucr_secret = ucr_secret
 
-    def intents(self, source: Input, file: InputFile, seed: bytes) -> Iterator[Intent]:
+    def intents(self, source: Input, file: InputFile, identity: Identity) -> Iterator[Intent]:
         result = self._read(source, file)
         lodged = self._lodged(source, result)
         ucr = result.subject if lodged is None else lodged.ucr
-        intent = Intent(result.kind, ucr, seed)
-        # Before anything can fail: an answer to a file that is refused here must not decide on another.
-        references, received = references_in(file), ExportFile(self._records.cti(intent), lodged is not None)
+        intent, references = identity.intent(result.kind, ucr), references_in(file)
+        received = ExportFile(self._records.cti(intent), lodged is not None)
+        is_signed = self._records.is_signed(intent)
+        if source.has_unique_ids and not is_signed:
+            self._check_references(references, received, result, lodged)
+        # Before anything else can fail: an answer to a file that is refused here must not decide on another.
         self._links.add(references, DeclarationLink(ucr, result.number, files=(received,)))
-        if self._records.is_signed(intent):
+        if is_signed:
             yield intent
             return
         payload = result.payload
@@ -74,7 +79,7 @@ class ExportPlanner:
             different = self._differences(result, lodged)
             if not different:
                 same = received._replace(same_as=_newest_content(lodged)[1] or b"")
-                self._links.add(references, DeclarationLink(files=(same,)))
+                self._links.add(references, DeclarationLink(ucr, files=(same,)))
                 return
             if not source.amends:
                 raise BadMessageError(
@@ -87,6 +92,25 @@ class ExportPlanner:
         name = plain_file_name(file.name if "." in file.name else f"{file.name}.xml")
         original = Document(name, media_type_of(name), file.data)
         yield replace(intent, payload=payload, imported=(replace(result, subject=ucr, payload=payload), original))
+
+    def _check_references(
+        self, references: Collection[str], received: ExportFile, result: ImportResult, lodged: Declaration | None
+    ) -> None:
+        """Refuse a file under the id of another declaration, or of a version that a later file has replaced."""
+        ucrs, files = self._links.received_under(references)
+        named, ucr = ", ".join(sorted(references)), result.subject if lodged is None else lodged.ucr
+        for other in ucrs:
+            if other != ucr and self._records.get(f"declaration/{other}") is not None:
+                raise BadMessageError(f"conflict: the id {named:.200} is that of {other}: give a new file a new id")
+        if lodged is None or ucr not in ucrs or result.kind != LODGE:
+            return
+        earlier = statements_of(self._records, [each for each in files if each.cti != received.cti]) - {None}
+        # Release 0.3.0 did not note which file a reference came with.
+        is_replaced = _newest_content(lodged)[1] not in earlier if earlier else not files and _is_amended(lodged)
+        if is_replaced and self._differences(result, lodged):
+            raise BadMessageError(
+                f"conflict: the id {named:.200} is that of an earlier version of {ucr}: give an amendment a new id"
+            )
 
     def _read(self, source: Input, file: InputFile) -> ImportResult:
         home = self._records.authority
@@ -145,6 +169,10 @@ class ExportPlanner:
             )
         files = compare_files(result.payload["content"], Candidate(lodged.ucr, opened.content))
         return [*files.fields, *differences(result.payload["content"], opened.content)]
+
+
+def _is_amended(lodged: Declaration) -> bool:
+    return lodged.version > 1 or lodged.amendment is not None
 
 
 def _newest_content(lodged: Declaration) -> tuple[Content, bytes | None]:

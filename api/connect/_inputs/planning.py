@@ -1,7 +1,7 @@
 """Decides which statement an incoming message calls for next, given the verified state.
 
 A message is planned again after each of its statements, until none is left. Each statement has a `cti` that follows
-from the message. The ledger takes one statement for each `cti`, so nothing is decided twice, even if the connector
+from its identity. The ledger takes one statement for each `cti`, so nothing is decided twice, even if the connector
 loses its data or runs twice. For the same reason it is safe to sign anew, however long a message has waited.
 """
 
@@ -11,7 +11,6 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from hashlib import sha256
 from typing import Any
 
 from comity.api.connect._config import CodeStep, Input
@@ -21,6 +20,7 @@ from comity.api.connect._followers.records import Intent, Records
 from comity.api.connect._inputs.decision_subjects import makes_version, with_subject
 from comity.api.connect._inputs.documents import Decision, Document, Export
 from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._links import UNLINKED, DeclarationLink, Links
 from comity.api.inbound.inputs import DeclarationFile, Group, ReceiptFile
 from comity.api.inbound.procedure import Result, plan, undecided
@@ -33,6 +33,7 @@ from comity.contracts.kernel.schema import Field
 from comity.contracts.payloads import SCHEMAS
 
 _STATEMENT_ID = re.compile("[0-9a-fA-F]{64}")
+_VERSION = next(each for each in SCHEMAS["declaration.release"].fields if each.name == "version")
 
 
 @dataclass(slots=True)
@@ -41,6 +42,7 @@ class Plan:
 
     next: Intent | None = None
     done: list[bytes] = field(default_factory=list)
+    subject: str = ""  # of its last statement
 
 
 class Planner:
@@ -51,30 +53,27 @@ class Planner:
         self._links = links
         self._exports = exports
 
-    def plan(self, source: Input, documents: Sequence[Document], digest: bytes) -> Plan:
-        """`digest` is the SHA-256 of the message. It identifies a message that has no id."""
+    def plan(self, source: Input, document: Document, identity: Identity) -> Plan:
         found = Plan()
-        for place, document in enumerate(documents):
-            given_id = document.id if isinstance(document, Decision) else ""
-            seed = f"{source.name}\n{given_id}".encode() if given_id else digest + str(place).encode()
-            for intent in self._intents(source, document, sha256(seed).digest()):
-                if self._records.is_signed(intent):
-                    found.done.append(self._records.cti(intent))
-                elif intent.kind not in source.kinds:
-                    raise BadMessageError(f"the input {source.name} may not sign {intent.kind!r:.60}: see its `kinds`")
-                else:
-                    found.next = intent
-                    return found
+        for intent in self._intents(source, document, identity):
+            found.subject = intent.subject
+            if self._records.is_signed(intent):
+                found.done.append(self._records.cti(intent))
+            elif intent.kind not in source.kinds:
+                raise BadMessageError(f"the input {source.name} may not sign {intent.kind!r:.60}: see its `kinds`")
+            else:
+                found.next = intent
+                break
         return found
 
-    def _intents(self, source: Input, document: Document, seed: bytes) -> Iterator[Intent]:
+    def _intents(self, source: Input, document: Document, identity: Identity) -> Iterator[Intent]:
         if isinstance(document, Export):
-            return self._exports.intents(source, document.file, seed)
+            return self._exports.intents(source, document.file, identity)
         if isinstance(document, DeclarationFile):
-            return self._import_declaration(source, document, seed)
+            return self._import_declaration(source, document, identity)
         if isinstance(document, ReceiptFile):
-            return self._receipt(source, document, seed)
-        return self._decision(source, document, seed)
+            return self._receipt(source, document, identity)
+        return self._decision(source, document, identity)
 
     def _declaration_of(self, references: Collection[str], given: DeclarationLink) -> DeclarationLink:
         linked = self._links.resolve(references, given)
@@ -84,11 +83,11 @@ class Planner:
         if not references and not linked.number:
             raise BadMessageError("expected a subject, a reference or a customs number, got none")
         named = ", ".join(filter(None, (linked.number, *sorted(references))))
-        raise NotYetError(f"no declaration is known by {named:.200}", UNLINKED)
+        raise NotYetError(f"no declaration is known by {named:.200}: if `data` was lost, send its file again", UNLINKED)
 
     # ---- decisions
 
-    def _decision(self, source: Input, decision: Decision, seed: bytes) -> Iterator[Intent]:
+    def _decision(self, source: Input, decision: Decision, identity: Identity) -> Iterator[Intent]:
         if decision.kind and decision.kind not in SCHEMAS:
             raise BadMessageError(f"expected a kind such as declaration.release, got {decision.kind!r:.60}")
         steps = (CodeStep(decision.kind, decision.values),) if decision.kind else source.codes.get(decision.code)
@@ -98,13 +97,19 @@ class Planner:
         if steps and (decision.reference or not decision.subject):
             given = replace(linked, number=str(_canonical(parse_declaration_number, values.get("number", ""))))
             linked = self._declaration_of([decision.reference] if decision.reference else [], given)
-        return self._steps(source, steps, linked, values, seed)
+        return self._steps(source, steps, linked, values, identity)
 
     def _steps(
-        self, source: Input, steps: Sequence[CodeStep], linked: DeclarationLink, values: Mapping[str, Any], seed: bytes
+        self,
+        source: Input,
+        steps: Sequence[CodeStep],
+        linked: DeclarationLink,
+        values: Mapping[str, Any],
+        identity: Identity,
     ) -> Iterator[Intent]:
+        stated = _typed(_VERSION, values["version"]) if "version" in values else None
+        intents = [identity.intent(step.kind, _subject(step.kind, linked.ucr), step.kind) for step in steps]
         values = {"version": linked.version, **values} if linked.version else values
-        intents = [Intent(step.kind, _subject(step.kind, linked.ucr), seed + step.kind.encode()) for step in steps]
         signed = [place for place, intent in enumerate(intents) if self._records.is_signed(intent)]
         yield from (intents[place] for place in signed)
         own_versions = sum(makes_version(steps[place].kind, {**values, **steps[place].payload}) for place in signed)
@@ -117,11 +122,11 @@ class Planner:
                 continue
             if not step.when or step.when in _states(intent, record):
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
-                yield replace(intent, payload=with_subject(self._records, unbound, linked, own_versions))
+                yield with_subject(self._records, self._links, unbound, linked, own_versions, stated)
 
     # ---- the importing side's procedure
 
-    def _receipt(self, source: Input, file: ReceiptFile, seed: bytes) -> Iterator[Intent]:
+    def _receipt(self, source: Input, file: ReceiptFile, identity: Identity) -> Iterator[Intent]:
         receipt, steps = file.receipt, source.codes.get(file.receipt.code)
         self._links.add(receipt.references, DeclarationLink(number=receipt.number))
         if steps is None and not receipt.decides and receipt.action not in ("none", "failure"):
@@ -131,10 +136,12 @@ class Planner:
             return
         linked = self._declaration_of(receipt.references, DeclarationLink(number=receipt.number))
         if receipt.decides:
-            yield from self._procedure(linked, Group(receipt.number, None, [file]), seed, amend=False)
-        yield from self._steps(source, steps or (), linked, {"number": linked.number} if linked.number else {}, seed)
+            yield from self._procedure(linked, Group(receipt.number, None, [file]), identity, amend=False)
+        yield from self._steps(
+            source, steps or (), linked, {"number": linked.number} if linked.number else {}, identity
+        )
 
-    def _import_declaration(self, source: Input, file: DeclarationFile, seed: bytes) -> Iterator[Intent]:
+    def _import_declaration(self, source: Input, file: DeclarationFile, identity: Identity) -> Iterator[Intent]:
         given = DeclarationLink(file.ucr, file.number)
         self._links.resolve(file.references, given)  # a contradiction must not spoil what is known
         self._links.add(file.references, given)
@@ -143,9 +150,9 @@ class Planner:
             raise BadMessageError("expected an import declaration with its customs number, or a reference for receipts")
         if not linked.number:
             raise NotYetError("no receipt has given the import declaration its number", UNLINKED)
-        return self._procedure(linked, Group(linked.number, file), seed, amend=source.amends)
+        return self._procedure(linked, Group(linked.number, file), identity, amend=source.amends)
 
-    def _procedure(self, linked: DeclarationLink, group: Group, seed: bytes, *, amend: bool) -> Iterator[Intent]:
+    def _procedure(self, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool) -> Iterator[Intent]:
         key = f"declaration/{linked.ucr}"
         record = self._records.get(key)
         if record is None:
@@ -154,8 +161,8 @@ class Planner:
         for step in plan(group, recorded, amend=amend):
             if step.result is Result.TO_RECORD:
                 label = "figures" if "figures" in step.payload else step.event
-                intent = Intent(f"declaration.{step.event}", linked.ucr, seed + label.encode(), step.payload)
-                yield replace(intent, payload=with_subject(self._records, intent, linked))
+                intent = identity.intent(f"declaration.{step.event}", linked.ucr, label, step.payload)
+                yield with_subject(self._records, self._links, intent, linked)
             elif step.result is Result.WAITING:
                 raise NotYetError("the import declaration is cleared before its release has arrived", key)
             elif step.result is Result.CONFLICT:

@@ -1,21 +1,24 @@
 """Tells an answer that is early, and can wait, from one that is late or wrong.
 
 Waiting is not harmless: a stale release that waited would take effect on the day when an officer reopens the
-declaration. So a statement waits only for a state that the record has still before it.
+declaration. So a statement waits only for a state that the record has still before it, or if it names its
+version and what it waits for has visibly begun or has never happened.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 from comity.contracts.catalogue import contract_of, kind_parts
-from comity.contracts.declaration.record import LODGED, REGISTERED
+from comity.contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
 from comity.contracts.kernel.machine import Machine
 from comity.contracts.kernel.outcome import Outcome
 
 _REOPEN = "reopen"
+_REQUEST, _RESULT = "request_amendment", "control_result"
+_ANSWERS = ("accept_amendment", "refuse_amendment")
 # Another record, or the goods themselves, have yet to move.
 _AWAITS_OTHERS = frozenset(
     {
@@ -56,12 +59,35 @@ def is_early(kind: str, payload: Mapping[str, Any], record: Any, outcome: Outcom
         return record.status in (LODGED, REGISTERED)
     if outcome is Outcome.DECLARATION_VERSION_DIFFERS:
         # An answer that waited for the next version would answer the next amendment.
-        is_next = payload["version"] == record.version + 1 and record.amendment is not None
-        return bool(is_next) and not event.endswith("_amendment")
+        return bool(payload["version"] > record.version) and event not in _ANSWERS
+    if name == "declaration" and event == _RESULT and record.status == ACCEPTED:
+        return False  # it may be that of the last control: see `overtakes_its_cause`
     machine = next((each for each in contract.machines if any(row == event for _, row in each.transitions)), None)
     if machine is None or outcome is not machine.not_allowed:
         return False
     return _lies_ahead(machine, str(machine.state_of(record, payload)), event)
+
+
+def overtakes_its_cause(
+    kind: str, record: Any, outcome: Outcome, names_version: bool, not_had: Collection[str]
+) -> bool:
+    """Return whether a rejected statement may wait for a control or an amendment to begin, or to be answered.
+
+    `not_had` are kinds that the record never had. After the first, an early answer looks just like a late one, which
+    would answer the next control or amendment.
+    """
+    name, event = kind_parts(kind)
+    if name != "declaration" or record is None or not (names_version or event in (_REQUEST, _RESULT)):
+        return False
+    if outcome is Outcome.AMENDMENT_PENDING:
+        return True
+    if outcome is Outcome.AMENDMENT_NOT_PENDING:
+        return f"{name}.{_REQUEST}" in not_had
+    if outcome is not Outcome.DECLARATION_TRANSITION_NOT_ALLOWED:
+        return False
+    if record.status == UNDER_CONTROL:
+        return event in ("release", _REQUEST) or (event in _ANSWERS and record.amendment is not None)
+    return record.status == ACCEPTED and event == _RESULT and f"{name}.control" in not_had
 
 
 def _lies_ahead(machine: Machine, state: str, event: str) -> bool:

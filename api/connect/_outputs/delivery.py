@@ -2,14 +2,25 @@
 
 from __future__ import annotations
 
+import logging
 import time
 from typing import Protocol
 
 from comity.api.connect._config import Output
 from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, backoff_s, for_one_message
+from comity.api.connect._errors import (
+    BadMessageError,
+    GoneError,
+    NotTakenError,
+    NotYetError,
+    ObsoleteError,
+    RefusedError,
+    RetryAfterError,
+    backoff_s,
+    for_one_message,
+)
 from comity.api.connect._message import Message
-from comity.api.connect._outputs.outbox import Outbox, QueuedEvent
+from comity.api.connect._outputs.outbox import Fate, Outbox, QueuedEvent
 from comity.api.connect._outputs.rendering import Renderer
 from comity.api.connect._store import Store
 from comity.api.connect._transports.folders import FolderWriter
@@ -18,13 +29,18 @@ _BATCH_MESSAGES = 100
 _BATCH_S = 2.0
 _BATCH_FAILURES = 10
 _LONGEST_RETRY_S = 300.0
+_GONE_PAUSE_S = 3600.0
+# At most so many refused messages become dead letters before the receiver must take another.
+_REFUSALS_IN_A_ROW = 3
+
+_log = logging.getLogger(__name__)
 
 
 class Sender(Protocol):
     """A webhook or a broker."""
 
     def send(self, message: Message) -> None:
-        """Return once the receiver has the message. Raises BadMessageError, NotTakenError, or OSError if it is down."""
+        """Return once the receiver has the message. Raises NotTakenError, or OSError if it is down."""
 
     def keep_alive(self) -> None: ...
 
@@ -48,83 +64,149 @@ class Delivery:
         self._target = target
         self._dead_letters = dead_letters
         self._patience_s = patience_s
+        self._trusts_refusals = output.trusts_refusals
         self._may_have_staged = True
+        self._failure: NotTakenError | None = None  # the last one, until a message is taken
+        self._refusals = 0
+        self._gone_until_s = 0.0
 
     def close(self) -> None:
         if not isinstance(self._target, FolderWriter):
             self._target.close()
 
     def step(self) -> bool:
-        """Deliver a batch, and return whether there was one. Raises if the receiver or the gateway is down."""
+        """Deliver a batch, and return whether there was one. After a failure it raises until a message is taken."""
         target = self._target
         if not isinstance(target, FolderWriter):
             target.keep_alive()
         elif self._may_have_staged:  # only after a start or a failure: finding them reads the whole queue
             self._publish(target, self._outbox.staged())
+        if self._is_paused():
+            raise NotTakenError("the receiver has asked for a pause")
         ready = self._outbox.ready(_BATCH_MESSAGES)
-        sent: list[tuple[int, str]] = []
-        waiting: set[str] = set()
-        failures: list[NotTakenError] = []
-        until_s = time.monotonic() + _BATCH_S
+        sent: list[tuple[QueuedEvent, str]] = []
         try:
-            for queued in ready:
-                if queued.event.key in waiting:
-                    continue
-                try:
-                    self._attempt(queued, sent)
-                except NotYetError as error:
-                    self._outbox.postpone(queued, backoff_s(queued.attempts + 1, _LONGEST_RETRY_S), str(error))
-                    waiting.add(queued.event.key)
-                    failures += [error] if isinstance(error, NotTakenError) else []
-                if len(failures) >= _BATCH_FAILURES or time.monotonic() > until_s:
-                    break
+            self._send_batch(ready, sent)
         finally:
+            # So a message that is queued after an erasure is never made from what was opened before it.
+            self._renderer.forget()
             self._record(sent)
-        if failures and not sent:
-            raise failures[-1]
+        if self._failure is not None:
+            raise self._failure.with_traceback(None)
         return bool(ready)
 
-    def _attempt(self, queued: QueuedEvent, sent: list[tuple[int, str]]) -> None:
+    def _is_paused(self) -> bool:
+        return time.time() < self._gone_until_s or self._outbox.is_paused
+
+    def _send_batch(self, ready: list[QueuedEvent], sent: list[tuple[QueuedEvent, str]]) -> None:
+        waiting: set[str] = set()
+        failures, until_s = 0, time.monotonic() + _BATCH_S
+        for queued in ready:
+            if queued.event.key in waiting:
+                continue
+            try:
+                self._attempt(queued, sent)
+            except NotYetError as error:
+                self._postpone(queued, error)
+                waiting.add(queued.event.key)
+                failures += isinstance(error, NotTakenError)
+                if self._is_paused():
+                    break
+            if failures >= _BATCH_FAILURES or time.monotonic() > until_s:
+                break
+
+    def _postpone(self, queued: QueuedEvent, error: NotYetError) -> None:
+        # After a pause of the whole output this record waits a little longer: it may have been the cause.
+        delay_s = backoff_s(queued.attempts + 1, _LONGEST_RETRY_S)
+        if isinstance(error, GoneError):
+            delay_s, self._gone_until_s = delay_s + _GONE_PAUSE_S, time.time() + _GONE_PAUSE_S
+        elif isinstance(error, RetryAfterError):
+            delay_s += error.pause_s
+            if error.of_all:
+                self._outbox.pause(time.time() + error.pause_s)
+        elif isinstance(error, RefusedError) and queued.refused_at is None:
+            delay_s = 0  # the rest of this batch may already show that the receiver works
+        self._outbox.postpone(queued, delay_s, str(error))
+        if isinstance(error, NotTakenError):
+            self._failure = error
+
+    def _attempt(self, queued: QueuedEvent, sent: list[tuple[QueuedEvent, str]]) -> None:
         """Send one message, or give it up. Raises NotYetError if its record has to wait."""
-        message = None
+        event, message = queued.event, None
         try:
-            with for_one_message(queued.event.key):
-                message = self._renderer.render(queued.event)
+            with for_one_message(event.key):
+                message = self._renderer.render(event)
             if isinstance(self._target, FolderWriter):
                 self._target.stage(message.file_name, message.body)
             else:
                 self._target.send(message)
-            sent.append((queued.seq, message.file_name))
+            sent.append((queued, message.file_name))
+            self._refusals = 0
+        except ObsoleteError as error:
+            _log.info("%s: %s about %s is not sent: %s", self._name, event.kind, event.subject, error)
+            self._leave(queued, Fate.OBSOLETE)
         except (BadMessageError, NotYetError) as error:
-            if isinstance(error, NotYetError) and error.may_wait(queued.attempts, queued.queued_s, self._patience_s):
+            if isinstance(error, RefusedError):
+                if not self._is_refused_for_good(queued, self._outbox.delivered_count + len(sent)):
+                    raise
+                self._refusals += 1
+            elif isinstance(error, NotYetError) and error.may_wait(queued.attempts, queued.queued_s, self._patience_s):
                 raise
-            message = message or self._renderer.unopened(queued.event)
+            message = message or self._renderer.unopened(event)
             self._dead_letters.put(self._name, message.file_name, message.body, str(error))
-            self._outbox.settle(queued.seq, is_dead=True)
+            self._leave(queued, Fate.DEAD)
 
-    def _record(self, sent: list[tuple[int, str]]) -> None:
+    def _leave(self, queued: QueuedEvent, fate: Fate) -> None:
+        self._outbox.settle(queued.seq, fate)
+        if queued.attempts:  # the failure may have been its own; any other comes back with its next attempt
+            self._failure = None
+
+    def _is_refused_for_good(self, queued: QueuedEvent, delivered_count: int) -> bool:
+        """Believe a refusal that is repeated while the receiver takes other messages, or long stays the only one."""
+        if self._trusts_refusals:
+            return True
+        if queued.refused_at is None:
+            self._outbox.note_refusal(queued, delivered_count)
+            return False
+        if delivered_count > (self._outbox.last_refused_at or 0) and self._refusals < _REFUSALS_IN_A_ROW:
+            return True
+        return time.time() - queued.queued_s > self._patience_s and self._outbox.is_only_refusal(queued)
+
+    def _record(self, sent: list[tuple[QueuedEvent, str]]) -> None:
         if not sent:
             return
         target = self._target
-        if isinstance(target, FolderWriter):
-            target.sync()
-            self._may_have_staged = True
+        if not isinstance(target, FolderWriter):
+            self._settle([queued for queued, _ in sent])
+            return
+        target.sync()
+        self._may_have_staged = True
         with self._store.transaction():
-            for seq, name in sent:
-                if isinstance(target, FolderWriter):
-                    self._outbox.stage(seq, name)
-                else:
-                    self._outbox.settle(seq)
-        if isinstance(target, FolderWriter):
-            self._publish(target, sent)
+            for queued, name in sent:
+                self._outbox.stage(queued.seq, name)
+        self._publish(target, sent)
 
-    def _publish(self, folder: FolderWriter, staged: list[tuple[int, str]]) -> None:
+    def _settle(self, delivered: list[QueuedEvent]) -> None:
+        with self._store.transaction():
+            for queued in delivered:
+                self._outbox.settle(queued.seq)
+        self._failure = None
+
+    def _publish(self, folder: FolderWriter, staged: list[tuple[QueuedEvent, str]]) -> None:
         """Name the files that are recorded as staged. One that is gone was named before, and may be consumed."""
-        if staged:
-            for _, name in staged:
-                folder.publish(name)
+        published, waiting = [], set[str]()
+        for queued, name in staged:
+            if queued.event.key not in waiting:
+                try:
+                    folder.publish(name)
+                    published.append(queued)
+                    continue
+                except NotTakenError as error:
+                    self._postpone(queued, error)
+                    waiting.add(queued.event.key)
+            self._outbox.stage(queued.seq, "")
+            folder.discard(name)
+        if published:
             folder.sync()
-            with self._store.transaction():
-                for seq, _ in staged:
-                    self._outbox.settle(seq)
+            self._settle(published)
         self._may_have_staged = False

@@ -8,12 +8,12 @@ import json
 import re
 from typing import Any
 
-from comity.api.certificates.builder import require_valid_certificate
+from comity.api.certificates.builder import _verified_report
 from comity.api.client.errors import NotFound
 from comity.api.connect._config import CERTIFICATE_FILE, CLOUDEVENTS, Output
 from comity.api.connect._content import ContentOpener, OpenedContent
 from comity.api.connect._dead_letters import plain_file_name
-from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError
+from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError, ObsoleteError
 from comity.api.connect._followers.events import CERTIFICATE, RecordEvent
 from comity.api.connect._ledger import Ledger
 from comity.api.connect._message import CLOUDEVENTS_MEDIA_TYPE, Message
@@ -26,17 +26,20 @@ from comity.api.formats.interface import DeclarationDraft, WriteOptions
 from comity.api.formats.wco.importer import as_json
 from comity.api.inbound._versions import version_reference
 from comity.contracts.catalogue import read_record
+from comity.contracts.escort.record import DISCHARGED
 from comity.contracts.proofs.certificate import MEDIA_TYPE as CERTIFICATE_MEDIA_TYPE
-from comity.contracts.proofs.certificate import parse_certificate
 from comity.ledger.statement import parse_statement
-from comity.ledger.tlog.checkpoint import parse_checkpoint
-from comity.ledger.tlog.note import parse_note
 
 _EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
 
 
 def _time(event: RecordEvent) -> datetime.datetime:
     return _EPOCH + datetime.timedelta(milliseconds=event.time_ms)
+
+
+def file_name(event: RecordEvent, message_format: str) -> str:
+    suffix = {CLOUDEVENTS: "json", CERTIFICATE_FILE: "crossing"}.get(message_format, f"v{event.version}.xml")
+    return plain_file_name(f"{event.sequence}-{event.kind}-{event.subject[:80]}.{suffix}")
 
 
 def output_profiles(output: Output) -> tuple[Profile, ...]:
@@ -56,7 +59,7 @@ def _sources_comment(draft: DeclarationDraft) -> bytes:
 
 
 class Renderer:
-    """Converts an event to an output's message. Raises BadMessageError, NotYetError, and the client's errors."""
+    """Converts an event to an output's message. Raises the errors of `_errors`, and the client's errors."""
 
     def __init__(self, output: Output, ledger: Ledger, opener: ContentOpener, tables: CodeTables) -> None:
         self._output = output
@@ -68,16 +71,18 @@ class Renderer:
         if self._output.format == CLOUDEVENTS:
             return self._cloud_event(event, self._data(event) | self._fetched(event))
         if self._output.format == CERTIFICATE_FILE:
-            return self._message(event, "crossing", CERTIFICATE_MEDIA_TYPE, self._certificate(event))
+            return self._message(event, CERTIFICATE_FILE, CERTIFICATE_MEDIA_TYPE, self._certificate(event))
         return self._draft(event)
+
+    def forget(self) -> None:
+        self._opener.forget()
 
     def unopened(self, event: RecordEvent) -> Message:
         """Return the event as a CloudEvent with only what the ledger has, for a dead letter."""
         return self._cloud_event(event, self._data(event))
 
-    def _message(self, event: RecordEvent, suffix: str, media_type: str, body: bytes) -> Message:
-        name = plain_file_name(f"{event.sequence}-{event.kind}-{event.subject[:80]}.{suffix}")
-        return Message(self._attributes(event), name, media_type, body)
+    def _message(self, event: RecordEvent, message_format: str, media_type: str, body: bytes) -> Message:
+        return Message(self._attributes(event), file_name(event, message_format), media_type, body)
 
     def _attributes(self, event: RecordEvent) -> dict[str, str]:
         return {
@@ -94,7 +99,7 @@ class Renderer:
     def _cloud_event(self, event: RecordEvent, data: dict[str, Any]) -> Message:
         document = {**self._attributes(event), "datacontenttype": "application/json", "data": data}
         body = json.dumps(document, ensure_ascii=False, separators=(",", ":")).encode()
-        return self._message(event, "json", CLOUDEVENTS_MEDIA_TYPE, body)
+        return self._message(event, CLOUDEVENTS, CLOUDEVENTS_MEDIA_TYPE, body)
 
     def _data(self, event: RecordEvent) -> dict[str, Any]:
         data: dict[str, Any] = {
@@ -166,7 +171,7 @@ class Renderer:
         except FormatError as error:
             raise BadMessageError(str(error)) from error
         body = draft.content + (_sources_comment(draft) if self._output.profiles else b"")
-        return self._message(event, f"v{event.version}.xml", draft.media_type, body)
+        return self._message(event, name, draft.media_type, body)
 
     def _profiles(self) -> tuple[Profile, ...]:
         try:
@@ -180,8 +185,9 @@ class Renderer:
             raw = self._ledger.client.certificate(event.subject)
         except NotFound as error:
             raise NotYetError(f"the gateway gives no certificate: {error.detail}") from error
-        self._ledger.verified(lambda: require_valid_certificate(self._ledger.trust, raw))
-        note = parse_note(parse_certificate(raw).checkpoint_note)
-        if parse_checkpoint(note.text).size <= event.index:
+        report = self._ledger.verified(lambda: _verified_report(self._ledger.trust, raw))
+        if report.checkpoint is None or report.checkpoint.size <= event.index:
             raise NotYetError("the gateway's certificate is from before the end of the trip")
+        if report.state != DISCHARGED:
+            raise ObsoleteError(f"the movement is {report.state} again; its next discharge brings a certificate")
         return raw

@@ -1,43 +1,47 @@
-"""AMQP 0-9-1 as a transport: persistent messages with publisher confirms, and acknowledgements after storing."""
+"""AMQP 0-9-1 as a transport: connections, and persistent messages with publisher confirms."""
 
 from __future__ import annotations
 
 import ssl
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from dataclasses import replace
 from typing import Any
 
 import pika
 from pika.exceptions import AMQPError, ChannelClosedByBroker, NackError, UnroutableError
 
 from comity.api.connect._config import Amqp
-from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._errors import BadMessageError, NotTakenError
+from comity.api.connect._errors import NotTakenError, RefusedError
 from comity.api.connect._message import Message
-from comity.api.formats.interface import MAX_FILE_BYTES
 
 _TIMEOUT_S = 30.0
 _PREFETCH = 16
-_IDLE_S = 0.25
 _NOT_FOUND, _PRECONDITION_FAILED = 404, 406
 
 
-class _Session:
+class MissingQueueError(OSError):
+    """The broker works, and has no queue of the configured name."""
+
+
+class AmqpSession:
     """One connection, opened on first use and again after any failure. For one thread."""
 
-    def __init__(self, broker: Amqp, *, creates_queue: bool = True) -> None:
+    def __init__(self, broker: Amqp) -> None:
         self._broker = broker
-        self._creates_queue = creates_queue
         self._connection: Any = None
         self._channel: Any = None
 
     @contextmanager
     def channel(self) -> Iterator[Any]:
-        """Yield the channel. Raises ConnectionError if the broker is down or refuses."""
+        """Yield the channel. Raises ConnectionError if the broker is down or refuses, and MissingQueueError."""
         try:
             if self._channel is None or not self._channel.is_open:
                 self._connect()
             yield self._channel
+        except MissingQueueError:
+            self.close()
+            raise
         except (AMQPError, OSError) as error:
             self.close()
             raise ConnectionError(f"the broker cannot be used: {error!r:.300}") from error
@@ -62,9 +66,11 @@ class _Session:
             except ChannelClosedByBroker as error:
                 if error.reply_code != _NOT_FOUND:
                     raise
+                if not broker.creates_queue:
+                    advice = "correct the name, create the queue, or set create_queue = true"
+                    raise MissingQueueError(f"the broker has no queue {broker.queue}: {advice}") from error
                 channel = self._connection.channel()
-                if self._creates_queue:
-                    channel.queue_declare(broker.queue, durable=True)
+                channel.queue_declare(broker.queue, durable=True)
         channel.confirm_delivery()
         channel.basic_qos(prefetch_count=_PREFETCH)
         self._channel = channel
@@ -81,14 +87,37 @@ class _Session:
                 connection.close()
 
 
-def probe(broker: Amqp) -> None:
-    """Raise ConnectionError unless the broker lets us in and has the exchange. Nothing is created or consumed."""
-    session = _Session(broker, creates_queue=False)
-    with session.channel():
-        session.close()
+def probe(broker: Amqp, *, reads: bool, kind: str = "") -> None:
+    """Raise OSError unless this user may read the queue, or publish an event of this kind. Nothing is sent or taken."""
+    try:
+        with closing(AmqpSession(replace(broker, creates_queue=False))) as session, session.channel() as opened:
+            channel = opened.connection.channel()  # one with confirms can have no transaction
+            if not reads:
+                channel.tx_select()
+                channel.basic_publish(broker.exchange, broker.queue or kind, b"")
+                channel.tx_rollback()
+                return
+            try:
+                # RabbitMQ checks the right first, and then refuses this priority, before it delivers anything.
+                channel.basic_consume(broker.queue, lambda *_: None, arguments={"x-priority": "none"})
+            except ChannelClosedByBroker as error:
+                if error.reply_code != _PRECONDITION_FAILED:
+                    raise
+    except MissingQueueError:
+        if not broker.creates_queue:
+            raise
 
 
-class AmqpSender(_Session):
+def describe_destination(broker: Amqp) -> str:
+    """Say what the broker tells about a queue. Raises as `AmqpSession.channel` does."""
+    with closing(AmqpSession(replace(broker, creates_queue=False))) as session, session.channel() as channel:
+        if broker.exchange:
+            return "an exchange keeps none"
+        queue = channel.queue_declare(broker.queue, passive=True).method
+        return f"the queue has {queue.message_count} unread messages and {queue.consumer_count} readers"
+
+
+class AmqpSender(AmqpSession):
     """Publishes to a queue, or to an exchange with the event's kind as the routing key."""
 
     def send(self, message: Message) -> None:
@@ -105,41 +134,9 @@ class AmqpSender(_Session):
             try:
                 channel.basic_publish(self._broker.exchange, routing_key, message.body, properties, mandatory=True)
             except (UnroutableError, NackError) as error:
-                self.close()  # a queue that was deleted is created again
+                self.close()  # the next connection notices a queue that was deleted
                 raise NotTakenError(f"no queue of the broker took the message with the key {routing_key}") from error
             except ChannelClosedByBroker as error:
-                if error.reply_code != _PRECONDITION_FAILED:
-                    raise
-                raise BadMessageError(f"the broker refused it: {error.reply_text}") from error
-
-
-class AmqpReader(_Session):
-    """Moves messages from a queue into the inbox."""
-
-    def __init__(self, name: str, broker: Amqp, accept: Callable[[str, bytes], object], dead: DeadLetters) -> None:
-        super().__init__(broker)
-        self._name = name
-        self._accept = accept
-        self._dead_letters = dead
-
-    def step(self) -> bool:
-        """Take one message, and return whether there was one."""
-        with self.channel() as channel:
-            method, properties, body = next(
-                channel.consume(self._broker.queue, inactivity_timeout=_IDLE_S), (None,) * 3
-            )
-            if method is None or properties is None or body is None:
-                return False
-            name = str(properties.message_id or "message")
-            try:
-                if len(body) > MAX_FILE_BYTES:
-                    self._dead_letters.put(
-                        self._name, name, body, f"too large: expected at most {MAX_FILE_BYTES} bytes"
-                    )
-                else:
-                    self._accept(name, body)
-            except BaseException:
-                self.close()  # so that the broker delivers it again
-                raise
-            channel.basic_ack(method.delivery_tag)
-            return True
+                # Rights to a topic differ by routing key, so any refusal may be about this message alone.
+                kind_of_error = RefusedError if error.reply_code == _PRECONDITION_FAILED else NotTakenError
+                raise kind_of_error(f"the broker refused it: {error.reply_text}") from error

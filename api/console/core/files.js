@@ -26,7 +26,7 @@ export function saveBlob(blob, name) {
  * @param {string} path
  * @param {string} [accept]
  */
-export const fetchFile = (path, accept) => getBlob(path, { accept, timeout_ms: DOWNLOAD_TIMEOUT_MS });
+export const fetchFile = (path, accept, timeout_ms = DOWNLOAD_TIMEOUT_MS) => getBlob(path, { accept, timeout_ms });
 
 /**
  * @param {string} path

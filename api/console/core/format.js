@@ -1,14 +1,12 @@
 // Formats numbers, masses, money and times in the user's language and the authority's official time.
 
+import { zoneOf } from "./corridor.js";
 import { countryOf, health } from "./gateway.js";
 import { language, t } from "./i18n.js";
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
-// Each country has one official time zone and no daylight saving time.
-/** @type {Record<string, number>} */
-const UTC_OFFSETS_H = { KZ: 5, CN: 8, MN: 8, KG: 6, UZ: 5 };
 
 const usesDecimalComma = () => language.value === "ru" || language.value === "kk";
 
@@ -69,8 +67,21 @@ export function duration(ms) {
 /** @param {number} ms a moment in the past */
 export const age = (ms) => duration(Date.now() - ms);
 
-export const ownCountry = () => countryOf(health.value.status?.authority ?? "") || "KZ";
-export const utcOffsetMin = (country = ownCountry()) => (UTC_OFFSETS_H[country] ?? 0) * 60;
+export const ownCountry = () => countryOf(health.value.status?.authority ?? "");
+export const utcOffsetMin = (country = ownCountry()) => zoneOf(country) ?? 0;
+
+/** The zone in which a country's times are shown. */
+export const zoneName = (country = ownCountry()) => offsetName(utcOffsetMin(country));
+
+/**
+ * Name an offset, such as `UTC+5:30`.
+ * @param {number} ahead_min
+ */
+export function offsetName(ahead_min) {
+  const [hours, minutes] = [Math.floor(Math.abs(ahead_min) / 60), Math.abs(ahead_min) % 60];
+  const offset = `${ahead_min < 0 ? "-" : "+"}${hours}${minutes ? `:${String(minutes).padStart(2, "0")}` : ""}`;
+  return `UTC${ahead_min ? offset : ""}`;
+}
 
 /**
  * Return a moment as `2026-12-26T14:05` in a country's official time.
@@ -94,8 +105,12 @@ export const dayOf = (ms) => localIso(ms).slice(0, 10);
 /** @param {string} day such as `2026-12-26` */
 export const date = (day) => (usesDecimalComma() ? day.split("-").reverse().join(".") : day);
 
-/** @param {number} ms */
-export const time = (ms, country = ownCountry()) => localIso(ms, country).slice(11);
+/**
+ * Return a moment's official time of day. It is marked as UTC if the ledger has no zone for the country.
+ * @param {number} ms
+ */
+export const time = (ms, country = ownCountry()) =>
+  localIso(ms, country).slice(11) + (zoneOf(country) === undefined ? "\u00a0UTC" : "");
 
 /** @param {number | null | undefined} ms */
 export const dateTime = (ms) => (ms ? `${date(dayOf(ms))}\u00a0${time(ms)}` : "");

@@ -56,5 +56,9 @@ export function word(prefix, name) {
  */
 export const pair = (name, value) => `${name}${language.value === "zh" ? "：" : ": "}${value}`;
 
-/** @param {string} key */
-export const englishOf = (key) => dictionary.get(key)?.[0] ?? key;
+/**
+ * Translate a key for somebody other than the user, such as a gate that reads a printed pass.
+ * @param {string} code a language
+ * @param {string} key
+ */
+export const textIn = (code, key) => dictionary.get(key)?.[CODES.indexOf(code)] ?? key;

@@ -62,9 +62,58 @@ export function parseNumber(text, { scale = 1, unit = "", round = false } = {}) 
   return Number.isSafeInteger(value) && (round || Math.abs(exact - value) < 1e-3) ? { value } : {};
 }
 
+/**
+ * Parse a mass into grams. It is in kilograms, unless the symbol of tonnes follows.
+ * @param {string} text
+ * @param {string} unit the symbol of kilograms
+ * @returns {{ value?: number, either?: number[] }} as `parseNumber` does, with `either` in kilograms
+ */
+export function parseMass(text, unit) {
+  const tonnes = text.normalize("NFKC").match(/^(.*\d)\s*[tт吨]\s*$/iu);
+  if (!tonnes) return parseNumber(text, { scale: 1000, unit });
+  const { value, either } = parseNumber(tonnes[1], { scale: 1_000_000 });
+  return either ? { either: either.map((each) => each * 1000) } : { value };
+}
+
+/**
+ * Parse decimal degrees into millionths. They have no thousands, so a point and a comma mean the same.
+ * @param {string} text
+ * @returns {{ value?: number }}
+ */
+export function parseDegrees(text) {
+  const bare = text
+    .normalize("NFKC")
+    .replace(/[,。]/, ".")
+    .replace("−", "-")
+    .replace(/\s*°?\s*$/, "")
+    .trim();
+  return /^-?\d{1,3}(\.\d+)?$/.test(bare) ? { value: Math.round(Number(bare) * 1_000_000) } : {};
+}
+
 export const PARTICIPANT_ID = "^[a-z0-9][a-z0-9./_\\-]{0,63}$";
 
 const LATIN_LOOKALIKES = Object.fromEntries([..."АВЕКМНОРСТУХ"].map((letter, at) => [letter, "ABEKMHOPCTYX"[at]]));
+
+/** @param {string} text */
+const inLatinCapitals = (text) => text.toUpperCase().replace(/[А-Я]/g, (letter) => LATIN_LOOKALIKES[letter] ?? letter);
+
+export const FLEET = "fleet";
+export const VEHICLE_ID = /^(fleet\/[A-Z0-9-]{1,32}|[A-Z]{2}\/[A-Z0-9\u4e00-\u9fff]{1,12})$/;
+
+/**
+ * Return the id of a vehicle, such as `KZ/777ABC18`, for a plate or fleet number in any spelling.
+ * @param {string} text may begin with its own country and a slash, or with one of `near` and a space
+ * @param {string} register a country's code, or `fleet`
+ * @param {string[]} [near] the corridor's countries
+ */
+export function vehicleId(text, register, near = []) {
+  const typed = inLatinCapitals(text.normalize("NFKC").trim());
+  const [, start = "", separator = "", rest = ""] = typed.match(/^(FLEET|[A-Z]{2})(\s*\/|\s)(.*)$/) ?? [];
+  const isNamed = separator.endsWith("/") || near.includes(start);
+  const prefix = isNamed ? start.replace("FLEET", FLEET) : register;
+  const plate = (isNamed ? rest : typed).replace(/[\u2010-\u2015]/g, "-");
+  return `${prefix}/${plate.replace(prefix === FLEET ? /\s/g : /[\s.·•・-]/g, "")}`;
+}
 
 /**
  * Seals, plates and containers are dictated, and typed on Russian and Chinese keyboards. If normalising spaces,
@@ -76,7 +125,7 @@ export function normaliseIdentifier(text, pattern) {
   const typed = text.trim();
   if (!pattern) return typed;
   const bare = typed.normalize("NFKC").replace(/\s/g, "");
-  const latin = bare.toUpperCase().replace(/[А-Я]/g, (letter) => LATIN_LOOKALIKES[letter] ?? letter);
+  const latin = inLatinCapitals(bare);
   const spellings = [
     typed,
     bare,

@@ -1,10 +1,12 @@
 // Names, in the user's language, for what the ledger and the gateway call by codes.
 
+import { languagesOf, postOf } from "./corridor.js";
+import { countryName } from "./countries.js";
 import { countryOf } from "./gateway.js";
-import { hasWord, t, word } from "./i18n.js";
+import { hasWord, language, t, word } from "./i18n.js";
 
-/** @type {Record<string, string>} */
-const POSTS = { "KZ/BAKHTY": "bakhty", CNBKT: "baketu" };
+export { countryName };
+
 // Problems whose message from the gateway adds detail to the translation.
 const EXPLAINED = ["may_not_pass", "authority_unreachable", "not_listed", "goods_list_differs"];
 
@@ -25,14 +27,9 @@ export const eventName = (kind) => word("event", kind);
 
 /** @param {string} place as a plan names it, where coordinates may follow an @ */
 export function postName(place) {
-  const [code] = place.split("@");
-  return Object.hasOwn(POSTS, code) ? t(`post.${POSTS[code]}`) : code;
-}
-
-/** @param {string} code ISO 3166 */
-export function countryName(code) {
-  if (hasWord(`country.${code}`) || !/^[A-Z]{2}$/.test(code)) return word("country", code);
-  return new Intl.DisplayNames([document.documentElement.lang, "en"], { type: "region" }).of(code) ?? code;
+  const post = postOf(place);
+  const names = post ? [language.value, "en", ...languagesOf(post.country)].map((each) => post.names[each]) : [];
+  return names.find(Boolean) ?? place.split("@")[0];
 }
 
 /**

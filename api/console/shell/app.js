@@ -1,10 +1,12 @@
 // The application's frame: navigation by role, search, the network's health, and the current screen.
 
+import { corridor } from "../core/corridor.js";
 import { STALE_AFTER_MS, staleSince } from "../core/data.js";
 import { dateTime, time } from "../core/format.js";
 import { authorities, health } from "../core/gateway.js";
 import { language, t, word } from "../core/i18n.js";
 import { wrappedKeyOf } from "../core/keyring.js";
+import { namesLoaded } from "../core/names.js";
 import { useObservable } from "../core/observable.js";
 import { href, navigate, route } from "../core/router.js";
 import { callerOf, lockDesk, session, signOut } from "../core/session.js";
@@ -131,7 +133,8 @@ function Banners({ person, expires_ms }) {
       ${
         (tone === "danger" || isStale) &&
         html`<${Notice} tone="warning" icon="wifi-off" title=${tone === "danger" && text}>
-          ${tone === "danger" && t("health.kept")} ${isStale && t("health.stale", { time: dateTime(stale_ms) })}
+          ${tone === "danger" && t("health.kept")} ${health.value.away && t("health.keep_open")}${" "}
+          ${isStale && t("health.stale", { time: dateTime(stale_ms) })}
         <//>`
       }
       ${isUnprotected && html`<${Notice} tone="warning" action=${renew("account.protect")}>${t("account.unprotected")}<//>`}
@@ -145,6 +148,8 @@ function Screen({ component: Component, ...props }) {
   if (!error) return html`<${Component} ...${props} />`;
   return html`<${Page} title=${t("screen.failed")}><${Empty} icon="triangle-alert" title=${t("screen.failed.advice")}>${String(error)}<//><//>`;
 }
+
+const focus = (selector) => /** @type {HTMLElement | null} */ (document.querySelector(selector))?.focus();
 
 function Workspace({ caller, person, expires_ms }) {
   const { name, params, query, path } = route.value;
@@ -163,14 +168,23 @@ function Workspace({ caller, person, expires_ms }) {
     main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [path]);
+  useLayoutEffect(() => {
+    if (isMenuOpen) focus(".menu-close");
+  }, [isMenuOpen]);
+  const closeMenu = () => {
+    setMenuOpen(false);
+    focus(".menu-button");
+  };
   return html`
     <div class=${classes("app", isMenuOpen && "menu-open")}>
-      <aside class="sidebar" aria-label="Comity">
+      ${isMenuOpen && html`<div class="menu-backdrop" onClick=${closeMenu}></div>`}
+      <aside class="sidebar" aria-label="Comity" onClick=${({ target }) => target.closest("a") && setMenuOpen(false)}>
+        ${isMenuOpen && html`<${Button} class="menu-close" variant="quiet" icon="x" aria-label=${t("close")} onClick=${closeMenu} />`}
         <${Brand} note=${authorityName(health.value.status?.authority ?? "")} />
         <${Navigation} items=${items} current=${section} />
         ${person ? html`<${UserMenu} person=${person} caller=${caller} />` : html`<${Button} href="#/">${t("session.sign_in")}<//>`}
       </aside>
-      <div class="workspace" onClick=${({ target }) => target.closest(".menu-button") || setMenuOpen(false)}>
+      <div class="workspace">
         <header class="topbar">
           <${Button} class="menu-button" variant="quiet" icon="menu" aria-label=${t("menu")} aria-expanded=${isMenuOpen}
             onClick=${() => setMenuOpen(!isMenuOpen)} />
@@ -191,7 +205,9 @@ function Workspace({ caller, person, expires_ms }) {
 export function App() {
   const { phase, person, caller, expires_ms } = useObservable(session);
   const { name } = useObservable(route);
+  useObservable(namesLoaded);
   document.documentElement.lang = useObservable(language);
+  useObservable(corridor);
   if (phase === "active" && !demoLink()) {
     return html`<${Workspace} key=${person?.id} caller=${caller} person=${person} expires_ms=${expires_ms} />`;
   }

@@ -12,6 +12,12 @@ function step(by) {
   links[Math.max(0, Math.min(links.length - 1, at + by))]?.focus();
 }
 
+/** Click the first of these that is on screen. */
+function click(...selectors) {
+  const found = selectors.map((each) => document.querySelector(each)).find((each) => each?.checkVisibility());
+  found?.click();
+}
+
 const SHORTCUTS = new Map([
   ["j", () => step(1)],
   ["k", () => step(-1)],
@@ -29,7 +35,8 @@ export function startShortcuts() {
       const menu = document.querySelector("details.menu[open]");
       if (menu) menu.removeAttribute("open");
       else if (field) field.blur();
-      else history.back();
+      // The browser's history may lead out of the console, so follow the page's own link.
+      else click(".menu-open .menu-close", "#page a.back");
       return;
     }
     const shortcut = !field && SHORTCUTS.get(CYRILLIC[event.code]?.[event.key] ?? event.key);

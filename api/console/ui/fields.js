@@ -1,10 +1,31 @@
 // Form fields. Each takes `form`, `name` and `label`, and optionally `hint`, `optional`, and `check(value)`, which
 // returns an error message. A field is required unless it is `optional`.
 
-import { currencyDigits, decimal, fileSize, fromLocalIso, localIso, money, number } from "../core/format.js";
+import { countryOptions } from "../core/countries.js";
+import {
+  currencyDigits,
+  decimal,
+  fileSize,
+  fromLocalIso,
+  localIso,
+  money,
+  number,
+  ownCountry,
+  zoneName,
+} from "../core/format.js";
+import { authorities } from "../core/gateway.js";
 import { classes, html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
-import { normaliseIdentifier, parseDecimal, parseNumber } from "../core/parse.js";
+import {
+  FLEET,
+  normaliseIdentifier,
+  parseDecimal,
+  parseDegrees,
+  parseMass,
+  parseNumber,
+  VEHICLE_ID,
+  vehicleId,
+} from "../core/parse.js";
 import { useState } from "../vendor/hooks.js";
 import { Button, Icon } from "./basics.js";
 import { useCheck } from "./form.js";
@@ -42,6 +63,8 @@ import { useCheck } from "./form.js";
  * @property {string} [unit]
  * @property {boolean} [round]
  * @property {(value: number) => string} [echo]
+ * @property {(text: string) => { value?: number, either?: number[] }} [parse] instead of `parseNumber`
+ * @property {number} [digits] how many decimals are shown
  * @property {number} [min]
  * @property {number} [max]
  *
@@ -149,8 +172,7 @@ export function NumberField(props) {
     max = Number.MAX_SAFE_INTEGER,
   } = props;
   const [typed, setTyped] = useState({ text: "", value: /** @type {unknown} */ (undefined), language: "" });
-  /** @param {string} text */
-  const parse = (text) => parseNumber(text, { scale, unit, round });
+  const parse = props.parse ?? ((text) => parseNumber(text, { scale, unit, round }));
   const field = useField(props, (value) => {
     if (typeof value === "number") {
       if (value < min) return t("form.too_small", { what, n: number(min / scale) });
@@ -160,7 +182,7 @@ export function NumberField(props) {
     return t(one ? "form.two_numbers" : "form.no_number", { what, text: value, one, other });
   });
   const { value } = field;
-  const formatted = typeof value === "number" ? number(value / scale) : (value ?? "");
+  const formatted = typeof value === "number" ? number(value / scale, props.digits) : (value ?? "");
   const isTyped = typed.value === value && typed.language === language.value;
   const text = isTyped ? typed.text : formatted;
   /** @param {ControlEvent} event */
@@ -226,12 +248,27 @@ function inWholeUnits(value, scale, large, small) {
 }
 
 /**
- * Typed in kilograms; the value is in grams.
+ * Typed in kilograms, or in tonnes with their symbol; the value is in grams.
  * @param {NumberProps} props
  */
 export const MassField = (props) =>
   html`<${NumberField} scale=${1000} unit=${unitName("unit.kg")}
+    parse=${(/** @type {string} */ text) => parseMass(text, unitName("unit.kg"))}
     echo=${(/** @type {number} */ grams) => inWholeUnits(grams, 1000, "unit.kg", "unit.g")} ...${props} />`;
+
+/**
+ * Typed in decimal degrees; the value is in millionths.
+ * @param {NumberProps} props
+ */
+export const DegreesField = (props) =>
+  html`<${NumberField} scale=${1_000_000} digits=${6} unit="°" parse=${parseDegrees} ...${props} />`;
+
+/**
+ * Typed in kilometres an hour; the value is in millimetres a second.
+ * @param {NumberProps} props
+ */
+export const SpeedField = (props) =>
+  html`<${NumberField} scale=${1_000_000 / 3_600} digits=${1} round unit=${unitName("unit.km_h")} ...${props} />`;
 
 /**
  * Typed in minutes; the value is in seconds.
@@ -259,7 +296,55 @@ export function MomentField(props) {
   const onInput = ({ target }) => props.form.set(props.name, target.value && fromLocalIso(target.value));
   return html`
     <${Frame} props=${props} field=${field}>
-      <input type="datetime-local" ...${field.control} value=${field.value ? localIso(field.value) : ""} onInput=${onInput} />
+      <span class="with-unit">
+        <input type="datetime-local" ...${field.control} value=${field.value ? localIso(field.value) : ""} onInput=${onInput} />
+        <span class="unit">${zoneName()}</span>
+      </span>
+    <//>
+  `;
+}
+
+/**
+ * A plate or fleet number in any spelling, beside its country. The value is the ledger's id, such as `KZ/777ABC18`.
+ * `known` are ids to suggest, and `usual` is the one whose country is chosen at first.
+ * @param {FieldProps<string> & { known?: string[], usual?: string }} props
+ */
+export function VehicleField(props) {
+  const { form, name, label, what = label, known = [], usual } = props;
+  const field = useField(props, (id) => !VEHICLE_ID.test(id) && t("form.wrong_format", { what }));
+  const [typed, setTyped] = useState({ text: "", id: /** @type {string | undefined} */ (undefined) });
+  const [first] = useState((field.value ?? usual ?? ownCountry()).split("/")[0]);
+  const [chosen, setChosen] = useState("");
+  /** @param {string} id */
+  const plateOf = (id) => id.slice(id.indexOf("/") + 1);
+  const text = typed.id === field.value ? typed.text : plateOf(field.value ?? "");
+  const near = authorities().map(({ country }) => country);
+  /** @type {(plate: string, register: string) => void} */
+  const enter = (plate, register) => {
+    // Unless a country was chosen, a vehicle that has travelled before is meant.
+    const same = register ? [] : known.filter((each) => vehicleId(plate, each.split("/")[0], near) === each);
+    const meant = same.length === 1 ? same[0] : vehicleId(plate, register || first, near);
+    const id = plate.trim() ? meant : undefined;
+    setTyped({ text: plate, id });
+    form.set(name, id);
+  };
+  /** @param {ControlEvent} event */
+  const choose = ({ target }) => {
+    setChosen(target.value);
+    enter(plateOf(field.value ?? ""), target.value);
+  };
+  const registers = countryOptions().toSpliced(near.length, 0, { value: FLEET, label: t("form.fleet_number") });
+  const listId = `${field.control.id}-list`;
+  return html`
+    <${Frame} props=${props} field=${field}>
+      <span class="plate-input">
+        <input autocomplete="off" spellcheck=${false} list=${listId} ...${field.control} value=${text}
+          onInput=${(/** @type {ControlEvent} */ { target }) => enter(target.value, chosen)} />
+        <select name="${name}#country" aria-label=${t("form.registered_in")} value=${field.value?.split("/")[0] ?? (chosen || first)} onChange=${choose}>
+          ${registers.map(({ value, label: country }) => html`<option value=${value}>${country}</option>`)}
+        </select>
+      </span>
+      <datalist id=${listId}>${known.map((each) => html`<option value=${plateOf(each)} />`)}</datalist>
     <//>
   `;
 }

@@ -1,6 +1,7 @@
 // The corridor map: planned routes with their corridors, posts, trucks and a scale. It draws no national borders, and
 // shows tiles only if the operator has configured a server.
 
+import { corridor as inForce } from "../core/corridor.js";
 import { cached, getCached, preload, useSource } from "../core/data.js";
 import { distance, HOUR_MS } from "../core/format.js";
 import { get, ifRefused } from "../core/gateway.js";
@@ -64,7 +65,12 @@ export function corridorOf({ route, exit_post, entry_post, corridor_m }) {
 async function loadSettings(codes) {
   /** @type {Omit<MapSettings, "points"> & { places: (Fix & { code: string })[] }} */
   const settings = await getCached("v1/map", HOUR_MS);
-  const points = new Map(settings.places.map((place) => [place.code, pointOf(place)]));
+  const posts = inForce.value.posts.flatMap(({ code, position }) =>
+    position ? [{ code, latitude_udeg: position[0], longitude_udeg: position[1] }] : [],
+  );
+  // What both sides have agreed overrides the operator's setting.
+  const places = inForce.value.agreed ? [...settings.places, ...posts] : settings.places;
+  const points = new Map(places.map((place) => [place.code, pointOf(place)]));
   for (const code of codes.filter((each) => !points.has(each))) {
     const path = `v1/reference/unlocode/${code}`;
     const place = await cached(path, () => get(path).catch(ifRefused(null)), HOUR_MS);

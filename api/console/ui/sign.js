@@ -1,21 +1,32 @@
 // Review, then sign. Submitting a form, as Enter or a barcode scanner does, only ever leads to the review.
 
+import { hex } from "../core/bytes.js";
 import { GatewayError } from "../core/gateway.js";
 import { html } from "../core/html.js";
 import { t } from "../core/i18n.js";
+import { participantLabel } from "../core/names.js";
 import { useObservable } from "../core/observable.js";
 import { outbox, submit } from "../core/outbox.js";
 import { session } from "../core/session.js";
 import { actionName, errorText, fieldName, outcomeText } from "../core/terms.js";
-import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
+import { useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 import { Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
-import { Payload } from "./payload.js";
+import { KnownFiles, Payload } from "./payload.js";
 
 /**
  * @import { Content } from "../core/html.js"
  * @import { OutboxEntry, Statement } from "../core/outbox.js"
  * @import { FormState, FormValues } from "./form.js"
+ *
+ * @typedef {object} ReviewAids What helps a person to read a statement. None of it is signed, and none removes a field.
+ * @property {string} [title] the record's name, if people do not know it by its subject
+ * @property {number} [version] the record's version, for a payload that does not name one
+ * @property {Record<string, unknown>} [spelled] by field: its value in words, such as a finding in place of its number
+ * @property {Record<string, Content>} [opened] by field: its value with the sealed parts opened, shown at full width
+ * @property {[string, File][]} [sealedFiles] the readable file behind each hash of a sealed one
+ *
+ * @typedef {Statement & ReviewAids} Reviewed
  */
 
 const STEPS = ["signed", "recorded", "final"];
@@ -110,22 +121,34 @@ export function Progress({ id, onRetry, children }) {
       ${!failure && html`<${Steps} steps=${steps} reached=${STEPS.indexOf(entry.state) + 1} />`}
       ${entry.state === "signed" && html`<p class="muted">${t("sign.waits")}</p>`}
       ${entry.photo_refused && html`<${Notice} tone="warning" title=${t("sign.no_photo")}>${errorText(entry.photo_refused)}<//>`}
-      ${entry.state === "final" && html`<${Notice} tone="success" title=${t("entry.final")} />${children}`}
+      ${entry.state === "final" && children}
     </div>
   `;
 }
 
 /**
- * The default review: the action, its subject, and every field of the very payload that will be signed.
- * @param {{ statement: Statement }} props
+ * The action, its record, and every field of the very payload that will be signed.
+ * @param {{ statement: Reviewed, children?: Content }} props
  */
-export function StatementSummary({ statement: { kind, subject, payload } }) {
+export function StatementSummary({ statement, children }) {
+  const { kind, subject, payload, title, version, spelled, opened, files, sealedFiles } = statement;
+  const known = useMemo(() => {
+    const photos = (files ?? []).map(({ hash, type, bytes }) => [hex(hash), new Blob([bytes], { type })]);
+    return new Map(/** @type {[string, Blob][]} */ ([...photos, ...(sealedFiles ?? [])]));
+  }, [files, sealedFiles]);
+  const fields = Object.entries({ version, ...payload })
+    .filter(([name]) => !opened?.[name])
+    .map(([name, value]) => [name, spelled?.[name] ?? value]);
   return html`
-    <${Facts} items=${[
-      [t("review.action"), html`<strong>${actionName(kind)}</strong>`],
-      [t("review.subject"), subject],
-    ]} />
-    <${Payload} value=${payload} />
+    <${KnownFiles.Provider} value=${known}>
+      <${Facts} items=${[
+        [t("review.action"), html`<strong>${actionName(kind)}</strong>`],
+        [t("review.subject"), title ?? (kind.startsWith("registry.") ? participantLabel(subject) : subject)],
+      ]} />
+      <${Payload} value=${Object.fromEntries(fields)} contract=${kind.split(".")[0]} />
+      ${children}
+      ${Object.values(opened ?? {})}
+    <//>
   `;
 }
 
@@ -133,8 +156,9 @@ export function StatementSummary({ statement: { kind, subject, payload } }) {
  * A form that leads through a review to a signed statement, and then follows it.
  * @param {object} props
  * @param {FormState} props.form
- * @param {(values: FormValues) => Statement | Promise<Statement>} props.build may throw a `FormError`
- * @param {(statement: Statement) => Content} [props.review] instead of `StatementSummary`
+ * @param {(values: FormValues) => Reviewed | Promise<Reviewed>} props.build may throw a `FormError`
+ * @param {(statement: Statement) => Content} [props.review] context to show besides the statement's fields
+ * @param {(statement: Statement) => ReviewAids} [props.aids] those that depend on the language, which may change
  * @param {(statement: Statement) => Promise<void>} [props.beforeSign] a `FormError` from it returns to the form
  * @param {(statement: Statement) => Content} [props.done] shown once the statement is final
  * @param {(isSigned: boolean) => void} [props.onSigned] called with false when a refused statement is reopened
@@ -142,7 +166,7 @@ export function StatementSummary({ statement: { kind, subject, payload } }) {
  * @param {boolean} [props.danger]
  * @param {Content} [props.children] the fields
  */
-export function SignForm({ form, build, review, beforeSign, done, onSigned, cancel, danger, children }) {
+export function SignForm({ form, build, review, aids, beforeSign, done, onSigned, cancel, danger, children }) {
   const [{ statement, id }, setStep] = useState(/** @type {{ statement?: Statement, id?: string }} */ ({}));
   if (statement && id) {
     const retry = () => {
@@ -169,7 +193,7 @@ export function SignForm({ form, build, review, beforeSign, done, onSigned, canc
     };
     return html`
       <${Review} action=${actionName(statement.kind)} danger=${danger} onSign=${sign} onBack=${() => setStep({})}>
-        ${review ? review(statement) : html`<${StatementSummary} statement=${statement} />`}
+        <${StatementSummary} statement=${{ ...statement, ...aids?.(statement) }}>${review?.(statement)}<//>
       <//>
     `;
   }

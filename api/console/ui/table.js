@@ -1,11 +1,11 @@
 // The table of every list: sortable, counted, paged, exported as CSV, and stacked on a phone.
 
 import { saveBlob, toCsv } from "../core/files.js";
-import { decimal, localIso } from "../core/format.js";
+import { decimal, localIso, zoneName } from "../core/format.js";
 import { classes, html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
 import { useState } from "../vendor/hooks.js";
-import { Button, Empty, Icon, Time } from "./basics.js";
+import { ActionButton, Button, Empty, Icon, Time } from "./basics.js";
 
 /**
  * @import { Content } from "../core/html.js"
@@ -73,7 +73,8 @@ function exportCsv(name, columns, rows) {
     const value = column.value?.(row);
     return column.type === "time" && value ? localIso(Number(value)).replace("T", " ") : value;
   };
-  const lines = [exported.map(({ title }) => title), ...rows.map((row) => exported.map((each) => cell(each, row)))];
+  const titles = exported.map(({ title, type }) => (type === "time" ? `${title} (${zoneName()})` : title));
+  const lines = [titles, ...rows.map((row) => exported.map((each) => cell(each, row)))];
   saveBlob(new Blob([toCsv(lines)], { type: "text/csv" }), `${name}.csv`);
 }
 
@@ -111,10 +112,11 @@ function Pager({ page, pages, onPage }) {
  * @param {Content} [props.empty] an `Empty`
  * @param {string} [props.csv] the exported file's name, without its extension
  * @param {Content} [props.more] a control that loads further rows
+ * @param {() => Promise<Row[]>} [props.loadAll] loads every row for the CSV file; without it, a file with `more` says that it is cut
  * @param {boolean} [props.plain] no footer, for a few rows within a record
  * @param {number} [props.pageSize]
  */
-export function Table({ label, rows, rowKey, rowTone, empty, csv, more, plain, pageSize = 50, ...props }) {
+export function Table({ label, rows, rowKey, rowTone, empty, csv, more, loadAll, plain, pageSize = 50, ...props }) {
   const [order, setOrder] = useState(props.order);
   const [chosenPage, setPage] = useState(0);
   if (!rows.length && !more) return empty ?? html`<${Empty} title=${t("table.empty")} />`;
@@ -143,6 +145,11 @@ export function Table({ label, rows, rowKey, rowTone, empty, csv, more, plain, p
       ${columns.map((column) => cell(column, cellOf(column, row)))}
     </tr>
   `;
+  const isCut = more && !loadAll;
+  const download = async () => {
+    const exported = loadAll ? sorted(await loadAll(), columns, order) : ordered;
+    exportCsv(`${csv ?? label}${isCut ? "-incomplete" : ""}`, all, exported);
+  };
   const hasTotals = columns.some(({ total }) => total !== undefined);
   const footer = html`
     <div class="table-foot">
@@ -150,7 +157,7 @@ export function Table({ label, rows, rowKey, rowTone, empty, csv, more, plain, p
       ${more}
       <span class="spacer"></span>
       ${pages > 1 && html`<${Pager} page=${page} pages=${pages} onPage=${setPage} />`}
-      <${Button} small variant="quiet" icon="download" onClick=${() => exportCsv(csv ?? label, all, ordered)}>CSV<//>
+      <${ActionButton} small variant="quiet" icon="download" action=${download}>${isCut ? t("table.csv_cut") : "CSV"}<//>
     </div>
   `;
   return html`

@@ -11,10 +11,11 @@ from __future__ import annotations
 
 import datetime
 import re
-from dataclasses import dataclass
 
 from comity.api._messages import Message, message_of
 from comity.api.formats import xml
+from comity.api.formats._receipts import ACTIONS as ACTIONS  # released here
+from comity.api.formats._receipts import NationalReceipt
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.decmessage._reader import only_message
 from comity.api.formats.errors import FormatError
@@ -24,7 +25,6 @@ from comity.api.formats.xml import Element
 from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
 
-ACTIONS = ("none", "failure", "declare", "control", "release_on_guarantee", "release", "clear", "cancel")
 MAX_RECEIPT_BYTES = 1024 * 1024
 _TITLE = Message("import.receipt")
 _TABLE = "cn-receipts"
@@ -36,26 +36,15 @@ _TIME = re.compile(
 )
 
 
-@dataclass(frozen=True, slots=True)
-class Receipt:
-    """One receipt. `action` is one of `ACTIONS`, or empty if the table lacks the code."""
+class Receipt(NationalReceipt):
+    """A receipt of the single window, whose number says whether it is about an import."""
 
-    code: str
-    action: str
-    meaning: str
-    message: str = ""  # the receipt's own text
-    number: str = ""  # the customs number, once there is one
-    time_ms: int = 0
-    references: frozenset[str] = frozenset()  # of the sender and of the single window
+    __slots__ = ()
+    table = _TABLE
 
     @property
     def is_about_export(self) -> bool:
         return bool(self.number) and not parse_cn_number(self.number).is_import
-
-    @property
-    def decides(self) -> bool:
-        """Whether it reports a step of an import procedure."""
-        return self.action not in ("", "none", "failure") and not self.is_about_export
 
 
 def is_receipt(file: InputFile) -> bool:

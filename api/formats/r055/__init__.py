@@ -2,9 +2,10 @@
 
 from comity.api._messages import Message
 from comity.api.formats.interface import Format
+from comity.api.formats.r055._numbers import NUMBERS
 from comity.api.formats.r055._profile import PROFILE
 from comity.api.formats.r055._reader import detect, read
-from comity.api.formats.r055._schema import DOCUMENT_TABLE, WRITTEN_VERSIONS
+from comity.api.formats.r055._schema import DOCUMENT_TABLE, MEMBER_STATES, WRITTEN_VERSIONS
 from comity.api.formats.r055._writer import write
 
 FORMAT = Format(
@@ -17,4 +18,7 @@ FORMAT = Format(
     country="KZ",
     document_table=DOCUMENT_TABLE,
     profile=PROFILE,
+    short_name="R.055",
+    countries=MEMBER_STATES,
+    numbers=NUMBERS,
 )

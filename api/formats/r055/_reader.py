@@ -175,12 +175,7 @@ class _Reader:
         declarant = _party(self._root.find("DeclarantDetails"), "other_parties.declarant")
 
         def party(name: str, to: str) -> Party:
-            element = self._shipment.find(name)
-            same = element.find("EqualIndicator").derive(to, "says whether this party is the declarant")
-            # Some programs set the flag and repeat the details too.
-            if same.lower() in ("1", "true") and not element.find("SubjectName").text:
-                return copy.deepcopy(declarant)
-            return _party(element, to)
+            return _party_or_declarant(self._shipment.find(name), to, declarant)
 
         declaration.consignor = party("ConsignorDetails", "consignor")
         declaration.consignee = party("ConsigneeDetails", "consignee")
@@ -349,6 +344,14 @@ class _Reader:
                     details.find("MeasureUnitAbbreviationCode").derive(f"{at}.unit", "repeats the unit")
                     quantities.append(Quantity(amount, unit, kind))
         return quantities
+
+
+def _party_or_declarant(element: Element, to: str, declarant: Party) -> Party:
+    same = element.find("EqualIndicator").derive(to, "says whether this party is the declarant")
+    # Some programs set the flag and repeat the details too.
+    if same.lower() in ("1", "true") and not element.find("SubjectName").text:
+        return copy.deepcopy(declarant)
+    return _party(element, to)
 
 
 def _party(element: Element, to: str) -> Party:

@@ -140,6 +140,11 @@ class _Writer:
         details.add("csdo:DocCreationDate", date)
         details.add("casdo:CustomsDocumentId", serial)
 
+    def _taxpayer_label(self) -> str:
+        """Only Kazakhstan calls a firm's taxpayer number a BIN."""
+        country = self._declaration.country if self._own else self._declaration.destination_country
+        return "export.party_bin" if country == "KZ" else "export.party_taxpayer"
+
     def _shipment(self, node: Node) -> None:
         declaration = self._declaration
         self._country(node, "DepartureCountryDetails", declaration.dispatch_country, Message("import.dispatch_country"))
@@ -202,7 +207,7 @@ class _Writer:
         node.add(
             "csdo:TaxpayerId",
             party.business_number if is_taxpayer else "",
-            Message("export.party_bin", party=_PARTIES[role]) if domestic else None,
+            Message(self._taxpayer_label(), party=_PARTIES[role]) if domestic else None,
         )
         self._address(node.child("ccdo:SubjectAddressDetails"), party.address, _PARTIES[role])
         if party.aeo_number and role != "payer" and fits("RegistrationNumberId", party.aeo_number):

@@ -256,6 +256,45 @@ class ParametersDocument(Model):
     parameters: list[ParameterDocument]
 
 
+class CorridorCountry(Model):
+    """A country of the corridor. Its preferred language comes first."""
+
+    code: str
+    utc_offset_min: int
+    languages: list[str]
+
+
+class CorridorPost(Model):
+    """A border post. `place` is its spelling in a statement; `position` is latitude and longitude in micro-degrees."""
+
+    code: str
+    country: str
+    place: str
+    names: dict[str, str]
+    position: list[int] | None
+    faces: list[str]
+
+
+class CorridorRoute(Model):
+    """The fields of `escort.plan` for one route in one direction."""
+
+    exit_post: str
+    entry_post: str
+    route: list[str]
+    corridor_m: int
+    limit_to_border_s: int
+    limit_to_destination_s: int
+
+
+class CorridorDocument(Model):
+    """The corridor in force. `agreed` is false if the ledger has only the parameters `posts` and `zones`."""
+
+    agreed: bool
+    countries: list[CorridorCountry]
+    posts: list[CorridorPost]
+    routes: list[CorridorRoute]
+
+
 class ContractInForce(Model):
     """A contract of this network, and the version in force."""
 

@@ -43,6 +43,7 @@ class DocumentKinds(BaseModel):
 
 class FoundDocument(BaseModel):
     id: str
+    number: str = Field("", description="As printed on it.")
     status: str
     amount: int | None = Field(description="Grams or trips that these goods take of it; null if it is not used.")
 
@@ -65,9 +66,20 @@ class KindCoverage(BaseModel):
     problems: list[DocumentProblem]
 
 
+class WrittenOff(BaseModel):
+    id: str
+    number: str
+    kind: str
+    unit: str
+    status: str
+    mrn: str
+    amount: int = Field(description="Grams or trips; 0 for a kind without a unit.")
+
+
 class RequiredDocuments(BaseModel):
     complete: bool
     kinds: list[KindCoverage]
+    written_off: list[WrittenOff] = Field([], description="What movements have really taken. `kinds` is a forecast.")
 
 
 class Obstacle(BaseModel):

@@ -351,6 +351,33 @@ class ImporterProfile(Model):
     note_messages: list[CodedMessage]
 
 
+class NumberExample(Model):
+    """The form of a country's declaration numbers."""
+
+    country: str
+    form: str
+    example: str
+
+
+class FormatEntry(Model):
+    """A format that the gateway imports. With `drafts` it also writes it, for the national systems of `countries`."""
+
+    name: str
+    title: str
+    short_name: str
+    countries: list[str]
+    drafts: bool
+    versions: list[str]
+    receipts: bool
+    numbers: list[NumberExample]
+
+
+class FormatList(Model):
+    """The formats of this gateway."""
+
+    formats: list[FormatEntry]
+
+
 class NationalDraft(Model):
     """A national declaration to complete, made from the present version of a declaration."""
 
@@ -559,6 +586,8 @@ class TradeStatistics(Model):
     size: int
     first: str = Field(alias="from")
     to: str
+    post: str | None = None
+    transit: bool = False
     figures: list[TradeFigure]
 
 

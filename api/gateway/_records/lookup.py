@@ -133,7 +133,7 @@ def parse_queries(asked: Mapping[str, str], text: str) -> tuple[IdentifierQuery,
             questions.append(IdentifierQuery(name, identifier))
             continue
         form = KINDS["participant" if name == "truck" else name] if name != NUMBER else None
-        found = identify(identifier, (form.name,) if form else ("kz_number", "cn_number", "ucr"))
+        found = identify(identifier, (form.name,) if form else ("kz_number", "cn_number", "ucr", "dotted_number"))
         if not found.readings:
             kind, error = found.errors[0]
             meant = f"; {found.meant[0][1]} would be one" if found.meant else ""
@@ -145,6 +145,7 @@ def parse_queries(asked: Mapping[str, str], text: str) -> tuple[IdentifierQuery,
 def _guess_queries(text: str) -> tuple[IdentifierQuery, ...]:
     found = identify(text)
     names = [(reading.kind.name, text) for reading in found.readings]
+    names += [(NUMBER, text) for reading in found.readings if reading.kind.name == "dotted_number"]
     names += [(kind.name, spelled) for kind, spelled in found.meant]
     questions = dict.fromkeys(
         IdentifierQuery(INDEX_KINDS[name], identifier) for name, identifier in names if name in INDEX_KINDS

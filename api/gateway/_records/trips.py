@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 from collections import OrderedDict
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Mapping, Sequence
 from hashlib import sha256
 from typing import Any, NamedTuple
 
 from comity.api.gateway._access.access import Principal, Viewers, named_by_movement
 from comity.api.gateway._models.records import Model
-from comity.api.gateway._records.lists import viewers_of
+from comity.api.gateway._records.lists import BATCH_MAX_RECORDS, viewers_of
 from comity.api.gateway._records.periods import Period, records_within
 from comity.api.gateway.core import Gateway
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.catalogue import read_record
+from comity.contracts.escort.timeline import MISSING, PLANNED
+from comity.contracts.queries._figures.posts import concerns_post, posts_of
 from comity.contracts.queries.lists import TRIPS
 
 # The stage of the journey that each state belongs to. A stopped movement keeps the stage of the state it came from.
@@ -63,10 +65,8 @@ class Trip(Model):
 
 
 def mass_of(view: Mapping[str, Any]) -> int | None:
-    """Return the latest weighing of a movement's goods."""
-    masses = view["masses_g"]
-    mass_g: int | None = masses["accepted"] or masses["offered"] or masses["loaded"]
-    return mass_g
+    """Return the gross mass of the goods that were loaded, by their account; None before that."""
+    return sum(each["mass_g"] for each in view["account"] if each["status"] not in (PLANNED, MISSING)) or None
 
 
 def trip_of(view: Mapping[str, Any]) -> dict[str, Any]:
@@ -114,8 +114,11 @@ class BoardRow(NamedTuple):
 
     trip: dict[str, Any]
     corridor: tuple[tuple[str, ...], int]
-    is_empty: bool
+    posts: tuple[str, ...]
     named: Viewers
+
+    def passes(self, post: str) -> bool:
+        return not post or post in self.posts
 
     def estimated_bytes(self) -> int:
         """A sender chooses the length of these lists, and can make a row several times its usual size."""
@@ -160,10 +163,30 @@ def _board_row(raw: bytes) -> BoardRow:
     record_type, record = read_record("escort", raw)
     view = record_type.view(record)
     places = tuple(view["route"] or (view["exit_post"], view["entry_post"]))
-    return BoardRow(trip_of(view), (places, view["corridor_m"]), bool(view["empty"]), named_by_movement(record))
+    return BoardRow(trip_of(view), (places, view["corridor_m"]), posts_of(record), named_by_movement(record))
 
 
 board_row = BoardRows().of
+
+
+async def count_at_post(gateway: Gateway, name: str, facets: Sequence[Sequence[str]], post: str, most: int) -> int:
+    """Count the records of a list that a post's list shows (all, without a post), up to `most`."""
+    if not post:
+        return (await gateway.pool.listed(name, facets, count_to=most)).count
+    count, position, more = 0, b"", True
+    while more and count < most:
+        reply = await gateway.pool.listed(name, facets, after=position, limit=BATCH_MAX_RECORDS)
+        count += sum(_concerns(each, post) for each in reply.records)
+        more = reply.more and bool(reply.records)
+        position = reply.records[-1].position if more else b""
+    return min(count, most)
+
+
+def _concerns(listed: wire.ListedRecord, post: str) -> bool:
+    contract = listed.key.partition("/")[0]
+    if contract == "escort":
+        return board_row(listed).passes(post)
+    return concerns_post(read_record(contract, listed.value)[1], post)
 
 
 async def planned_within(

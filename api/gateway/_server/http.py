@@ -26,6 +26,8 @@ from comity.api.gateway._models.records import ProblemDocument
 from comity.api.gateway._server.admission import RequestAdmission, needs_slot
 from comity.api.gateway._server.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.routes._files import attachments, documents, erasures, holds
 from comity.api.gateway.routes._files import official_documents as _official_documents
 from comity.api.gateway.routes._files import sealing as _sealing
@@ -38,10 +40,12 @@ from comity.api.gateway.routes._pages import console, verify
 from comity.api.gateway.routes._proofs import bundles as _bundles
 from comity.api.gateway.routes._proofs import certificates, proofs
 from comity.api.gateway.routes._records import any_contract as _any_contract
+from comity.api.gateway.routes._records import citations as _citations
 from comity.api.gateway.routes._records import contracts, formats, gates, inbound, lookup, profiles, records, work
 from comity.api.gateway.routes._records import fleet as _fleet
-from comity.api.gateway.routes._reports import figures as _figures
+from comity.api.gateway.routes._reports import mirror as _mirror
 from comity.api.gateway.routes._reports import statistics
+from comity.api.gateway.routes._reports import traffic as _traffic
 from comity.api.gateway.routes.common import NO_STORE, instance_of, problem_response
 from comity.api.problems import Problem
 
@@ -59,11 +63,13 @@ ROUTES = (
     profiles,
     formats,  # before `records`: a UCR may contain slashes, so those routes match any suffix
     inbound,
+    _citations,
     work,
     records,
     lookup,
     statistics,
-    _figures,
+    _traffic,
+    _mirror,
     _fleet,
     _bundles,
     _sealing,
@@ -216,6 +222,10 @@ def create_app(gateway: Gateway) -> FastAPI:
     async def on_problem(request: Request, problem: Problem) -> Response:
         return problem_response(problem, instance_of(request.scope))
 
+    @app.exception_handler(StorageUnavailable)
+    async def on_outage(request: Request, error: StorageUnavailable) -> Response:
+        return problem_response(disk_problem(error), instance_of(request.scope))
+
     @app.exception_handler(RequestValidationError)
     async def on_invalid(request: Request, error: RequestValidationError) -> Response:
         first = error.errors()[0]
@@ -250,7 +260,7 @@ def create_metrics_app(gateway: Gateway) -> Starlette:
     """Create an application that serves only `/metrics`, for a separate listener."""
 
     async def metrics(request: Request) -> Response:
-        return Response(gateway.metrics.exposition(), headers={"Content-Type": CONTENT_TYPE_LATEST})
+        return Response(await gateway.metrics.scrape(), headers={"Content-Type": CONTENT_TYPE_LATEST})
 
     return Starlette(routes=[Route("/metrics", metrics)])
 

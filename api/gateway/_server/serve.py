@@ -24,6 +24,7 @@ from comity.api.gateway._server.connections import ConnectionTable
 from comity.api.gateway._server.fast_path import App
 from comity.api.gateway._server.grpc_service import MESSAGE_MAX_BYTES, DeviceService
 from comity.api.gateway._server.http import create_app, create_metrics_app
+from comity.api.gateway._server.maintenance import load_cursor_key, maintain_attachments, sweep_notices
 from comity.api.gateway._server.preflight import watch_file_descriptors
 from comity.api.gateway.config import (
     LOOPBACK,
@@ -36,7 +37,6 @@ from comity.api.gateway.config import (
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.supervisor import keep_running
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.api.problems import Problem
 from comity.api.proto import gateway_pb2
 from comity.api.runtime._bounded_protobuf import add_bounded_service
 from comity.api.runtime.gc import freeze_gc
@@ -121,14 +121,16 @@ async def serve_gateway(
         loop.add_signal_handler(number, stop.set)
     try:
         await pool.start()
+        await load_cursor_key(gateway, retry=False)
         await grpc_server.start()
         listening = _listening(config, fronts, grpc_port)
         serving = [asyncio.create_task(_serve_http(front)) for front in fronts]
         for front, task in zip(fronts, serving, strict=True):
             await _started(front.server, task)
         sweeping = [
-            asyncio.create_task(keep_running(partial(_sweep_attachments, gateway), "attachments")),
-            asyncio.create_task(keep_running(partial(_sweep_notices, gateway), "notices")),
+            asyncio.create_task(keep_running(partial(maintain_attachments, gateway, SWEEP_INTERVAL_S), "attachments")),
+            asyncio.create_task(keep_running(partial(sweep_notices, gateway, SWEEP_INTERVAL_S), "notices")),
+            asyncio.create_task(keep_running(partial(load_cursor_key, gateway), "cursors")),
             asyncio.create_task(keep_running(watch_file_descriptors, "descriptors")),
         ]
         if gateway.copier is not None:
@@ -163,26 +165,6 @@ async def serve_gateway(
             front.server.should_exit = True
             front.sock.close()
     log.info("gateway_stopped", gateway=config.name)
-
-
-async def _sweep_attachments(gateway: Gateway) -> None:
-    """Delete expired attachments periodically, until cancelled."""
-    while gateway.attaching.kept is not None:
-        await gateway.pool.finality.beyond(0)  # a final checkpoint provides the agreed time
-        try:
-            await gateway.attaching.sweep()
-        except (OSError, Problem) as error:
-            log.error("attachments_not_swept", error=str(error))
-        await asyncio.sleep(SWEEP_INTERVAL_S)
-
-
-async def _sweep_notices(gateway: Gateway) -> None:
-    """Delete expired enrolment requests and gate alerts periodically, until cancelled."""
-    while True:
-        for notices in (gateway.asking, gateway.attended):
-            with suppress(Problem):  # already logged
-                await asyncio.to_thread(notices.sweep)
-        await asyncio.sleep(SWEEP_INTERVAL_S)
 
 
 def run_gateway(config: GatewayConfig) -> None:

@@ -20,7 +20,9 @@ from dataclasses import dataclass, field
 from errno import EIO
 from pathlib import Path
 
-from comity.api.gateway.files.store import DAMAGED, INDEX, _read_bytes, _read_header
+from comity.api.gateway.files._storage import settings
+from comity.api.gateway.files._storage.file_format import MAX_STORED_BYTES, decode_stored
+from comity.api.gateway.files.store import DAMAGED, INDEX
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, lock_exclusively, replace_file, sync
 from comity.ledger.errors import LedgerError, Misuse
 
@@ -160,12 +162,20 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         # A database that has survived is newer than the backup's.
         lacking = [path for path in _databases(backup) if not _is_database(folder / path.name)]
         report.databases = _copy_databases(lacking, folder)
+        _request_reconciliation(folder)
         for number, prefix in enumerate(_PREFIXES):
             _remove_unfinished(folder, prefix)
             for name in sorted(_names(backup, prefix) - _names(folder, prefix) - _deleted(folder, prefix)):
                 _copy_file(backup, folder, name, report)
             progress(number + 1, len(_PREFIXES))
     return report
+
+
+def _request_reconciliation(folder: Path) -> None:
+    """Have the next start compare the index with the files."""
+    with _database(folder / INDEX) as index, index:
+        index.execute(settings.TABLE)
+        index.execute("DELETE FROM settings WHERE name = ?", (settings.RECONCILED_S,))
 
 
 def _continues(folder: Path, backup: Path) -> bool:
@@ -209,10 +219,8 @@ def _deleted(root: Path, prefix: str) -> set[str]:
 def _copy_file(source: Path, target: Path, name: str, report: CopyReport) -> None:
     try:
         with (source / name[:2] / name).open("rb") as file:
-            info = _read_header(file, bytes.fromhex(name), os.fstat(file.fileno()).st_size)
-            header_bytes = file.tell()
-            content = _read_bytes(file, info)
-            header = os.pread(file.fileno(), header_bytes, 0)
+            raw = file.read(MAX_STORED_BYTES + 1)
+        _, content = decode_stored(bytes.fromhex(name), raw)
     except FileNotFoundError:
         return  # deleted since the listing
     except LedgerError:
@@ -221,7 +229,7 @@ def _copy_file(source: Path, target: Path, name: str, report: CopyReport) -> Non
     if not (target / name[:2]).exists():
         (target / name[:2]).mkdir(mode=PRIVATE_FOLDER_MODE)
         sync(target)
-    replace_file(target / name[:2] / name, header + content, PRIVATE_FILE_MODE)
+    replace_file(target / name[:2] / name, raw, PRIVATE_FILE_MODE)
     report.copied += 1
     report.copied_bytes += len(content)
 

@@ -1,16 +1,16 @@
-"""The copier's durable state: how far it has read the log, which files it still wants, and their partial downloads.
+"""The copier's durable state: how far it has read the log, and which files it still wants.
 
 Losing any of it loses no file: the copier reads the log again, and verifies every download.
 """
 
 from __future__ import annotations
 
-import os
 from collections.abc import Collection, Iterable
 from pathlib import Path
 from typing import NamedTuple
 
-from comity.api.gateway.files._database import Database
+from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 
 _SCHEMA = """
 CREATE TABLE IF NOT EXISTS position (id INTEGER PRIMARY KEY CHECK (id = 1), next_entry INTEGER NOT NULL);
@@ -21,14 +21,17 @@ CREATE TABLE IF NOT EXISTS wanted (
 ) WITHOUT ROWID;
 CREATE INDEX IF NOT EXISTS wanted_due ON wanted (priority, due_ms);
 """
+_INSERT = "INSERT INTO wanted VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0)"
 # An officer needs the declaration before the truck's track. A file that a reader is waiting for comes before all.
 _REQUESTED = 0
 _PRIORITIES = {"envelope": 1, "goods": 1, "document": 2, "photo": 3, "telemetry": 4}
 # Readers who keep asking cause at most one attempt in this time.
 _MIN_INTERVAL_MS = 2_000
-_MAX_PARTIAL_FILES = 64
-_FILE_MODE = 0o600
-_DIRECTORY_MODE = 0o700
+
+
+def _due_by(time_ms: str) -> str:
+    """Return the earlier of a time and the row's due time, in SQL."""
+    return f"CASE WHEN wanted.due_ms < {time_ms} THEN wanted.due_ms ELSE {time_ms} END"
 
 
 def priority_of(kind: str) -> int:
@@ -47,10 +50,10 @@ class WantedFile(NamedTuple):
 
 
 class CopyQueue:
-    """A durable priority queue of files to copy. Calls block on the disk and raise OSError."""
+    """A durable priority queue of files to copy. Calls block and raise OSError."""
 
-    def __init__(self, path: Path) -> None:
-        self._database = Database(path, _SCHEMA)
+    def __init__(self, place: Path | Database) -> None:
+        self._database = SqliteDatabase(place, _SCHEMA) if isinstance(place, Path) else place
 
     def close(self) -> None:
         self._database.close()
@@ -58,23 +61,26 @@ class CopyQueue:
     def position(self) -> int:
         """Return the first entry of the log that has not been read."""
         with self._database.transaction() as db:
-            row = db.execute("SELECT next_entry FROM position").fetchone()
+            row = db.execute('SELECT next_entry FROM "position"').fetchone()
         return 0 if row is None else int(row[0])
 
     def advance(self, position: int, files: Iterable[WantedFile]) -> None:
         """Queue the files of the entries before `position`, and store that position, atomically."""
         rows = [(*each, _PRIORITIES[each.kind], each.since_ms) for each in files]
         with self._database.transaction() as db:
-            db.executemany("INSERT OR IGNORE INTO wanted VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0)", rows)
-            db.execute("INSERT OR REPLACE INTO position VALUES (1, ?)", (position,))
+            db.executemany(f"{_INSERT} ON CONFLICT DO NOTHING", rows)
+            db.execute(
+                'INSERT INTO "position" VALUES (1, ?) ON CONFLICT (id) DO UPDATE SET next_entry = ?', [position] * 2
+            )
 
     def request(self, file: WantedFile) -> None:
         """Move a file to the front, adding it if it is not queued."""
+        due_ms = _due_by(f"wanted.tried_ms + {_MIN_INTERVAL_MS}")
         with self._database.transaction() as db:
             db.execute(
-                "INSERT INTO wanted VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?5, 0, 0) ON CONFLICT (sha256) DO UPDATE "
-                "SET priority = ?6, due_ms = min(due_ms, tried_ms + ?7) WHERE priority != ?6",
-                (*file, _REQUESTED, _MIN_INTERVAL_MS),
+                f"{_INSERT} ON CONFLICT (sha256) DO UPDATE SET priority = excluded.priority, "
+                f"due_ms = {due_ms} WHERE wanted.priority != excluded.priority",
+                (*file, _REQUESTED, file.since_ms),
             )
 
     def next_due(self, now_ms: int, excluded: Collection[bytes]) -> WantedFile | None:
@@ -98,7 +104,7 @@ class CopyQueue:
         """Return the next hashes of the files that were queued after `since_ms`, or that a reader has asked for."""
         sql = "SELECT sha256 FROM wanted WHERE sha256 > ? AND (since_ms > ? OR priority = ?) ORDER BY sha256 LIMIT ?"
         with self._database.transaction() as db:
-            return [row[0] for row in db.execute(sql, (after, since_ms, _REQUESTED, count))]
+            return [row[0] for row in db.execute(sql, (after, since_ms, _REQUESTED, count)).fetchall()]
 
     def postpone(self, file: WantedFile, now_ms: int, delay_ms: int, *, interrupted: bool) -> None:
         """Schedule another attempt. `interrupted`: some source could not be asked."""
@@ -111,7 +117,9 @@ class CopyQueue:
     def resume_interrupted(self, now_ms: int) -> None:
         """Make the files due again for which a source could not be asked."""
         with self._database.transaction() as db:
-            db.execute("UPDATE wanted SET due_ms = min(due_ms, ?), interrupted = 0 WHERE interrupted", (now_ms,))
+            db.execute(
+                f"UPDATE wanted SET due_ms = {_due_by('?')}, interrupted = 0 WHERE interrupted = 1", [now_ms] * 2
+            )
 
     def remove(self, sha256: bytes) -> None:
         with self._database.transaction() as db:
@@ -120,51 +128,5 @@ class CopyQueue:
     def counts(self) -> dict[str, int]:
         """Return the number of queued files of each kind."""
         with self._database.transaction() as db:
-            return dict.fromkeys(_PRIORITIES, 0) | dict(db.execute("SELECT kind, count(*) FROM wanted GROUP BY kind"))
-
-
-class PartialFiles:
-    """Unfinished downloads, apart for each source, so that one source's wrong bytes never spoil another's."""
-
-    def __init__(self, directory: Path) -> None:
-        self._directory = directory
-        directory.mkdir(exist_ok=True, mode=_DIRECTORY_MODE)
-
-    def _path(self, sha256: bytes, source: str) -> Path:
-        return self._directory / f"{sha256.hex()}.{source}"
-
-    def read(self, sha256: bytes, source: str) -> bytes:
-        try:
-            return self._path(sha256, source).read_bytes()
-        except FileNotFoundError:
-            return b""
-
-    def size(self, sha256: bytes, source: str) -> int:
-        try:
-            return self._path(sha256, source).stat().st_size
-        except FileNotFoundError:
-            return 0
-
-    def append(self, sha256: bytes, source: str, part: bytes) -> None:
-        """Add a part. It is not synced: after a crash, the hash of the whole file finds a torn one."""
-        path = self._path(sha256, source)
-        if not path.exists():
-            self._evict_oldest()
-        with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, _FILE_MODE), "ab") as file:
-            file.write(part)
-
-    def _evict_oldest(self) -> None:
-        paths = sorted(self._directory.iterdir(), key=_modified_s, reverse=True)
-        for path in paths[_MAX_PARTIAL_FILES - 1 :]:
-            path.unlink(missing_ok=True)
-
-    def discard(self, sha256: bytes, source: str = "*") -> None:
-        for path in self._directory.glob(f"{sha256.hex()}.{source}"):
-            path.unlink(missing_ok=True)
-
-
-def _modified_s(path: Path) -> float:
-    try:
-        return path.stat().st_mtime
-    except FileNotFoundError:  # another download has just finished
-        return 0.0
+            counts = db.execute("SELECT kind, count(*) FROM wanted GROUP BY kind").fetchall()
+        return dict.fromkeys(_PRIORITIES, 0) | dict(counts)

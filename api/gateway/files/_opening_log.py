@@ -5,7 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import NamedTuple
 
-from comity.api.gateway.files._database import Database
+from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 
 _SCHEMA = """
 CREATE TABLE IF NOT EXISTS openings (
@@ -29,22 +30,22 @@ class LoggedOpening(NamedTuple):
 
 
 class OpeningLog:
-    """An append-only log. Calls block on the disk and raise OSError."""
+    """An append-only log. Calls block and raise OSError."""
 
-    def __init__(self, path: Path) -> None:
-        self._database = Database(path, _SCHEMA)
+    def __init__(self, place: Path | Database) -> None:
+        self._database = SqliteDatabase(place, _SCHEMA) if isinstance(place, Path) else place
 
     def close(self) -> None:
         self._database.close()
 
     def append(self, opening: LoggedOpening) -> None:
-        """Add an opening. It is on the disk when this returns."""
-        with self._database.transaction() as db:
-            db.execute("INSERT INTO openings VALUES (NULL, ?, ?, ?, ?, ?, ?, ?)", opening)
+        """Add an opening. It is durable when this returns."""
+        with self._database.transaction("openings") as db:
+            db.execute(f"INSERT INTO openings ({', '.join(opening._fields)}) VALUES (?, ?, ?, ?, ?, ?, ?)", opening)
 
     def page(self, subject: str, after: int, limit: int) -> list[tuple[int, LoggedOpening]]:
         """Return the numbered openings after `after`, oldest first; only those of `subject` unless it is empty."""
         where, values = ("subject = ? AND number > ?", [subject, after]) if subject else ("number > ?", [after])
         with self._database.transaction() as db:
             rows = db.execute(f"SELECT * FROM openings WHERE {where} ORDER BY number LIMIT ?", [*values, limit])
-            return [(number, LoggedOpening(*rest)) for number, *rest in rows]
+            return [(number, LoggedOpening(*rest)) for number, *rest in rows.fetchall()]

@@ -17,6 +17,7 @@ from comity.api.client.errors import ClientError, ProblemError, UnexpectedAnswer
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files._copy_queue import priority_of
 from comity.api.gateway.files._references import FileReferences
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.problems import Problem
 
@@ -81,11 +82,17 @@ class AttachmentPusher:
             if not page or page[-1] <= after:
                 return
             await self._pace(len(page) * _LISTED_BYTES)
-            kept = [(priority_of(entry.kind.name), file) for file in page if (entry := self._store.entry(file))]
-            for _, file in sorted(kept):
+            for file in await in_storage_thread(self._kept_by_priority, page):
                 if file not in self._refused_until_s and await self._references.first_subject(file) is not None:
                     await self._offer(file)
             after = page[-1]
+
+    def _is_kept(self, sha256: bytes) -> bool:
+        return self._store.entry(sha256) is not None
+
+    def _kept_by_priority(self, files: list[bytes]) -> list[bytes]:
+        kept = [(priority_of(entry.kind.name), file) for file in files if (entry := self._store.entry(file))]
+        return [file for _, file in sorted(kept)]
 
     async def _offer(self, sha256: bytes) -> None:
         try:
@@ -98,10 +105,10 @@ class AttachmentPusher:
             log.warning("push_refused", url=self._url, attachment=sha256.hex(), error=str(error)[:300])
 
     async def _send(self, sha256: bytes) -> None:
-        data = await asyncio.to_thread(self._store.get, sha256)
+        data = await in_storage_thread(self._store.get, sha256)
         offset = 0
         # Checked for each part: the file may be erased meanwhile.
-        while data is not None and offset < len(data) and self._store.entry(sha256) is not None:
+        while data is not None and offset < len(data) and await in_storage_thread(self._is_kept, sha256):
             part = data[offset : offset + self._part_bytes]
             await self._pace(len(part))
             async with asyncio.timeout(_PART_TIMEOUT_S):

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import AsyncIterator
 from contextlib import suppress
 
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -64,9 +64,9 @@ class FileReferences:
         have copied the hash. Raises Problem("index_incomplete") rather than guess, because erasure relies on this.
         """
         store = require_store(self._store)
-        entry = store.entry(sha256)
+        entry = await in_storage_thread(store.entry, sha256)
         if entry is not None and entry.kind in (ENVELOPE, GOODS, DOCUMENT):
-            for subject in await asyncio.to_thread(store.subjects, sha256):
+            for subject in await in_storage_thread(store.subjects, sha256):
                 return subject
         first = await self.first_subject(sha256)
         if first is None:

@@ -1,38 +1,54 @@
-"""An SQLite index of attachment metadata: subject, sender, size, and which files were deleted.
+"""The index of attachment metadata: subject, sender, size, totals, and which files were deleted.
 
 Guarantees: a deleted hash is recorded permanently and survives a crash, so its bytes cannot be uploaded again. Senders,
-sizes, and the subjects of envelopes and goods lists can be rebuilt from the files; the index saves opening every file
-at startup.
+sizes, and the subjects of envelopes and goods lists can be rebuilt from the files.
 
-Each file costs a few dozen bytes on disk and no memory. Calls may come from any thread, one at a time.
+A file costs no memory. Calls may come from any thread.
 """
 
 from __future__ import annotations
 
 import os
-import sqlite3
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
-from errno import EIO
+from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
+
+from comity.api.gateway.files._storage import settings
+from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._storage.sqlite import SqliteDatabase
+from comity.api.gateway.files._storage.usage import ALL_SENDERS, recount_usage_sql, usage_change_sql
 
 FILE_MODE = 0o600
-_TABLES = """
+_PAGE_FILES = 1000
+_TABLES = f"""
+BEGIN;
 CREATE TABLE IF NOT EXISTS deleted (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS deletions (number INTEGER PRIMARY KEY, sha256 BLOB NOT NULL);
--- The order of deletions. The trigger also numbers those of a release that does not know this table.
-BEGIN;
-INSERT INTO deletions (sha256) SELECT sha256 FROM deleted WHERE NOT EXISTS (SELECT 1 FROM deletions) ORDER BY at_s;
+-- The order of deletions. The triggers also work for a release that does not know their tables.
+INSERT INTO deletions (sha256) SELECT sha256 FROM deleted ORDER BY at_s
+    LIMIT (SELECT CASE WHEN EXISTS (SELECT 1 FROM deletions) THEN 0 ELSE -1 END);
 CREATE TRIGGER IF NOT EXISTS number_deletion AFTER INSERT ON deleted
 BEGIN INSERT INTO deletions (sha256) VALUES (NEW.sha256); END;
-COMMIT;
 CREATE TABLE IF NOT EXISTS about (subject TEXT, sha256 BLOB, PRIMARY KEY (subject, sha256)) WITHOUT ROWID;
 CREATE INDEX IF NOT EXISTS about_sha256 ON about (sha256);
 CREATE TABLE IF NOT EXISTS files (
     sha256 BLOB PRIMARY KEY, kind TEXT NOT NULL, sender TEXT NOT NULL, stored_s INTEGER NOT NULL,
     size_bytes INTEGER NOT NULL
 ) WITHOUT ROWID;
+CREATE INDEX IF NOT EXISTS files_age ON files (kind, stored_s);
+CREATE INDEX IF NOT EXISTS files_sender ON files (sender);
+CREATE TABLE IF NOT EXISTS unsettled (
+    token BLOB PRIMARY KEY, sha256 BLOB NOT NULL, since_s INTEGER NOT NULL
+) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS usage (
+    sender TEXT, kind TEXT, files INTEGER NOT NULL, size_bytes INTEGER NOT NULL, taken_bytes INTEGER NOT NULL,
+    PRIMARY KEY (sender, kind)
+) WITHOUT ROWID;
+CREATE TRIGGER IF NOT EXISTS count_added AFTER INSERT ON files BEGIN {usage_change_sql("NEW", 1)} END;
+CREATE TRIGGER IF NOT EXISTS count_removed AFTER DELETE ON files BEGIN {usage_change_sql("OLD", -1)} END;
+{settings.TABLE}
+COMMIT;
 """
 
 
@@ -46,76 +62,132 @@ class IndexedFile(NamedTuple):
     size_bytes: int
 
 
-class AttachmentIndex:
-    """The on-disk index of attachment metadata. Raises OSError if it cannot be read or written."""
+class _Usage(NamedTuple):
+    files: int
+    size_bytes: int
+    taken_bytes: int
 
-    def __init__(self, path: Path) -> None:
-        self._path = path
-        os.close(os.open(path, os.O_RDWR | os.O_CREAT, FILE_MODE))
-        with self._as_os_errors():
-            self._db = sqlite3.connect(path, check_same_thread=False)
-            self._db.execute("PRAGMA synchronous = EXTRA")
-            self._db.executescript(_TABLES)
+
+class AttachmentIndex:
+    """The index, in an SQLite file or in the shared database. Raises OSError if it cannot be read or written."""
+
+    def __init__(self, path: Path | Database) -> None:
+        self._database = SqliteDatabase(path, _TABLES) if isinstance(path, Path) else path
 
     def close(self) -> None:
-        self._db.close()
+        self._database.close()
 
-    @contextmanager
-    def _as_os_errors(self) -> Iterator[None]:
-        try:
-            yield
-        except sqlite3.Error as error:
-            raise OSError(EIO, str(error), str(self._path)) from error
+    def _rows(self, sql: str, *parameters: object) -> list[Any]:
+        with self._database.transaction() as db:
+            return db.execute(sql, parameters).fetchall()
+
+    def locked(self, sha256: bytes) -> AbstractContextManager[object]:
+        """Make the calls inside one transaction, during which no gateway changes this file."""
+        return self._database.transaction(f"file {sha256.hex()}")
+
+    def find(self, sha256: bytes) -> IndexedFile | None:
+        return next((IndexedFile(*row) for row in self._rows("SELECT * FROM files WHERE sha256 = ?", sha256)), None)
 
     def is_deleted(self, sha256: bytes) -> bool:
-        with self._as_os_errors():
-            return self._db.execute("SELECT 1 FROM deleted WHERE sha256 = ?", (sha256,)).fetchone() is not None
+        return bool(self._rows("SELECT 1 FROM deleted WHERE sha256 = ?", sha256))
 
     def delete(self, sha256: bytes, at_s: int) -> None:
-        """Record that a file was deleted. The record is on disk when this returns."""
-        with self._as_os_errors(), self._db:
-            self._db.execute("INSERT OR IGNORE INTO deleted VALUES (?, ?)", (sha256, at_s))
-            self._db.execute("DELETE FROM about WHERE sha256 = ?", (sha256,))
-            self._db.execute("DELETE FROM files WHERE sha256 = ?", (sha256,))
+        """Record that a file was deleted."""
+        with self._database.transaction("deletions") as db:
+            db.execute("INSERT INTO deleted VALUES (?, ?) ON CONFLICT DO NOTHING", (sha256, at_s))
+            db.execute("DELETE FROM about WHERE sha256 = ?", (sha256,))
+            db.execute("DELETE FROM files WHERE sha256 = ?", (sha256,))
 
     def deletions(self, after: int, limit: int) -> list[tuple[int, bytes]]:
         """Return the numbered deletions after a number, oldest first."""
-        with self._as_os_errors():
-            query = "SELECT number, sha256 FROM deletions WHERE number > ? ORDER BY number LIMIT ?"
-            return self._db.execute(query, (after, limit)).fetchall()
+        return self._rows("SELECT number, sha256 FROM deletions WHERE number > ? ORDER BY number LIMIT ?", after, limit)
 
     def add(self, sha256: bytes, subject: str) -> None:
-        with self._as_os_errors(), self._db:
-            self._db.execute("INSERT OR IGNORE INTO about VALUES (?, ?)", (subject, sha256))
+        with self._database.transaction() as db:
+            db.execute("INSERT INTO about VALUES (?, ?) ON CONFLICT DO NOTHING", (subject, sha256))
 
     def keep(self, files: Iterable[IndexedFile], subject: str | None = None) -> None:
         """Add files in one transaction, and link them to `subject` if it is given."""
-        with self._as_os_errors(), self._db:
+        with self._database.transaction() as db:
             for file in files:
-                self._db.execute("INSERT OR REPLACE INTO files VALUES (?, ?, ?, ?, ?)", file)
+                db.execute("DELETE FROM files WHERE sha256 = ?", (file.sha256,))
+                db.execute("INSERT INTO files VALUES (?, ?, ?, ?, ?)", file)
                 if subject is not None:
-                    self._db.execute("INSERT OR IGNORE INTO about VALUES (?, ?)", (subject, file.sha256))
+                    self.add(file.sha256, subject)
 
     def kept(self, first_byte: int) -> dict[bytes, IndexedFile]:
         """Return the indexed files whose hashes start with this byte."""
-        bounds = bytes([first_byte]) + bytes(31), bytes([first_byte]) + b"\xff" * 31
-        with self._as_os_errors():
-            rows = self._db.execute("SELECT * FROM files WHERE sha256 BETWEEN ? AND ?", bounds)
-            return {row[0]: IndexedFile(*row) for row in rows}
+        rows = self._rows("SELECT * FROM files WHERE sha256 BETWEEN ? AND ?", *_bounds(first_byte))
+        return {row[0]: IndexedFile(*row) for row in rows}
+
+    def hashes(self, first_byte: int) -> set[bytes]:
+        return {
+            row[0] for row in self._rows("SELECT sha256 FROM files WHERE sha256 BETWEEN ? AND ?", *_bounds(first_byte))
+        }
+
+    def stored_until(self, kind: str, until_s: int) -> Iterator[bytes]:
+        """Yield the files of a kind that were stored at or before a time, oldest first."""
+        sql = "SELECT stored_s, sha256 FROM files WHERE kind = ? AND stored_s <= ? AND (stored_s, sha256) > (?, ?)"
+        after = (-1, b"")
+        while page := self._rows(f"{sql} ORDER BY stored_s, sha256 LIMIT ?", kind, until_s, *after, _PAGE_FILES):
+            yield from (sha256 for _, sha256 in page)
+            after = page[-1]
 
     def forget(self, hashes: Iterable[bytes]) -> None:
         """Remove files that no longer exist from the index. Their subjects are retained."""
-        with self._as_os_errors(), self._db:
-            self._db.executemany("DELETE FROM files WHERE sha256 = ?", ((sha256,) for sha256 in hashes))
+        with self._database.transaction() as db:
+            db.executemany("DELETE FROM files WHERE sha256 = ?", ((sha256,) for sha256 in hashes))
 
     def subjects(self, sha256: bytes) -> frozenset[str]:
         """Return the known subjects of a file."""
-        with self._as_os_errors():
-            rows = self._db.execute("SELECT subject FROM about WHERE sha256 = ?", (sha256,))
-            return frozenset(subject for (subject,) in rows)
+        return frozenset(row[0] for row in self._rows("SELECT subject FROM about WHERE sha256 = ?", sha256))
 
     def about(self, subject: str) -> list[bytes]:
         """Return the hashes of the files about a subject."""
-        with self._as_os_errors():
-            rows = self._db.execute("SELECT sha256 FROM about WHERE subject = ? ORDER BY sha256", (subject,))
-            return [bytes(sha256) for (sha256,) in rows]
+        return [row[0] for row in self._rows("SELECT sha256 FROM about WHERE subject = ? ORDER BY sha256", subject)]
+
+    def sent_by(self, sender: str) -> list[bytes]:
+        return [row[0] for row in self._rows("SELECT sha256 FROM files WHERE sender = ? ORDER BY sha256", sender)]
+
+    def usage(self, sender: str = ALL_SENDERS) -> dict[str, _Usage]:
+        """Return the totals of each kind that a sender has stored."""
+        rows = self._rows("SELECT kind, files, size_bytes, taken_bytes FROM usage WHERE sender = ?", sender)
+        return {kind: _Usage(*totals) for kind, *totals in rows}
+
+    def recount_usage(self) -> None:
+        """Count the totals anew. Nothing else may write meanwhile."""
+        with self._database.transaction() as db:
+            for sql in recount_usage_sql():
+                db.execute(sql)
+
+    # ---- changes of which the stored file may lag behind its row
+
+    def mark_unsettled(self, sha256: bytes, at_s: int) -> bytes:
+        """Record that a file is about to be written or removed, and return the token of that record."""
+        token = os.urandom(16)
+        with self._database.transaction() as db:
+            db.execute("INSERT INTO unsettled VALUES (?, ?, ?)", (token, sha256, at_s))
+        return token
+
+    def mark_settled(self, token: bytes) -> None:
+        with self._database.transaction() as db:
+            db.execute("DELETE FROM unsettled WHERE token = ?", (token,))
+
+    def unsettled(self, sha256: bytes | None = None) -> list[tuple[bytes, bytes, int]]:
+        """Return the token, hash and time of each unfinished change, of one file or of all."""
+        if sha256 is None:
+            return self._rows("SELECT token, sha256, since_s FROM unsettled")
+        return self._rows("SELECT token, sha256, since_s FROM unsettled WHERE sha256 = ?", sha256)
+
+    def reconciled_s(self) -> int | None:
+        with self._database.transaction() as db:
+            found = settings.get_setting(db, settings.RECONCILED_S)
+        return None if found is None else int(found)
+
+    def mark_reconciled(self, at_s: int) -> None:
+        with self._database.transaction() as db:
+            settings.set_setting(db, settings.RECONCILED_S, str(at_s))
+
+
+def _bounds(first_byte: int) -> tuple[bytes, bytes]:
+    return bytes([first_byte]) + bytes(31), bytes([first_byte]) + b"\xff" * 31

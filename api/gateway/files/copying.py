@@ -7,7 +7,8 @@ resumes where it stopped, also within a file. A file that was erased or has expi
 copier decides nothing: it sends its token only while its participant has no role but `auditor`, and the token is valid
 only at the gateways of the source's authority.
 
-A gateway that we cannot dial sends us the queued files instead (`_pushing`); they are verified in the same way.
+Of gateways that share a database, one copies at a time. A gateway that we cannot dial sends us the queued files
+instead (`_pushing`); they are verified in the same way.
 
 It trusts no source, and copies no files that no final statement names. It stops asking for a file that no source has
 had for `_GIVE_UP_MS`, until a reader asks for it.
@@ -37,9 +38,14 @@ from comity.api.gateway._access.access import AccessControl
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway.config import CopySettings, CopySource, GatewayConfig
 from comity.api.gateway.files._copy_metrics import CopyMetrics
-from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
+from comity.api.gateway.files._copy_queue import CopyQueue, WantedFile
+from comity.api.gateway.files._partial_files import PartialFiles, SharedPartialFiles
 from comity.api.gateway.files._pushing import AttachmentPusher
 from comity.api.gateway.files._references import FileReferences
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+from comity.api.gateway.files._storage.leases import run_with_lease
+from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.store import AttachmentDeleted, AttachmentStore, QuotaExceeded
 from comity.api.gateway.supervisor import keep_running
 from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
@@ -150,8 +156,10 @@ class AttachmentCopier:
         self._settings = settings
         self._store = store
         self._tls = [_tls_context(each) for each in settings.sources]  # an unreadable CA file stops the start
-        self._queue = CopyQueue(directory / "copying.sqlite")
-        self._partial = PartialFiles(directory / "copying")
+        self._queue = CopyQueue(store.shared or directory / "copying.sqlite")
+        self._partial = (
+            PartialFiles(directory / "copying") if store.shared is None else SharedPartialFiles(store.shared)
+        )
         self._limiter = RateLimiter(settings.rate_bytes_per_s)
         self._part_bytes = min(_PART_BYTES, settings.rate_bytes_per_s)
         self._metrics = metrics
@@ -169,14 +177,14 @@ class AttachmentCopier:
         while self._pool.best_status() is None:  # noqa: ASYNC110 - the status says which ledger this is
             await asyncio.sleep(_SCAN_PAUSE_S)
         self._sources = [self._connect(*each) for each in zip(self._settings.sources, self._tls, strict=True)]
-        parts: list[Callable[[], Awaitable[None]]] = [self._scan, self._count, *[self._work] * _WORKERS]
-        parts += [partial(self._watch, each) for each in self._sources]
         pushed_to = [source for source, each in zip(self._sources, self._settings.sources, strict=True) if each.push]
-        parts += [partial(self._push_to, each) for each in pushed_to]
+        transfers: list[Callable[[], Awaitable[None]]] = [self._scan, *[self._work] * _WORKERS]
+        transfers += [partial(self._push_to, each) for each in pushed_to]
+        # A gateway on standby watches the sources too, so that its key is enrolled before it must take over.
+        watches = [partial(self._watch, each) for each in self._sources]
+        transfer = partial(run_with_lease, self._store.shared, "copying", partial(_run_all, transfers))
         try:
-            async with asyncio.TaskGroup() as tasks:
-                for part in parts:
-                    tasks.create_task(keep_running(part, "copying"))
+            await _run_all([self._count, *watches, transfer])
         finally:
             for source in self._sources:
                 await source.client.close()
@@ -184,7 +192,7 @@ class AttachmentCopier:
     async def request(self, sha256: bytes, kind: AttachmentKind, subject: str) -> None:
         """Fetch a file next, because a reader is waiting for it. A final statement about `subject` names it."""
         with suppress(OSError):  # the reader is told to ask again anyway
-            await asyncio.to_thread(self._queue.request, WantedFile(sha256, kind.name, subject, "", _now_ms()))
+            await in_storage_thread(self._queue.request, WantedFile(sha256, kind.name, subject, "", _now_ms()))
         self._wake.set()
 
     def forget(self, sha256: bytes) -> None:
@@ -209,46 +217,46 @@ class AttachmentCopier:
     async def wanted(self, after: bytes) -> list[bytes]:
         """Return a page of the queued files' hashes, in ascending order. Raises Problem."""
         with _storage_problems():
-            return await asyncio.to_thread(self._queue.page, after, WANTED_PAGE_FILES, _now_ms() - _GIVE_UP_MS)
+            return await in_storage_thread(self._queue.page, after, WANTED_PAGE_FILES, _now_ms() - _GIVE_UP_MS)
 
     async def receive(self, sender: str, sha256: bytes, offset: int, size_bytes: int, part: bytes) -> int:
         """Take a part of a queued file, and return how many of its bytes this sender has delivered. Raises Problem."""
         tag = "p" + hashlib.sha256(sender.encode()).hexdigest()[:12]
         async with self._receiving:
             with _storage_problems():
-                if self._store.entry(sha256) is not None:
+                if await in_storage_thread(self._store.entry, sha256) is not None:
                     return size_bytes
-                file = await asyncio.to_thread(self._queue.find, sha256)
-                if file is None or not await asyncio.to_thread(self._is_wanted, sha256):
+                file = await in_storage_thread(self._queue.find, sha256)
+                if file is None or not await in_storage_thread(self._is_wanted, sha256):
                     raise Problem("not_found", "this gateway does not want that file")
                 if not offset + len(part) <= size_bytes <= KINDS[file.kind].max_bytes:
                     raise Problem("too_large", f"{len(part)} bytes at {offset} of {size_bytes} do not fit its kind")
-                held = await asyncio.to_thread(self._partial.size, sha256, tag)
+                held = await in_storage_thread(self._partial.size, sha256, tag)
                 if held >= size_bytes:  # left by an attempt that claimed another size
-                    await asyncio.to_thread(self._partial.discard, sha256, tag)
+                    await in_storage_thread(self._partial.discard, sha256, tag)
                     held = 0
                 if held != offset:
                     return held
                 if offset + len(part) < size_bytes:
-                    await asyncio.to_thread(self._partial.append, sha256, tag, part)
+                    await in_storage_thread(self._partial.append, sha256, tag, part)
                 else:
                     await self._complete(file, tag, part)
                 return offset + len(part)
 
     async def _complete(self, file: WantedFile, tag: str, last_part: bytes) -> None:
-        data = await asyncio.to_thread(self._partial.read, file.sha256, tag) + last_part
+        data = await in_storage_thread(self._partial.read, file.sha256, tag) + last_part
         if (await asyncio.to_thread(hashlib.sha256, data)).digest() != file.sha256:
             self._metrics.failures.labels("bad_copy").inc()
-            await asyncio.to_thread(self._partial.discard, file.sha256, tag)
+            await in_storage_thread(self._partial.discard, file.sha256, tag)
             raise Problem("attachment_differs", "the bytes do not have the hash in the statement")
         await self._keep(file, data)
-        await asyncio.to_thread(self.forget, file.sha256)
+        await in_storage_thread(self.forget, file.sha256)
 
     # ---- reading the log
 
     async def _scan(self) -> None:
         pool = self._pool
-        position = saved = await asyncio.to_thread(self._queue.position)
+        position = saved = await in_storage_thread(self._queue.position)
         while True:
             self._metrics.position.set(position)
             try:
@@ -256,10 +264,10 @@ class AttachmentCopier:
             except Problem:  # the pool has logged which validator is unavailable
                 reply = None
             if reply is not None and reply.entries:
-                files = await asyncio.to_thread(self._missing_in, reply.entries)
+                files = await in_storage_thread(self._missing_in, reply.entries)
                 position = reply.entries[-1].index + 1
                 if files or position - saved >= _SAVE_EVERY_ENTRIES:
-                    await asyncio.to_thread(self._queue.advance, position, files)
+                    await in_storage_thread(self._queue.advance, position, files)
                     saved = position
                     self._wake.set()
                 if self._lags(position + PAGE_MAX_ENTRIES):
@@ -287,7 +295,7 @@ class AttachmentCopier:
 
     async def _count(self) -> None:
         while True:
-            counts = await asyncio.to_thread(self._queue.counts)
+            counts = await in_storage_thread(self._queue.counts)
             for kind, count in counts.items():
                 self._metrics.queued.labels(kind).set(count)
             # Counting a long queue takes longer, so it is done less often.
@@ -330,7 +338,7 @@ class AttachmentCopier:
             source.is_up, source.last_error = True, ""
             log.info("copy_source_up", url=source.url)
             self._metrics.source_up.labels(source.url).set(1)
-        await asyncio.to_thread(self._queue.resume_interrupted, _now_ms())
+        await in_storage_thread(self._queue.resume_interrupted, _now_ms())
         self._wake.set()
         with suppress(TimeoutError):
             async with asyncio.timeout(_PROBE_UP_S):
@@ -352,7 +360,7 @@ class AttachmentCopier:
             now_s = time.monotonic()
             if self._enrolment_requested_s is None or now_s - self._enrolment_requested_s > _ENROLMENT_REQUEST_S:
                 purpose = f"{self._config.name}, to copy attachments"
-                await asyncio.to_thread(self._request_enrolment, name, key, (COPIER_ROLE,), purpose, "gateway")
+                await in_storage_thread(self._request_enrolment, name, key, (COPIER_ROLE,), purpose, "gateway")
                 self._enrolment_requested_s = now_s
             raise Problem("key_unknown", f"the registrar has not yet enrolled {name} with key {key.kid.hex()}")
         roles = await access.roles_of(name)
@@ -367,6 +375,8 @@ class AttachmentCopier:
             file = await self._take()
             try:
                 await self._finish(file, await self._copy(file))
+            except StorageUnavailable:  # it is logged, and the file stays queued
+                await asyncio.sleep(_IDLE_S)
             except (QuotaExceeded, OSError) as error:
                 self._metrics.failures.labels("no_room").inc()
                 log.error("copy_has_no_room", error=str(error))
@@ -380,7 +390,7 @@ class AttachmentCopier:
             while True:
                 self._wake.clear()
                 if any(source.is_up for source in self._sources):
-                    file = await asyncio.to_thread(self._queue.next_due, _now_ms(), set(self._active))
+                    file = await in_storage_thread(self._queue.next_due, _now_ms(), set(self._active))
                     if file is not None:
                         self._active.add(file.sha256)
                         return file
@@ -395,12 +405,12 @@ class AttachmentCopier:
         if is_abandoned:
             self._metrics.failures.labels("abandoned").inc()
         # Checked again: it may have been erased while a part was on its way.
-        if is_abandoned or not await asyncio.to_thread(self._is_wanted, file.sha256):
-            await asyncio.to_thread(self.forget, file.sha256)
+        if is_abandoned or not await in_storage_thread(self._is_wanted, file.sha256):
+            await in_storage_thread(self.forget, file.sha256)
             return
         delay_ms = min(max(_RETRY_MS[0], age_ms // 2), _RETRY_MS[1])
         interrupted = outcome is _CopyOutcome.INTERRUPTED
-        await asyncio.to_thread(self._queue.postpone, file, now_ms, delay_ms, interrupted=interrupted)
+        await in_storage_thread(self._queue.postpone, file, now_ms, delay_ms, interrupted=interrupted)
 
     async def _copy(self, file: WantedFile) -> _CopyOutcome:
         outcome = _CopyOutcome.MISSING
@@ -424,7 +434,7 @@ class AttachmentCopier:
             if of_file or isinstance(error, UnexpectedAnswer | Malformed):
                 self._metrics.failures.labels("bad_copy").inc()
                 log.warning("copy_refused", url=source.url, attachment=file.sha256.hex(), error=str(error)[:300])
-                await asyncio.to_thread(self._partial.discard, file.sha256, source.tag)
+                await in_storage_thread(self._partial.discard, file.sha256, source.tag)
                 return _CopyOutcome.MISSING
             self._metrics.failures.labels("source").inc()
             self._mark_down(source, error)
@@ -435,8 +445,8 @@ class AttachmentCopier:
 
     async def _fetch(self, source: _SourceGateway, file: WantedFile) -> bytes | None:
         """Download and verify a file, resuming from its partial download. Return None if it is no longer wanted."""
-        data = bytearray(await asyncio.to_thread(self._partial.read, file.sha256, source.tag))
-        while await asyncio.to_thread(self._is_wanted, file.sha256):
+        data = bytearray(await in_storage_thread(self._partial.read, file.sha256, source.tag))
+        while await in_storage_thread(self._is_wanted, file.sha256):
             part, size_bytes = await self._fetch_part(source, file, len(data))
             # Parts that are too short are refused as well: a source could otherwise occupy a worker for ever.
             expected_bytes, end = min(self._part_bytes, size_bytes - len(data)), len(data) + len(part)
@@ -447,7 +457,7 @@ class AttachmentCopier:
                 if (await asyncio.to_thread(hashlib.sha256, data)).digest() != file.sha256:
                     raise UnexpectedAnswer("the bytes do not have the hash in the statement")
                 return bytes(data)
-            await asyncio.to_thread(self._partial.append, file.sha256, source.tag, part)
+            await in_storage_thread(self._partial.append, file.sha256, source.tag, part)
         return None
 
     async def _fetch_part(self, source: _SourceGateway, file: WantedFile, offset: int) -> tuple[bytes, int]:
@@ -464,7 +474,7 @@ class AttachmentCopier:
         sender = file.issuer if file.issuer and owner == file.subject else await self._first_signer(file.sha256, owner)
         put = partial(self._store.put, file.sha256, KINDS[file.kind], sender, data, owner, is_copy=True)
         with suppress(AttachmentDeleted):
-            if await asyncio.to_thread(put):
+            if await in_storage_thread(put):
                 self._metrics.files.labels(file.kind).inc()
 
     async def _first_signer(self, sha256: bytes, subject: str) -> str:
@@ -472,6 +482,12 @@ class AttachmentCopier:
             if sha256 in references_of(statement.kind, statement.payload):
                 return statement.iss
         raise Problem("not_final")
+
+
+async def _run_all(parts: Sequence[Callable[[], Awaitable[None]]]) -> None:
+    async with asyncio.TaskGroup() as tasks:
+        for part in parts:
+            tasks.create_task(keep_running(part, "copying"))
 
 
 @contextmanager
@@ -482,6 +498,8 @@ def _storage_problems() -> Iterator[None]:
         raise Problem("bad_attachment", str(error)) from error
     except QuotaExceeded as error:
         raise Problem("attachments_full", str(error)) from error
+    except StorageUnavailable as error:
+        raise disk_problem(error) from error
     except OSError as error:
         raise Problem("attachments_full", f"disk error at the gateway: {error.strerror or error}") from error
 

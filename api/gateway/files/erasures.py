@@ -11,7 +11,6 @@ This module deletes nothing itself.
 
 from __future__ import annotations
 
-import asyncio
 from contextlib import suppress
 from typing import Any
 
@@ -20,6 +19,7 @@ from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import require_store
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.legal_holds import LegalHolds
 from comity.api.gateway.files.signed_records import StoredRequest
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
@@ -48,7 +48,8 @@ class ErasureRequests(SignedRequests):
         holds: LegalHolds,
     ) -> None:
         directory = None if config.attachments is None else config.attachments.directory
-        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding)
+        shared = None if store is None else store.shared
+        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding, shared=shared)
         self._authority = config.authority
         self._store = store
         self._holds = holds
@@ -80,8 +81,8 @@ class ErasureRequests(SignedRequests):
             await self._holds.check_not_held(statement.sub)
             await self._check_done(erasure.erased)
         elif erasure.refusal is not None:
-            await asyncio.to_thread(self._check_request_is_open, statement)
-        elif await asyncio.to_thread(records.open_requests) >= OPEN_MAX:
+            await in_storage_thread(self._check_request_is_open, statement)
+        elif await in_storage_thread(records.open_requests) >= OPEN_MAX:
             raise Problem("overloaded", f"{OPEN_MAX} requests are open", retry_after_ms=60_000)
         return await self.keep(statement, erasure.answers)
 
@@ -92,7 +93,7 @@ class ErasureRequests(SignedRequests):
     async def _check_done(self, erased: tuple[bytes, ...]) -> None:
         store = require_store(self._store)
         for sha256 in erased:
-            if not await asyncio.to_thread(store.is_deleted, sha256):
+            if not await in_storage_thread(store.is_purged, sha256):
                 raise Problem("not_erased", f"{sha256.hex()} has not been deleted at this gateway")
 
 

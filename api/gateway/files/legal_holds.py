@@ -6,15 +6,17 @@ list them.
 Guarantees: a hold covers the files that `comity erase` would find for its subject, including files that arrive later.
 The gateway recomputes this before every deletion, and deletes nothing if it cannot.
 
-Each gateway has its own holds. They do not protect files at other gateways.
+A deletion is recorded only if the holds are still those that it was checked against, so a hold that any gateway of a
+shared database has acknowledged beats it. Other gateways have their own holds, which do not protect this one's files.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, TypeVar
 
 from comity.api.attachments.holds import MAX_HOLDS, HoldStatement, parse_hold
 from comity.api.attachments.kinds import TELEMETRY, references_of
@@ -22,6 +24,8 @@ from comity.api.gateway._access.access import RECORDS_PER_QUERY, AccessControl, 
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import FileReferences, require_store
+from comity.api.gateway.files._storage.interfaces import ConcurrentChange
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.signed_records import StoredRequest
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
 from comity.api.gateway.files.store import AttachmentStore
@@ -37,6 +41,8 @@ from comity.ledger.statement import is_participant_id
 from comity.ledger.time_format import DAY, time_text
 
 RECORDS = "holds"  # name of the database file in the attachments folder; a hold is `open` until lifted
+_MAX_ATTEMPTS = 5
+_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,12 +79,13 @@ class LegalHolds(SignedRequests):
         store: AttachmentStore | None,
     ) -> None:
         directory = None if config.attachments is None else config.attachments.directory
-        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding)
+        shared = None if store is None else store.shared
+        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding, shared=shared)
         self._authority = config.authority
         self._store = store
         self._references = FileReferences(pool, store)
         self._named: dict[str, _ReferencedHashes] = {}
-        # Held from checking the holds until a deletion finishes, so that no hold is placed in between.
+        # Spares this gateway's own requests the retries of `decide`.
         self.changing = asyncio.Lock()
 
     async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
@@ -95,10 +102,22 @@ class LegalHolds(SignedRequests):
         if hold.authority != own:
             raise Problem("bad_hold", f"authority: expected {own}, whose gateway this is, got {hold.authority}")
         statement = hold.statement
-        async with self.changing:
-            if not await asyncio.to_thread(records.has, statement.id):
+
+        async def check_and_keep(version: int) -> dict[str, Any]:
+            if not await in_storage_thread(records.has, statement.id):
                 await self._check(hold)
-            return await self.keep(statement, hold.lifts is not None)
+            # A hold is valid whatever else is placed meanwhile, but a lift would also end that.
+            return await self.keep(statement, hold.lifts is not None, None if hold.lifts is None else version)
+
+        return await self.decide(check_and_keep)
+
+    async def decide(self, attempt: Callable[[int], Awaitable[_T]]) -> _T:
+        """Call `attempt` with the version of the holds, and again whenever it finds that they have changed."""
+        for _ in range(_MAX_ATTEMPTS):
+            async with self.changing:
+                with suppress(ConcurrentChange):
+                    return await attempt(await in_storage_thread(self.records.version))
+        raise Problem("overloaded", "legal holds are being changed at another gateway", retry_after_ms=1_000)
 
     async def _check(self, hold: HoldStatement) -> None:
         subject = hold.statement.sub
@@ -120,11 +139,11 @@ class LegalHolds(SignedRequests):
         keys = [declaration_key(subject), movement_key(subject), participant_key(subject)]
         if await self._pool.records(keys):
             return True
-        return bool(await asyncio.to_thread(require_store(self._store).about, subject))
+        return bool(await in_storage_thread(require_store(self._store).about, subject))
 
     async def standing(self, subject: str = "") -> list[StoredRequest]:
         """Return the holds that have not been lifted: on one subject, or on all if `subject` is empty."""
-        return await asyncio.to_thread(self.records.open, subject)
+        return await in_storage_thread(self.records.open, subject)
 
     async def held(self) -> HoldCoverage:
         """Return what the active holds cover. Raises Problem if the validators cannot be queried."""
@@ -176,9 +195,9 @@ class LegalHolds(SignedRequests):
         return named.hashes
 
     async def check_file_not_held(self, sha256: bytes) -> None:
-        """Raise Problem("held") if a legal hold covers an attachment. The caller must hold the `changing` lock."""
+        """Raise Problem("held") if a legal hold covers an attachment. Call this inside `decide`."""
         held = await self.held()
-        about = await asyncio.to_thread(require_store(self._store).whose, sha256)
+        about = await in_storage_thread(require_store(self._store).whose, sha256)
         subject = held.by(sha256, about)
         if subject is not None:
             await self.check_not_held(subject)

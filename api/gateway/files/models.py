@@ -93,10 +93,10 @@ class DeclarationFiles(Model):
 
 
 class OpenedContent(Model):
-    """A declaration's present content, with its sealed fields opened."""
+    """A declaration's content, with its sealed fields opened."""
 
     subject: str
-    version: int
+    version: int = Field(description="The declaration's present version, also if another content was asked for.")
     statement: Hex32 = Field(description="The statement with this content.")
     content: dict[str, Any]
 

@@ -1,8 +1,8 @@
 """Stores short-lived notices from gates and people that wait for a person of the gateway's authority.
 
-Notices are stored in the folder `shared` inside the attachments folder. If that folder is a link to another gateway's,
-both gateways see the same notices and use the same key for list cursors (`api.gateway.routes.paging`). A gateway
-without attachments has no folder and keeps its notices in memory.
+Notices are in the shared database, or else in the folder `shared` inside the attachments folder, which may be a link to
+another gateway's. Gateways that see the same notices also use the same key for list cursors
+(`api.gateway.routes.paging`). A gateway without attachments has no folder and keeps its notices in memory.
 
 Guarantees: an accepted notice survives restarts until it expires or is removed. The limits per kind and per sender
 apply across all gateways that share the folder. Gateways of different authorities never see each other's notices, even
@@ -15,25 +15,27 @@ from __future__ import annotations
 
 import json
 import os
-import sqlite3
 from collections.abc import Iterator
 from contextlib import contextmanager
 from errno import EIO
 from pathlib import Path
-from threading import Lock
 from typing import Any, NamedTuple
 
 import structlog
 
+from comity.api.gateway.files._storage.interfaces import DATABASE, Database, StorageUnavailable, Transaction
+from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 from comity.api.problems import Problem
 
 SHARED = "shared"
 FILE_MODE = 0o600
 DIRECTORY_MODE = 0o700
 RETRY_AFTER_MS = 60_000
+_OUTAGE_RETRY_MS = 2_000
 KEY_BYTES = 32
 # Gateways of several releases may use one file: tables and columns may be added, and none changed.
 _TABLES = """
+PRAGMA secure_delete = ON;  -- notices contain personal names
 CREATE TABLE IF NOT EXISTS notices (
     kind TEXT NOT NULL, name TEXT NOT NULL, sender TEXT NOT NULL, at_s REAL NOT NULL, content TEXT NOT NULL,
     PRIMARY KEY (kind, name)
@@ -47,7 +49,12 @@ log = structlog.get_logger("comity.api.gateway.files.notices")
 
 
 def disk_problem(error: OSError) -> Problem:
-    """Convert a disk error into a retryable Problem, because an operator may free space."""
+    """Convert a storage error into a retryable Problem, because an operator may free space."""
+    if isinstance(error, StorageUnavailable):
+        # The reason is in the log: it may name hosts and users.
+        return Problem(
+            "storage_unavailable", f"the gateway's {error.part} is unavailable", retry_after_ms=_OUTAGE_RETRY_MS
+        )
     detail = f"disk error at the gateway: {error.strerror or error}"
     return Problem("overloaded", detail, retry_after_ms=RETRY_AFTER_MS)
 
@@ -72,84 +79,80 @@ class Notice(NamedTuple):
 
 
 class NoticeStore:
-    """An SQLite store of expiring notices, shared between gateways of one authority.
+    """A store of expiring notices, shared between gateways of one authority.
 
-    Calls block on the disk and are thread-safe. They raise Problem("overloaded") if the disk cannot be read or written.
+    Calls block and are thread-safe. They raise a Problem (`disk_problem`) if the database cannot be read or written.
     """
 
-    def __init__(self, folder: Path | None = None, authority: str = "") -> None:
-        """Open the notices in the attachments `folder`, or in memory if it is None. Raises OSError on failure."""
-        self._lock = Lock()
-        place = ":memory:" if folder is None else str(folder / SHARED)
+    def __init__(self, folder: Path | None = None, authority: str = "", shared: Database | None = None) -> None:
+        """Open the notices in `shared`, or in the attachments `folder`, or else in memory. Raises OSError."""
+        self._cursor_key: bytes | None = None
+        if shared is not None:
+            self._database = shared
+            return
+        place = None if folder is None else folder / SHARED
         try:
-            if folder is not None:
-                place = str(_ensure_folder(folder / SHARED) / f"{authority}.sqlite")
-                os.close(os.open(place, os.O_RDWR | os.O_CREAT, FILE_MODE))
-            # Autocommit, except inside `_write_transaction`.
-            self._db = sqlite3.connect(place, check_same_thread=False, isolation_level=None)
-            self._db.execute("PRAGMA synchronous = EXTRA")
-            self._db.execute("PRAGMA secure_delete = ON")  # notices contain personal names
-            self._db.executescript(_TABLES)
-            # The first gateway to start creates the key.
-            self._db.execute("INSERT OR IGNORE INTO keys VALUES ('cursors', ?)", (os.urandom(KEY_BYTES),))
-            self.cursor_key: bytes = self._db.execute("SELECT key FROM keys WHERE name = 'cursors'").fetchone()[0]
-        except (OSError, sqlite3.Error) as error:
-            raise OSError(EIO, f"{place}: {getattr(error, 'strerror', None) or error}") from error
+            place = None if place is None else _ensure_folder(place) / f"{authority}.sqlite"
+            self._database = SqliteDatabase(place, _TABLES)
+            self.load_cursor_key()
+        except OSError as error:
+            raise OSError(EIO, f"{place}: {error.strerror or error}") from error
 
     def close(self) -> None:
-        with self._lock:
-            self._db.close()
+        self._database.close()
+
+    def load_cursor_key(self) -> None:
+        """Read the key, which the first gateway creates. Raises OSError."""
+        with self._database.transaction() as db:
+            db.execute("INSERT INTO keys VALUES ('cursors', ?) ON CONFLICT DO NOTHING", (os.urandom(KEY_BYTES),))
+            key = db.execute("SELECT key FROM keys WHERE name = 'cursors'").fetchone()[0]
+        self._cursor_key = key
+
+    @property
+    def cursor_key(self) -> bytes:
+        """Does not block. Raises a Problem if the shared database has not answered since the start."""
+        if self._cursor_key is None:
+            raise disk_problem(StorageUnavailable(DATABASE, "it has not answered since the start"))
+        return self._cursor_key
 
     @contextmanager
-    def _write_transaction(self) -> Iterator[sqlite3.Connection]:
-        """Run an atomic transaction that blocks writes by other gateways."""
-        with self._as_problems():
-            self._db.execute("BEGIN IMMEDIATE")
-            try:
-                yield self._db
-                self._db.execute("COMMIT")
-            except BaseException:
-                if self._db.in_transaction:
-                    self._db.execute("ROLLBACK")
-                raise
-
-    @contextmanager
-    def _as_problems(self) -> Iterator[None]:
-        with self._lock:
-            try:
-                yield
-            except sqlite3.Error as error:
+    def _transaction(self, lock: str = "") -> Iterator[Transaction]:
+        try:
+            with self._database.transaction(lock) as db:
+                yield db
+        except OSError as error:
+            if not isinstance(error, StorageUnavailable):  # which is logged once for the outage
                 log.error("notices_failed", error=str(error))
-                detail = f"disk error at the gateway: {error}"
-                raise Problem("overloaded", detail, retry_after_ms=RETRY_AFTER_MS) from error
+            raise disk_problem(error) from error
 
     def put(self, rules: NoticeRules, notice: Notice) -> None:
         """Store a notice, replacing one of the same name. Raises Problem("overloaded") if there are too many."""
         kind, name, sender = rules.kind, notice.name, notice.sender
-        with self._write_transaction() as db:
+        with self._transaction("notices") as db:
             db.execute(_DELETE_EXPIRED, (kind, notice.at_s, rules.kept_s))
             others = "SELECT COUNT(*), COUNT(*) FILTER (WHERE sender = ?) FROM notices WHERE kind = ? AND name != ?"
             number, of_sender = db.execute(others, (sender, kind, name)).fetchone()
             if number >= rules.max_notices or of_sender >= rules.max_of_sender:
                 raise Problem("overloaded", rules.too_many, retry_after_ms=RETRY_AFTER_MS)
             row = (kind, name, sender, notice.at_s, json.dumps(notice.content))
-            db.execute("INSERT OR REPLACE INTO notices (kind, name, sender, at_s, content) VALUES (?, ?, ?, ?, ?)", row)
+            db.execute("DELETE FROM notices WHERE kind = ? AND name = ?", (kind, name))
+            db.execute("INSERT INTO notices (kind, name, sender, at_s, content) VALUES (?, ?, ?, ?, ?)", row)
 
     def all(self, rules: NoticeRules, now_s: float) -> list[Notice]:
         """Return the unexpired notices of one kind, oldest first."""
         sql = "SELECT name, sender, at_s, content FROM notices WHERE kind = ? AND abs(? - at_s) < ? ORDER BY at_s, name"
-        with self._as_problems():
-            rows = self._db.execute(sql, (rules.kind, now_s, rules.kept_s)).fetchall()
+        with self._transaction() as db:
+            rows = db.execute(sql, (rules.kind, now_s, rules.kept_s)).fetchall()
         return [Notice(name, sender, at_s, json.loads(content)) for name, sender, at_s, content in rows]
 
     def remove_notice(self, rules: NoticeRules, name: str) -> None:
         """Remove a notice that no longer needs attention."""
-        with self._write_transaction() as db:
+        with self._transaction("notices") as db:
             db.execute("DELETE FROM notices WHERE kind = ? AND name = ?", (rules.kind, name))
 
     def sweep(self, rules: NoticeRules, now_s: float) -> None:
         """Delete the expired notices of one kind."""
-        with self._write_transaction() as db:
+        with self._transaction("notices") as db:
             db.execute(_DELETE_EXPIRED, (rules.kind, now_s, rules.kept_s))
 
 

@@ -3,7 +3,7 @@
 The gateway opens for the officers and the customs system of its own authority, and for the declarant. The other
 authority's officers use their own gateway. Auditors, registrars and carriers are refused.
 
-Guarantees: every opening is in the log on the disk before the caller gets anything; if the log cannot be written,
+Guarantees: every opening is durably logged before the caller gets anything; if the log cannot be written,
 nothing is returned. A file is opened only for the declaration that it is about, and only if a statement about that
 declaration names it. Callers who may not see the declaration get `not_found`, whatever is stored here.
 
@@ -35,6 +35,7 @@ from comity.api.attachments.sealing import unseal_content, unseal_figures
 from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.service import AttachmentService
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -61,6 +62,7 @@ PROBLEMS = (
     "attachments_not_kept",
     "not_final",
     "overloaded",
+    "storage_unavailable",
     "validators_unreachable",
 )
 _LOG_FILE = "openings.sqlite"
@@ -73,7 +75,7 @@ log = structlog.get_logger("comity.api.gateway.files.opening")
 
 @dataclass(frozen=True, slots=True)
 class OpenedDeclaration:
-    """A declaration's present content in the form of a payload, with its goods items in place.
+    """A declaration's content in the form of a payload, with its goods items in place.
 
     `statement` is the id of the statement with that content. `sealed` names the fields that stayed sealed, and `reason`
     says why.
@@ -117,7 +119,8 @@ class SealedDataOpener:
         self._openings = openings
         self._keys = config.envelope_keys
         limits = config.attachments
-        self._log = None if limits is None else OpeningLog(limits.directory / _LOG_FILE)
+        shared = None if attachments.kept is None else attachments.kept.shared
+        self._log = None if limits is None else OpeningLog(shared or limits.directory / _LOG_FILE)
         self._decrypting = asyncio.Semaphore(_CONCURRENT_DECRYPTIONS)
 
     def close(self) -> None:
@@ -125,14 +128,15 @@ class SealedDataOpener:
             self._log.close()
 
     async def declaration(
-        self, caller: Principal, ucr: str, *, purpose: str, required: bool = True
+        self, caller: Principal, ucr: str, *, purpose: str, required: bool = True, stated_in: bytes | None = None
     ) -> OpenedDeclaration:
         """Return a declaration's present content with its sealed fields opened. `purpose` is a word for the log.
 
         Unless `required`, fields that cannot be opened for this caller stay sealed instead of raising.
+        With `stated_in`, it is the content of that statement: an earlier version, or a requested amendment.
         """
         record = await self._visible_record(caller, ucr)
-        statement = await self._content_statement(record)
+        statement = await (self._stating(record, stated_in) if stated_in else self._content_statement(record))
         signed: Any = statement.payload["content"]
         goods_list = await self._read(signed[LISTED]["sha256"], GOODS, ucr) if LISTED in signed else None
         try:
@@ -173,6 +177,14 @@ class SealedDataOpener:
         await self._record(caller, ucr, DOCUMENT.name, sha256, purpose)
         return document
 
+    async def document_to_check(self, reader: str, ucr: str, sha256: bytes, *, purpose: str) -> Document:
+        """Decrypt a document of a declaration for the gateway's own checks. The log names `reader`."""
+        if not self._keys:
+            raise Problem("envelope_key_not_held", "this gateway has no envelope key")
+        document = await self._run(open_document, await self._read(sha256, DOCUMENT, ucr), self._keys, ucr)
+        await self._append(LoggedOpening(time.time_ns() // 1_000_000, reader, b"", ucr, DOCUMENT.name, sha256, purpose))
+        return document
+
     async def original(self, caller: Principal, document_id: str, sha256: bytes) -> Document:
         """Return a file of an official document, decrypted."""
         key = OfficialDocument.key(document_id)
@@ -199,7 +211,7 @@ class SealedDataOpener:
             raise Problem("not_yours_to_open", "documents are for the two authorities and the declarant")
         may_open = bool(self._keys) and await self._is_entitled(caller, record)
         files = await self._files(record)
-        listed = await asyncio.to_thread(lambda: [self._inspect(each, ucr, may_open) for each in files])
+        listed = await in_storage_thread(lambda: [self._inspect(each, ucr, may_open) for each in files])
         if any(each.description is not None for each in listed):
             await self._record(caller, ucr, "names", None, "list")
         return record, listed
@@ -213,7 +225,7 @@ class SealedDataOpener:
         if self._log is None:
             raise Problem("attachments_not_kept")
         try:
-            return await asyncio.to_thread(self._log.page, subject, after, limit)
+            return await in_storage_thread(self._log.page, subject, after, limit)
         except OSError as error:
             raise disk_problem(error) from error
 
@@ -263,6 +275,18 @@ class SealedDataOpener:
                 return statement
         raise Problem("not_final", "the statement with the present content is not final yet", retry_after_ms=1_000)
 
+    async def _stating(self, record: Declaration, statement_id: bytes) -> Statement:
+        """Return the statement with this id, if the ledger has accepted it as a content of this declaration."""
+        if statement_id == record.additions.amendment_statement:
+            # The record shows a request as soon as it is recorded, which is before the log has it as final.
+            info = await self._pool.statement(statement_id)
+            if info.found:
+                return parse_statement(info.statement)
+        async for statement in self._statements(record):
+            if statement.id == statement_id and "content" in statement.payload:
+                return statement
+        raise Problem("not_found", f"no statement with this id has a content of {record.ucr}")
+
     async def _statements(self, record: Declaration) -> AsyncIterator[Statement]:
         """Yield the statements that the record points to, which may not be final yet, and then all final ones."""
         # A record that only earlier versions of the contract have written does not name its content's statement.
@@ -310,10 +334,10 @@ class SealedDataOpener:
 
     async def _read(self, sha256: bytes, kind: AttachmentKind, ucr: str) -> bytes:
         store = self._attachments.store
-        data = await asyncio.to_thread(store.get, sha256)
+        data = await in_storage_thread(store.get, sha256)
         if data is not None:
             return data
-        if await asyncio.to_thread(store.is_deleted, sha256):
+        if await in_storage_thread(store.is_deleted, sha256):
             raise Problem("attachment_deleted", f"{kind.name} {sha256.hex()} was erased, or has expired")
         raise await self._attachments.not_copied(sha256, kind, ucr)
 
@@ -336,15 +360,19 @@ class SealedDataOpener:
             raise Problem(code, str(error)) from error
 
     async def _record(self, caller: Principal, ucr: str, kind: str, sha256: bytes | None, purpose: str) -> None:
+        await self._append(
+            LoggedOpening(time.time_ns() // 1_000_000, caller.id, caller.kid, ucr, kind, sha256, purpose)
+        )
+
+    async def _append(self, opening: LoggedOpening) -> None:
         if self._log is None:
             raise Problem("attachments_not_kept")
-        opening = LoggedOpening(time.time_ns() // 1_000_000, caller.id, caller.kid, ucr, kind, sha256, purpose)
         try:
-            await asyncio.to_thread(self._log.append, opening)
+            await in_storage_thread(self._log.append, opening)
         except OSError as error:
             log.error("opening_not_logged", error=str(error))
             raise disk_problem(error) from error
-        self._openings.labels(kind).inc()
+        self._openings.labels(opening.kind).inc()
 
 
 def _lacks_key(error: LedgerError) -> bool:

@@ -19,6 +19,7 @@ import time
 from collections import Counter
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
+from functools import partial
 from typing import Any
 
 from comity.api.attachments.documents import DECLARANT, parse_document_header
@@ -27,6 +28,8 @@ from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, TELEMETRY, Attachme
 from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._queries import fetch_skew_hard_s, fetch_visible_statement
 from comity.api.gateway.files._references import FileReferences, require_store
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.copying import AttachmentCopier
 from comity.api.gateway.files.legal_holds import LegalHolds
 from comity.api.gateway.files.notices import disk_problem
@@ -103,11 +106,17 @@ class AttachmentService:
         if self._store is None or agreed_s is None:
             return 0
         store, holds = self._store, self._holds
-        async with holds.changing:
+
+        async def sweep_unheld(version: int) -> int:
             held = await holds.held()
-            return await asyncio.to_thread(
-                store.sweep, agreed_s, lambda sha256: held.by(sha256, store.whose(sha256)) is not None
+            return await asyncio.to_thread(  # without a time limit: many files may be due
+                store.sweep,
+                agreed_s,
+                lambda sha256: held.by(sha256, store.whose(sha256)) is not None,
+                guard=partial(holds.records.unchanged, version),
             )
+
+        return await holds.decide(sweep_unheld)
 
     async def put(
         self, principal: Principal, sha256: bytes, kind: AttachmentKind, data: bytes, statement_id: bytes | None = None
@@ -130,7 +139,7 @@ class AttachmentService:
             elif kind is DOCUMENT and not is_copy:
                 await self._check_document_recipients(parse_document_header(data).boxes)
             async with self._writing:
-                return await asyncio.to_thread(store.put, sha256, kind, principal.id, data, about, is_copy=is_copy)
+                return await in_storage_thread(store.put, sha256, kind, principal.id, data, about, is_copy=is_copy)
         except Malformed as error:
             raise Problem("bad_attachment", str(error)) from error
         except Untrue as error:
@@ -139,6 +148,8 @@ class AttachmentService:
             raise Problem("attachment_deleted", str(error)) from error
         except QuotaExceeded as error:
             raise Problem("attachments_full", str(error)) from error
+        except StorageUnavailable as error:
+            raise disk_problem(error) from error
         except OSError as error:
             raise Problem("attachments_full", f"disk error at the gateway: {error.strerror or error}") from error
 
@@ -219,16 +230,16 @@ class AttachmentService:
         Reading the first part verifies the whole file, so that a damaged one is noticed here, too.
         """
         if part is not None and part.start > 0:
-            data = await asyncio.to_thread(self.store.get_part, entry.sha256, part.start, len(part))
+            data = await in_storage_thread(self.store.get_part, entry.sha256, part.start, len(part))
         else:
-            data = await asyncio.to_thread(self.store.get, entry.sha256)
+            data = await in_storage_thread(self.store.get, entry.sha256)
         if data is None:
             raise Problem("not_found")
         return data if part is None else data[: len(part)]
 
     async def entry(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> AttachmentInfo:
         """Return the metadata of an attachment that the caller may read, without reading its bytes."""
-        entry = self.store.entry(sha256)
+        entry = await in_storage_thread(self.store.entry, sha256)
         if entry is not None and await self._may_read(principal, entry, statement_id):
             return entry
         if entry is None and statement_id is not None:
@@ -250,7 +261,7 @@ class AttachmentService:
     async def _pending_kind(self, principal: Principal, sha256: bytes, statement: Statement) -> AttachmentKind | None:
         """Return the kind of an absent file if the caller could read it once it is here, and it may still come."""
         kind = references_of(statement.kind, statement.payload).get(sha256)
-        if kind is None or await asyncio.to_thread(self.store.is_deleted, sha256):
+        if kind is None or await in_storage_thread(self.store.is_deleted, sha256):
             return None
         if principal.sees_all:
             return kind
@@ -280,13 +291,13 @@ class AttachmentService:
 
     async def _is_about(self, entry: AttachmentInfo, subject: str) -> bool:
         """Return whether another sender's file belongs to this subject. Signing its hash is no proof of that."""
-        subjects = await asyncio.to_thread(self.store.subjects, entry.sha256)
+        subjects = await in_storage_thread(self.store.subjects, entry.sha256)
         if subjects or entry.kind is not TELEMETRY:
             return subject in subjects
         # No subject is stored if a terminal uploaded it for a truck, or an older release copied it.
         whose = await self.first_naming_subject(entry.sha256)
         if whose is not None:
-            await asyncio.to_thread(self.store.note_subject, entry.sha256, whose)
+            await in_storage_thread(self.store.note_subject, entry.sha256, whose)
         return subject == whose
 
     async def first_naming_subject(self, sha256: bytes) -> str | None:
@@ -301,7 +312,7 @@ class AttachmentService:
         """Return whether `subject` only uploaded the file, as a gate or an officer does, and it is about somebody
         else.
         """
-        entry = self.store.entry(sha256)
+        entry = await self._find(sha256)
         if entry is None or entry.by != subject or await self._access.roles_of(subject) & _FILE_SUBJECT_ROLES:
             return False
         return await self._references.first_subject(sha256) is not None
@@ -319,18 +330,18 @@ class AttachmentService:
         named = {sha256: kind for sha256, kind in referred.items() if await self._references.owner(sha256) == subject}
         stored = [
             sha256
-            for sha256 in await asyncio.to_thread(store.about, subject)
+            for sha256 in await in_storage_thread(store.about, subject)
             if sha256 not in referred and not await self._is_evidence_of_others(sha256, subject)
         ]
         found = []
         for sha256 in (*named, *stored):
-            entry = store.entry(sha256)
+            entry = await self._find(sha256)
             if entry is not None:
                 state = "kept"
-            elif store.is_damaged(sha256):
+            elif await in_storage_thread(store.is_damaged, sha256):
                 state = "damaged"
             else:
-                state = "deleted" if await asyncio.to_thread(store.is_deleted, sha256) else "absent"
+                state = "deleted" if await in_storage_thread(store.is_deleted, sha256) else "absent"
             kind = entry.kind.name if entry is not None else named.get(sha256)
             found.append({"sha256": sha256.hex(), "kind": kind, "state": state, "on_ledger": sha256 in named})
         return found
@@ -362,16 +373,20 @@ class AttachmentService:
         if not own or not principal.roles & {"customs.registrar", "customs.officer"}:
             raise Problem("not_found")
         store, holds = self.store, self._holds
-        async with holds.changing:
+
+        async def delete_unless_held(version: int) -> bool:
             await holds.check_file_not_held(sha256)
-            try:
-                was_here = await asyncio.to_thread(store.delete, sha256, absent=absent)
-                if self._copier is not None and (was_here or absent):
-                    await asyncio.to_thread(self._copier.forget, sha256)
-            except OSError as error:  # the deletion must be recorded on disk first
-                raise disk_problem(error) from error
-            if not was_here and not absent:
-                raise Problem("not_found")
+            guard = partial(holds.records.unchanged, version)
+            return await in_storage_thread(store.delete, sha256, absent=absent, guard=guard)
+
+        try:
+            was_here = await holds.decide(delete_unless_held)
+            if self._copier is not None and (was_here or absent):
+                await in_storage_thread(self._copier.forget, sha256)
+        except OSError as error:  # the deletion must be recorded first
+            raise disk_problem(error) from error
+        if not was_here and not absent:
+            raise Problem("not_found")
 
     async def require(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the files that a statement names are present, or the statement is already on the log.
@@ -382,12 +397,24 @@ class AttachmentService:
             return
         if not await self._is_signature_valid(signed):
             return  # validators will refuse it anyway
-        await self._require_goods(signed)
-        await self._require_documents(signed)
+        try:
+            await self._require_goods(signed)
+            await self._require_documents(signed)
+            await self._require_envelope(signed)
+        except StorageUnavailable as error:
+            if not (await self._pool.statement(signed.id)).found:
+                problem = disk_problem(error)
+                problem.statement_id = signed.id.hex()
+                raise problem from error
+
+    async def _find(self, sha256: bytes) -> AttachmentInfo | None:
+        return None if self._store is None else await in_storage_thread(self._store.entry, sha256)
+
+    async def _require_envelope(self, signed: IncomingStatement) -> None:
         wanted = signed.envelope
         if wanted is None:
             return
-        entry = None if self._store is None else self._store.entry(wanted)
+        entry = await self._find(wanted)
         if entry is not None and entry.kind is ENVELOPE:
             await self._check_subject(signed, wanted)
             return
@@ -424,7 +451,7 @@ class AttachmentService:
         if not signed.documents:
             return
         subject = parse_statement(signed.raw).sub
-        missing = await asyncio.to_thread(lambda: [h for h in signed.documents if not self._has_document(h, subject)])
+        missing = await in_storage_thread(lambda: [h for h in signed.documents if not self._has_document(h, subject)])
         if not missing or (await self._pool.statement(signed.id)).found:
             return
         earlier = {sha256 async for sha256, kind in self._referred(subject) if kind is DOCUMENT}
@@ -443,8 +470,8 @@ class AttachmentService:
         if signed.goods is None:
             return
         data = None
-        if self._store is not None and self._store.entry(signed.goods) is not None:
-            data = await asyncio.to_thread(self._store.get, signed.goods)
+        if self._store is not None:
+            data = await in_storage_thread(self._store.get, signed.goods)
         statement = parse_statement(signed.raw)
         payload: Any = statement.payload
         try:
@@ -465,7 +492,7 @@ class AttachmentService:
 
     async def _check_subject(self, signed: IncomingStatement, wanted: bytes) -> None:
         """Raise a Problem unless the envelope is about the same subject as the statement that names it."""
-        data = await asyncio.to_thread(self.store.get, wanted)
+        data = await in_storage_thread(self.store.get, wanted)
         if data is None:  # it was just found to be damaged
             raise Problem(
                 "envelope_missing", f"envelope {wanted.hex()} is not at this gateway", statement_id=signed.id.hex()
@@ -483,7 +510,7 @@ class AttachmentService:
 
     async def _may_know_of(self, sha256: bytes, statement: Statement) -> bool:
         """Return whether the signer may learn that this file exists. Signing its hash gives no such right."""
-        entry = self.store.entry(sha256)
+        entry = await self._find(sha256)
         signer = await self._access.principal(statement.iss, statement.kid)
         return entry is not None and signer is not None and (signer.sees_all or entry.by == signer.id)
 

@@ -1,21 +1,21 @@
-"""An SQLite store of signed requests and the statements that close them. Erasures and legal holds each have one.
+"""Stores signed requests and the statements that close them. Erasures and legal holds each have such a store.
 
-Guarantees: a record is on disk when `add` returns, is never removed, and is returned byte for byte. It contains no
+Guarantees: a record is durable when `add` returns, is never removed, and is returned byte for byte. It contains no
 personal data other than its subject: a UCR, an MRN or a participant id.
 
-The file is in the attachments folder. Its table is called `erasures` for both uses. Calls are thread-safe.
+In an SQLite file, the table is called `erasures` for both uses. Calls are thread-safe.
 """
 
 from __future__ import annotations
 
-import os
-import sqlite3
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from errno import EIO
 from pathlib import Path
-from threading import Lock
+from typing import Any
+
+from comity.api.gateway.files._storage.interfaces import ConcurrentChange, Database
+from comity.api.gateway.files._storage.sqlite import SqliteDatabase
 
 FILE_MODE = 0o600
 _TABLES = """
@@ -25,9 +25,6 @@ CREATE TABLE IF NOT EXISTS erasures (
 );
 CREATE INDEX IF NOT EXISTS erasures_subject ON erasures (subject, done, number);
 """
-# A request is open if no later record has closed the requests about its subject.
-_LATER = "SELECT 1 FROM erasures d WHERE d.subject = e.subject AND d.done = 1 AND d.number > e.number"
-_OPEN = f"(done = 0 AND NOT EXISTS ({_LATER}))"
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,59 +38,63 @@ class StoredRequest:
 
 
 class SignedRecords:
-    """An append-only store of signed requests. Raises OSError if its file cannot be read or written."""
+    """An append-only store of signed requests, in a file or in a `table` of the shared database. Raises OSError."""
 
-    def __init__(self, path: Path) -> None:
-        self._path = path
-        self._lock = Lock()
-        os.close(os.open(path, os.O_RDWR | os.O_CREAT, FILE_MODE))
-        with self._as_os_errors():
-            self._db = sqlite3.connect(path, check_same_thread=False)
-            self._db.execute("PRAGMA synchronous = EXTRA")
-            self._db.executescript(_TABLES)
+    def __init__(self, path: Path | Database, table: str = "erasures") -> None:
+        self._database = SqliteDatabase(path, _TABLES) if isinstance(path, Path) else path
+        self._table = "erasures" if isinstance(path, Path) else table
+        # A request is open if no later record has closed the requests about its subject.
+        later = f"SELECT 1 FROM {self._table} d WHERE d.subject = e.subject AND d.done = 1 AND d.number > e.number"
+        self._is_open = f"(done = 0 AND NOT EXISTS ({later}))"
 
     def close(self) -> None:
-        with self._lock:
-            self._db.close()
+        self._database.close()
+
+    def _select(self, columns: str, condition: str, *parameters: object) -> list[Any]:
+        with self._database.transaction() as db:
+            return db.execute(f"SELECT {columns} FROM {self._table} e WHERE {condition}", parameters).fetchall()
+
+    def version(self) -> int:
+        """Return a number that changes with every record."""
+        return int(self._select("coalesce(max(number), 0)", "number > 0")[0][0])
 
     @contextmanager
-    def _as_os_errors(self) -> Iterator[None]:
-        with self._lock:
-            try:
-                yield
-            except sqlite3.Error as error:
-                raise OSError(EIO, str(error), str(self._path)) from error
+    def unchanged(self, version: int) -> Iterator[None]:
+        """Keep all gateways from adding records. Raises ConcurrentChange if one was added since `version`.
+
+        In the shared database, the work inside is part of the same transaction, so it fails if the lock is lost.
+        """
+        with self._database.transaction(self._table):
+            if self.version() != version:
+                raise ConcurrentChange
+            yield
 
     def add(self, statement_id: bytes, subject: str, done: bool, at_s: int, signed: bytes) -> bool:
         """Store a signed statement. Return False if it was already stored."""
-        row = (statement_id, subject, done, at_s, signed)
-        with self._as_os_errors(), self._db:
-            sql = "INSERT OR IGNORE INTO erasures (id, subject, done, at_s, signed) VALUES (?, ?, ?, ?, ?)"
-            return self._db.execute(sql, row).rowcount == 1
+        sql = (
+            f"INSERT INTO {self._table} (id, subject, done, at_s, signed) VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING"
+        )
+        with self._database.transaction(self._table) as db:
+            return db.execute(sql, (statement_id, subject, done, at_s, signed)).rowcount == 1
 
     def page(self, subject: str, after: int, limit: int, open_only: bool = False) -> list[StoredRequest]:
         """Return the records after position `after`, oldest first; only those of `subject` unless it is empty."""
-        sql = f"SELECT number, at_s, {_OPEN}, signed FROM erasures e WHERE number > ?"
-        sql += " AND subject = ?" if subject else ""
-        sql += f" AND {_OPEN}" if open_only else ""
+        condition = "number > ?" + (" AND subject = ?" if subject else "")
+        condition += f" AND {self._is_open}" if open_only else ""
         values = (after, subject, limit) if subject else (after, limit)
-        with self._as_os_errors():
-            rows = self._db.execute(f"{sql} ORDER BY number LIMIT ?", values).fetchall()
+        rows = self._select(f"number, at_s, {self._is_open}, signed", f"{condition} ORDER BY number LIMIT ?", *values)
         return [StoredRequest(number, at_s, bool(is_open), signed) for number, at_s, is_open, signed in rows]
 
     def has(self, statement_id: bytes) -> bool:
         """Return whether a statement with this id is stored."""
-        with self._as_os_errors():
-            return self._db.execute("SELECT 1 FROM erasures WHERE id = ?", (statement_id,)).fetchone() is not None
+        return bool(self._select("1", "id = ?", statement_id))
 
     def open(self, subject: str = "") -> list[StoredRequest]:
         """Return all open requests, oldest first; only those of `subject` unless it is empty."""
-        sql = f"SELECT number, at_s, signed FROM erasures e WHERE {_OPEN} AND (? = '' OR subject = ?) ORDER BY number"
-        with self._as_os_errors():
-            rows = self._db.execute(sql, (subject, subject)).fetchall()
+        condition = f"{self._is_open} AND (? = '' OR subject = ?) ORDER BY number"
+        rows = self._select("number, at_s, signed", condition, subject, subject)
         return [StoredRequest(number, at_s, True, signed) for number, at_s, signed in rows]
 
     def open_requests(self) -> int:
         """Return the number of open requests."""
-        with self._as_os_errors():
-            return int(self._db.execute(f"SELECT COUNT(*) FROM erasures e WHERE {_OPEN}").fetchone()[0])
+        return int(self._select("count(*)", self._is_open)[0][0])

@@ -8,14 +8,16 @@ another ledger.
 
 from __future__ import annotations
 
-import asyncio
 import base64
 import time
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
 from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway.files._storage.interfaces import Database
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.signed_records import SignedRecords, StoredRequest
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -37,12 +39,17 @@ class SignedRequests:
         pool: ValidatorPool,
         access: AccessControl,
         binding: LedgerBinding,
+        shared: Database | None = None,
     ) -> None:
         self._pool = pool
         self._access = access
         self._binding = binding
-        # The attachment store must be open already: it creates the directory and locks other gateways out.
-        self._records = None if directory is None else SignedRecords(directory / file_name)
+        self._records: SignedRecords | None = None
+        if shared is not None:
+            self._records = SignedRecords(shared, file_name)
+        elif directory is not None:
+            # The attachment store must be open already: it creates the directory and locks other gateways out.
+            self._records = SignedRecords(directory / file_name)
 
     def close(self) -> None:
         if self._records is not None:
@@ -54,11 +61,18 @@ class SignedRequests:
             raise Problem("attachments_not_kept")
         return self._records
 
-    async def keep(self, statement: Statement, ends: bool) -> dict[str, Any]:
-        """Store an accepted statement durably. If `ends` is true, it closes the earlier requests about its subject."""
-        row = (statement.id, statement.sub, ends, int(time.time()), statement.raw)
+    async def keep(self, statement: Statement, ends: bool, version: int | None = None) -> dict[str, Any]:
+        """Store an accepted statement durably. If `ends` is true, it closes the earlier requests about its subject.
+
+        Raises ConcurrentChange if the records no longer have the `version` on which it was accepted.
+        """
+
+        def add() -> bool:
+            with nullcontext() if version is None else self.records.unchanged(version):
+                return self.records.add(statement.id, statement.sub, ends, int(time.time()), statement.raw)
+
         try:
-            new = await asyncio.to_thread(self.records.add, *row)
+            new = await in_storage_thread(add)
         except OSError as error:
             raise disk_problem(error) from error
         return {"id": statement.id_hex, "new": new}
@@ -88,7 +102,7 @@ class SignedRequests:
         """
         if not principal.sees_all:
             raise Problem("not_found")
-        found = await asyncio.to_thread(self.records.page, subject, after, limit + 1, open_only)
+        found = await in_storage_thread(self.records.page, subject, after, limit + 1, open_only)
         return found[:limit], found[limit - 1].number if len(found) > limit else None
 
 

@@ -55,7 +55,9 @@ MAX_EVIDENCE_MESSAGES = 16
 
 log = structlog.get_logger("comity.api.gateway.upstream.pool")
 
-Indexed = TypeVar("Indexed", wire.FindReply, wire.DwellReply, wire.PassagesReply, wire.ListedReply, wire.TradeReply)
+Indexed = TypeVar(
+    "Indexed", wire.FindReply, wire.DwellReply, wire.PassagesReply, wire.ListedReply, wire.TradeReply, wire.TotalsReply
+)
 Reply = TypeVar("Reply")
 
 
@@ -388,6 +390,10 @@ class ValidatorPool:
         """Return the declared and recognised totals by month and heading."""
         query = wire.TradeQuery(first_month=first_month, last_month=last_month)
         return await self._ask_index("GetTrade", query, wire.TradeReply, lambda reply, known: reply.size >= known)
+
+    async def totals(self, query: wire.TotalsQuery) -> wire.TotalsReply:
+        """Return a page of the running totals (`contracts.queries._figures.totals`)."""
+        return await self._ask_index("GetTotals", query, wire.TotalsReply, lambda reply, known: reply.size >= known)
 
     async def dwell(self, query: wire.DwellQuery) -> wire.DwellReply:
         """Return dwell time statistics. Responses from older validators that ignore the UTC offset are discarded."""

@@ -9,6 +9,8 @@ content lacks a document that was required when they crossed.
 
 **Goods that crossed in breach of the rules have left**, so their declaration is not invalidated or reopened.
 
+**A number may have dots** in a country that has no format of its own (`contracts.declaration.numbers`).
+
 `escort` builds on this contract, so the catalogue passes in the functions that read movements.
 """
 

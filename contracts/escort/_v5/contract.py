@@ -136,6 +136,7 @@ _CHANGES: dict[str, v4._Change] = {
 }
 _REPLACED_GUARDS = {
     guards_4.parties_are_known: guards.parties_are_known,
+    guards_4.route_is_allowed: guards.route_is_allowed,
     guards_4.new_seals_fit: guards.new_seals_fit,
     request_is_open: guards.request_is_for_these_goods,
     v4.no_breach_follows: no_breach_follows,

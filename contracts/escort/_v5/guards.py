@@ -21,6 +21,8 @@ from comity.contracts.kernel.plain_record import load_plain
 from comity.contracts.registry.record import load_participant
 from comity.ledger.cbor import decode
 
+_POSTS = ("exit_post", "entry_post")
+
 
 @refuses(*refusals(v4.parties_are_known))
 def parties_are_known(ctx: Context) -> Outcome | None:
@@ -35,6 +37,28 @@ def parties_are_known(ctx: Context) -> Outcome | None:
     }
     yards = {role for role, party in parties.items() if party is not None and TERMINAL in party.roles}
     return v4.parties_are_known(replace(ctx, payload={name: payload[name] for name in payload if name not in yards}))
+
+
+@refuses(*refusals(v4.route_is_allowed))
+def route_is_allowed(ctx: Context) -> Outcome | None:
+    """Each post is in the parameter `posts`, lies on its own side, and is not passed yet. Under a corridor file, a
+    local post has the position that the file gives it, and the two posts face each other. Each leg has a time limit
+    that the authorities allow.
+    """
+    refusal, corridor = v4.route_is_allowed(ctx), ctx.parameters.corridor
+    named = [ctx.payload[name] for name in _POSTS if name in ctx.payload]
+    if refusal is not None or corridor is None or not named:
+        return refusal
+    for place in named:
+        post = corridor.post(place)
+        if post is not None and post.place != place:
+            ctx.detail = f"expected {post.place}, as in the corridor file, got {place}"
+            return Outcome.POST_NOT_ALLOWED
+    leaves, enters = (ctx.payload.get(name) or getattr(ctx.record.plan, name) for name in _POSTS)
+    if corridor.route(leaves, enters) is None:
+        ctx.detail = f"{leaves.partition('@')[0]} does not face {enters.partition('@')[0]} in the corridor file"
+        return Outcome.POST_NOT_ALLOWED
+    return None
 
 
 @refuses(*refusals(v4.new_seals_fit))

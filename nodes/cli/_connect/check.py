@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import os
+import socket
+import sqlite3
 import ssl
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 from comity.api.client.errors import ClientError
@@ -20,11 +22,14 @@ from comity.api.connect._config import (
     Webhook,
 )
 from comity.api.connect._session import Secrets, Session
+from comity.api.connect._store import FILE_NAME, DataMismatchError, Store
 from comity.api.connect._transports import amqp as _amqp
 from comity.api.connect._transports.webhooks import WebhookSender
+from comity.api.tables._database import TablesDatabase
 from comity.contracts.catalogue import contract_of, kind_parts
 from comity.contracts.kernel.machine import OFFICER, SYSTEM
 from comity.contracts.payloads import SCHEMAS
+from comity.ledger.atomic_files import lock_exclusively
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli.bridges.check import BridgeCheckResult as Result
 from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
@@ -36,23 +41,71 @@ _IMPLIED_FIELDS = ("number", "version")
 def check_connector(config: ConnectorConfig, secrets: Secrets) -> list[Result]:
     results = [_creatable("data", config.data), _creatable("dead letters", config.dead_letters)]
     results += _ledger(config, secrets)
-    results += (_transport(f"out.{each.name}", each.transport) for each in config.outputs)
+    results += (_transport(f"out.{each.name}", each.transport, min(each.kinds)) for each in config.outputs)
     results += (_transport(f"in.{each.name}", each.transport) for each in config.inputs)
-    if config.tables is not None and config.tables.postgres:
-        results.append(_postgres(config.tables))
+    results += (_openings(each.name, each.openings) for each in config.inputs if each.openings is not None)
+    results += _ports(config)
+    if config.tables is not None:
+        results.append(_tables(config.tables, config.tables_file))
     return results
 
 
-def _postgres(tables: Tables) -> Result:
-    from comity.api.tables._postgres import PostgresCopy
+def _tables(tables: Tables, path: Path) -> Result:
+    from comity.api.tables._postgres import PostgresCopy, writer_name
 
-    what = "tables: PostgreSQL"
+    what = f"tables: {path}"
     try:
-        with closing(PostgresCopy(tables.postgres, tables.schema)) as copy:
-            copy.check()
+        with ExitStack() as stack:
+            database = stack.enter_context(closing(TablesDatabase(path, read_only=True))) if path.exists() else None
+            if tables.postgres:
+                what = "tables: PostgreSQL"
+                with closing(PostgresCopy(tables.postgres, tables.schema, writer_name(path))) as copy:
+                    copy.check(database)
     except (OSError, LedgerError) as error:
         return Result(what, str(error), unavailable=isinstance(error, OSError))
     return Result(what)
+
+
+def _openings(name: str, folder: Path) -> Result:
+    return Result(f"in.{name}: openings", _folder_trouble(folder if folder.exists() else folder.parent))
+
+
+def _is_running(data: Path) -> bool:
+    try:
+        with (data / "lock").open("rb") as file:
+            lock_exclusively(file)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
+def _ports(config: ConnectorConfig) -> Iterator[Result]:
+    """Listen at all addresses together, for a moment. Those of a connector that is running are its own."""
+    addresses = {} if config.metrics is None else {"metrics": config.metrics}
+    for source in config.inputs:
+        if isinstance(source.transport, Listener):
+            addresses[f"in.{source.name}"] = source.transport.host, source.transport.port
+    with ExitStack() as stack:
+        for name, (host, port) in addresses.items():
+            trouble = ""
+            try:
+                family = socket.AF_INET6 if ":" in host else socket.AF_INET
+                stack.enter_context(socket.create_server((host, port), family=family))
+            except OSError as error:
+                trouble = "" if _is_running(config.data) else error.strerror or str(error)
+            yield Result(f"{name}: listening at port {port}", trouble)
+
+
+def _data(session: Session) -> Iterator[Result]:
+    path = session.config.data / FILE_NAME
+    if os.path.exists(path):
+        trouble = "" if os.access(path, os.R_OK | os.W_OK) else "this user may not write to it"
+        try:
+            with closing(Store(path.parent, upgrade=False)) as store:
+                session.verify_store(store)
+        except (DataMismatchError, sqlite3.Error, OSError) as error:
+            trouble = str(error)
+        yield Result(f"data: {path}", trouble)
 
 
 def _creatable(what: str, folder: Path) -> Result:
@@ -71,6 +124,7 @@ def _ledger(config: ConnectorConfig, secrets: Secrets) -> Iterator[Result]:
     try:
         with closing(Session.open(config, secrets)) as session:
             yield Result(what)
+            yield from _data(session)
             yield from _opening(session)
             yield from _codes(session)
             if config.tables is not None and not session.reads_whole_log:
@@ -119,13 +173,14 @@ def _roles_for(kind: str) -> set[str]:
     return {who.role for row in rows for who in row.who}
 
 
-def _transport(name: str, transport: Folder | Webhook | Listener | Amqp) -> Result:
+def _transport(name: str, transport: Folder | Webhook | Listener | Amqp, kind: str = "") -> Result:
+    """`kind` is one that an output sends."""
     if isinstance(transport, Folder):
         return Result(f"{name}: folder", _folder_trouble(transport.path))
     what = f"{name}: {'broker' if isinstance(transport, Amqp) else 'webhook'}"
     try:
         if isinstance(transport, Amqp):
-            _amqp.probe(transport)
+            _amqp.probe(transport, reads=not kind, kind=kind)
         elif isinstance(transport, Webhook):
             with closing(WebhookSender(transport)) as sender:
                 sender.probe()

@@ -32,6 +32,12 @@ if TYPE_CHECKING:
     from comity.api.connect._store import Store
 
 _SECRET_BYTES = 32
+_COPY_ADVICE = {
+    "file": "delete the file",
+    "delivered": "ask the receiver to delete",
+    "waiting": "kept until it is decided",
+    "unknown": "see whether this message is about it",
+}
 
 _file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
 _json = click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
@@ -183,14 +189,16 @@ def _printable(text: str) -> str:
 
 @contextmanager
 def _logging() -> Iterator[None]:
-    handler, log = logging.StreamHandler(), logging.getLogger("comity.api.connect")
+    handler, logs = logging.StreamHandler(), [logging.getLogger(f"comity.api.{name}") for name in ("connect", "tables")]
     handler.setFormatter(_OneLine("%(asctime)s %(levelname)s %(message)s", "%Y-%m-%dT%H:%M:%SZ"))
-    log.setLevel(logging.INFO)
-    log.addHandler(handler)
+    for log in logs:
+        log.setLevel(logging.INFO)
+        log.addHandler(handler)
     try:
         yield
     finally:
-        log.removeHandler(handler)
+        for log in logs:
+            log.removeHandler(handler)
 
 
 def _dry_run(config: ConnectorConfig, loaded: Secrets, as_json: bool) -> int:
@@ -250,6 +258,10 @@ def _show_status(found: dict[str, Any], as_json: bool) -> None:
     click.echo(f"ledger: {found['position']} entries read, {found['lag_entries']} to go; last at its end: {caught_up}")
     if found["tables_lag_entries"] is not None:
         click.echo(f"tables: {found['tables_lag_entries']} entries behind")
+    for part, trouble in found["failing"].items():
+        click.echo(_printable(f"failing: {part}: {trouble}"))
+    if found["data_loss"]:
+        click.echo(f"{found['data_loss']}; `reconcile --repair` acknowledges this")
     for each in found["channels"]:
         age = f" (the oldest for {each['oldest_waiting_s']:.0f} s)" if each["waiting"] else ""
         counts = f"{each['done']} done, {each['waiting']} waiting{age}, {each['dead_letters']} dead letters"
@@ -284,14 +296,17 @@ def replay(file: Path, output: str, first: int, as_json: bool) -> None:
 @connect.command()
 @_file
 @click.argument("archive", required=False, type=click.Path(path_type=Path, file_okay=False, exists=True))
-@click.option("--repair", is_flag=True, help="Queue the messages that were never sent.")
+@click.option("--repair", is_flag=True, help="Queue missing messages and dead letters, and rebuild tables that differ.")
 @_json
 def reconcile(file: Path, archive: Path | None, repair: bool, as_json: bool) -> None:
     """Compare what the connector of FILE has sent and signed with an ARCHIVE, or else with the gateway's log.
 
+    Folders, queues and tables are asked what they have, and what cannot be checked is listed. The connector may be
+    running, and carries out a repair.
+
     Exit status: 0 they agree, 1 they differ or the archive is invalid, 2 usage error, 3 something is unavailable.
     """
-    from comity.api.connect._review import reconcile as compare
+    from comity.api.connect._reconciliation import reconcile as compare
 
     with _session_and_store(_load_config(file)) as (session, store), progress_bar("entries") as progress:
         found = compare(session, store, archive, progress, repair=repair)
@@ -300,11 +315,39 @@ def reconcile(file: Path, archive: Path | None, repair: bool, as_json: bool) -> 
     else:
         for line in found.differences:
             click.echo(_printable(line))
-        verdict = f"{found.difference_count} differences" if found.difference_count else "they agree"
+        for line in found.unchecked:
+            click.echo(_printable(f"not checked: {line}"))
+        agreement = "they agree as far as was checked" if found.unchecked else "they agree"
+        verdict = f"{found.difference_count} differences" if found.difference_count else agreement
         repaired = f"; {found.queued_again} messages are queued" if repair else ""
         counts = f"{sum(found.expected.values())} messages out, {found.statements} statements in"
         click.echo(f"{found.size} entries, {counts}: {verdict}{repaired}")
     raise SystemExit(EXIT_FAILED if found.difference_count else EXIT_OK)
+
+
+@connect.command()
+@_file
+@click.argument("ucr")
+@_json
+def copies(file: Path, ucr: str, as_json: bool) -> None:
+    """List where the connector of FILE has put the sealed content of the declaration UCR, and no erasure reaches it.
+
+    These are files, messages that a receiver took, and received messages that wait or are dead letters. Nothing is
+    deleted. Exit status: 0 there is no copy, 1 there may be some, 2 UCR is unknown, 3 something is unavailable.
+    """
+    from comity.api.connect._copies import find_copies
+
+    with _session_and_store(_load_config(file)) as (session, store), progress_bar("entries") as progress:
+        found = find_copies(session, store, ucr, progress)
+    if found is None:
+        stop(f"this connector has read nothing about a declaration {ucr!r}: check the spelling", EXIT_USAGE)
+    if as_json:
+        click.echo(json.dumps([asdict(each) for each in found], indent=2))
+    else:
+        for each in found:
+            click.echo(_printable(f"{each.channel}: {_COPY_ADVICE[each.kind]}: {each.where}"))
+        click.echo(f"{ucr}: {len(found)} copies may remain, besides those in backups and in outputs that were removed")
+    raise SystemExit(EXIT_FAILED if found else EXIT_OK)
 
 
 @connect.command()

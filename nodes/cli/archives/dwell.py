@@ -9,23 +9,17 @@ from typing import Any
 
 import click
 
-from comity.nodes.cli.offline import DAY, policy_option, read_archive, stop
-from comity.nodes.exit_status import EXIT_USAGE
+from comity.nodes.cli.archives._figure_options import check_post, days_of, post_option, utc_offset_option, zone_name
+from comity.nodes.cli.offline import DAY, policy_option, read_archive
 
 
 @click.command("dwell")
 @click.argument("directory", metavar="ARCHIVE", type=click.Path(path_type=Path, file_okay=False))
 @policy_option
-@click.option("--post", default="", help="Only this post: CNBKT, or KZ/BAKHTY for a local one.")
+@post_option
 @click.option("--from", "first", type=DAY, help="First day. Without --from and --to: the week up to the last block.")
 @click.option("--to", "last", type=DAY, help="Last day.")
-@click.option(
-    "--utc-offset-min",
-    type=click.IntRange(-12 * 60, 14 * 60),
-    default=0,
-    help="Offset of local time from UTC in minutes, which sets when days begin: 300 in Kazakhstan, 480 in China. "
-    "Default: 0.",
-)
+@utc_offset_option
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option(
     "--json", "as_json", is_flag=True, help="Print the JSON that a gateway returns for the same size and days."
@@ -47,52 +41,41 @@ def dwell_command(
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
-    from comity.contracts.kernel.identifiers import IdentifierError
     from comity.contracts.queries import dwell
     from comity.contracts.queries._timeline_dwell import read_executing
+    from comity.contracts.state_from_archive import ArchivedState
 
-    try:
-        code = dwell.parse_post(post) if post else ""
-    except IdentifierError as error:
-        stop(f"--post: {error}", EXIT_USAGE)
+    days = days_of(first, last, dwell.MAX_DAYS)
     reading = dwell.DwellLogReader([])
     checkpoint = read_archive(directory, policy_path, size, reading.read)
     if reading.needs_execution:
         executed, reading = reading.size, dwell.DwellLogReader([])
         read_archive(directory, policy_path, executed, partial(read_executing, reading))
-    first_day, last_day = _days(first, last, reading.last_time_ms, utc_offset_min)
+    if post and all(each.post != post for each in reading.measured):
+        with ArchivedState() as state:
+            read_archive(directory, policy_path, reading.size, state.read)
+            check_post(post, state)
+    first_day, last_day = days or dwell.default_period(reading.last_time_ms, utc_offset_min)
     within = [
         each
         for each in reading.measured
-        if first_day <= dwell.day_of(each.ended_ms, utc_offset_min) <= last_day and code in ("", each.post)
+        if first_day <= dwell.day_of(each.ended_ms, utc_offset_min) <= last_day and post in ("", each.post)
     ]
     found = dwell.figures(within, utc_offset_min)
-    shown = dwell.document(checkpoint.origin, reading.size, first_day, last_day, code, found, utc_offset_min)
+    shown = dwell.document(checkpoint.origin, reading.size, first_day, last_day, post, found, utc_offset_min)
     if as_json:
         click.echo(dwell.encode_report(shown))
     else:
         _print(shown)
-
-
-def _days(
-    first: datetime.datetime | None, last: datetime.datetime | None, last_time_ms: int, utc_offset_min: int
-) -> tuple[int, int]:
-    from comity.contracts.queries import dwell
-
-    if first is None and last is None:
-        return dwell.default_period(last_time_ms, utc_offset_min)
-    if first is None or last is None:
-        stop("--from and --to must be given together", EXIT_USAGE)
-    days = (last - first).days + 1
-    if not 1 <= days <= dwell.MAX_DAYS:
-        stop(f"days: expected 1 to {dwell.MAX_DAYS}, got {days}", EXIT_USAGE)
-    return dwell.day_number(first.date()), dwell.day_number(last.date())
+        side = dwell._border_side(post)
+        if took_ms := sorted(each.took_ms for each in within if each.interval == "border" and side in ("", each.side)):
+            median = _format_duration(dwell.nearest_rank(took_ms, 50))
+            click.echo(f"time at the border, both directions: median {median} of {len(took_ms)}")
 
 
 def _print(shown: dict[str, Any]) -> None:
-    offset_min = shown.get("utc_offset_min", 0)
-    ahead = f"{'+' if offset_min > 0 else '-'}{abs(offset_min) // 60}:{abs(offset_min) % 60:02}" if offset_min else ""
-    click.echo(f"{shown['origin']}, first {shown['size']} entries, {shown['from']} to {shown['to']} (UTC{ahead} days)")
+    zone = zone_name(shown.get("utc_offset_min", 0))
+    click.echo(f"{shown['origin']}, first {shown['size']} entries, {shown['from']} to {shown['to']} ({zone} days)")
     if not shown["figures"]:
         click.echo("no interval ended on these days")
         return

@@ -13,6 +13,7 @@ from typing import Any
 
 import click
 
+from comity.nodes.cli.archives._figure_options import check_post, post_option, tonnes
 from comity.nodes.cli.offline import MONTH, policy_option, read_archive, stop
 from comity.nodes.exit_status import EXIT_USAGE
 
@@ -24,6 +25,8 @@ from comity.nodes.exit_status import EXIT_USAGE
     "--from", "first", type=MONTH, help="First month (UTC). Without --from and --to: the year of the last block."
 )
 @click.option("--to", "last", type=MONTH, help="Last month (UTC).")
+@post_option
+@click.option("--transit", is_flag=True, help="Show goods in transit, instead of trade between the two countries.")
 @click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option(
     "--goods",
@@ -46,26 +49,33 @@ def trade_command(
     size: int | None,
     by_goods: bool,
     as_json: bool,
+    post: str = "",
+    transit: bool = False,
 ) -> None:
     """Show what was declared and recognised by month, HS heading and direction, from an archive alone.
 
     Every entry is hashed and compared with the checkpoint that both authorities cosigned, and every block is
-    re-executed. `comity audit` checks the rest, such as signatures.
+    re-executed. `comity audit` checks the rest, such as signatures. docs/figures.md defines the figures.
 
     Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.queries import trade
+    from comity.contracts.queries._figures.posts import declarations_at
+    from comity.contracts.queries._figures.trade import BILATERAL, TRANSIT
     from comity.contracts.queries.dwell import encode_report
     from comity.contracts.state_from_archive import ArchivedState
 
-    months = _months(first, last)
+    months, flow = _months(first, last), TRANSIT if transit else BILATERAL
     with ArchivedState() as state:
         checkpoint = read_archive(directory, policy_path, size, state.read)
         year = datetime.datetime.fromtimestamp(state.last_time_ms // 1000, datetime.UTC).year
         begins, ends = months or (f"{year}-01", f"{year}-12")
         total = trade.goods_of if by_goods else trade.trade_of
-        figures = total(state.records("declaration"), begins, ends)
-    shown = trade.document(checkpoint.origin, state.size, begins, ends, (each._asdict() for each in figures))
+        check_post(post, state)
+        carried = declarations_at(state.records("escort"), post) if post else ()
+        records = (each for each in state.records("declaration") if not post or each.ucr in carried)
+        figures = (each._asdict() for each in total(records, begins, ends, flow))
+    shown = trade.document(checkpoint.origin, state.size, begins, ends, figures, post, flow)
     if as_json:
         click.echo(encode_report(shown))
     else:
@@ -87,13 +97,13 @@ def _months(first: datetime.datetime | None, last: datetime.datetime | None) -> 
 
 
 def _print(shown: dict[str, Any], print_figures: Callable[[list[dict[str, Any]]], None]) -> None:
-    click.echo(
-        f"{shown['origin']}, first {shown['size']} entries, {shown['from']} to {shown['to']} (months of lodging)"
-    )
+    only = (", transit" if "transit" in shown else "") + (f", through {shown['post']}" if "post" in shown else "")
+    months = f"{shown['from']} to {shown['to']} (months of lodging)"
+    click.echo(f"{shown['origin']}, first {shown['size']} entries, {months}{only}")
     if shown["figures"]:
         print_figures(shown["figures"])
     else:
-        click.echo("no declaration lodged in these months has been accepted")
+        click.echo(f"no {'such ' if only else ''}declaration lodged in these months has been accepted")
 
 
 def _print_trade(figures: list[dict[str, Any]]) -> None:
@@ -101,8 +111,8 @@ def _print_trade(figures: list[dict[str, Any]]) -> None:
     click.echo(f"{'month':<8} {'HS':<8} {'from':<12} {'to':<12}{sums}")
     for each in figures:
         head = f"{each['month']:<8} {each['heading']:<8} {each['home']:<12} {each['partner']:<12}"
-        declared = f"{each['declarations']:>9}{_tonnes(each['declared_g']):>16}"
-        click.echo(f"{head}{declared}{each['recognised']:>11}{_tonnes(each['recognised_g']):>16}")
+        declared = f"{each['declarations']:>9}{tonnes(each['declared_g']):>16}"
+        click.echo(f"{head}{declared}{each['recognised']:>11}{tonnes(each['recognised_g']):>16}")
 
 
 def _print_goods(figures: list[dict[str, Any]]) -> None:
@@ -112,14 +122,9 @@ def _print_goods(figures: list[dict[str, Any]]) -> None:
     )
     for each in figures:
         head = f"{each['month']:<8} {each['hs']:<10} {each['origin']:<5} {each['destination']:<5}"
-        sums = f"{each['declarations']:>9}{_tonnes(each['mass_g']):>16}{each['movements']:>8}{each['valued']:>8}"
+        sums = f"{each['declarations']:>9}{tonnes(each['mass_g']):>16}{each['movements']:>8}{each['valued']:>8}"
         values = ", ".join(_money(amount, currency) for currency, amount in each["values"].items())
         click.echo(f"{head}{sums}  {values or '-'}")
-
-
-def _tonnes(mass_g: int) -> str:
-    """Format a mass as tonnes with three decimals, rounded down to the kilogram."""
-    return f"{mass_g // 1_000_000:,}.{mass_g // 1000 % 1000:03}"
 
 
 def _money(amount: int, currency: str) -> str:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import hashlib
+import json
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -229,6 +231,22 @@ def _unchanged(path: Path, sha256: bytes) -> Document:
     if hashlib.sha256(document.data).digest() != sha256:
         stop(f"{path}: changed during the import; run the command again", EXIT_UNAVAILABLE)
     return document
+
+
+def remove_unsigned_output(job: ImportJob, folder: Path) -> None:
+    """Remove what an earlier run on this file wrote if it signed nothing, unless somebody has edited it since."""
+    report_path, payload_path = (folder / f"{job.file.stem}{suffix}" for suffix in (REPORT_SUFFIX, PAYLOAD_SUFFIX))
+    with suppress(OSError, ValueError, RecursionError):
+        written = report_path.read_bytes()
+        report = json.loads(written)
+        if not isinstance(report, dict) or json_bytes(report) != written or "statement" in report:
+            return
+        if Path(str(report.get("file"))).name != job.file.name:
+            return
+        if payload_path.exists() and payload_path.read_bytes() != json_bytes(report.get("payload")):
+            return
+        payload_path.unlink(missing_ok=True)
+        report_path.unlink()
 
 
 def output_files(job: ImportJob) -> dict[str, bytes]:

@@ -11,6 +11,7 @@ from typing import Any
 
 import click
 
+from comity.api.formats import registry
 from comity.contracts.identify import (
     KINDS,
     MAX_TEXT_CHARS,
@@ -53,7 +54,8 @@ def identify_command(texts: tuple[str, ...], kind: str | None, as_json: bool) ->
         if len(text) > MAX_TEXT_CHARS:
             click.echo(f"error: too long: expected at most {MAX_TEXT_CHARS} characters, got {len(text)}", err=True)
             raise SystemExit(EXIT_USAGE)
-    found = [_as_typed(identify(text, (kind,) if kind else ())) for text in wanted]
+    numbers = [form.kind for form in registry._number_forms()]
+    found = [_as_typed(identify(text, (kind,) if kind else (), numbers)) for text in wanted]
     if as_json:
         click.echo(json.dumps([_document(each) for each in found], indent=2, ensure_ascii=False))
     else:

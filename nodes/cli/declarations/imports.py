@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 import click
 
 from comity.api.formats._already_lodged import Candidate
+from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._questions import with_answers
 from comity.api.formats.importing import ImportOptions, format_names
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
@@ -37,7 +38,7 @@ from comity.nodes.cli.declarations._import_report import show
 from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, ImportJob, SigningOptions
 from comity.nodes.cli.files.envelope import keys_to_seal_to
 from comity.nodes.cli.keys import KEY, private_key, write_all_or_none
-from comity.nodes.cli.offline import progress_bar, read_small_file, stop
+from comity.nodes.cli.offline import progress_bar, read_policy, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_from_json
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -78,6 +79,10 @@ class _Arguments:
     documents: tuple[str, ...]
     attachments: tuple[Path, ...]
     amendment_reason: str
+    cites: tuple[Path, ...]
+    other_ledgers: tuple[Path, ...]
+    previous_files: tuple[Path, ...]
+    previous_ucr: str
     tables_path: Path | None
     contract_version: int | None
     xsd: Path | None
@@ -166,6 +171,30 @@ class _Arguments:
 )
 @click.option("--attach", "attachments", multiple=True, type=_path, help="Attach any other file, sealed.")
 @click.option("--amend", "amendment_reason", default="", metavar="REASON", help="Request an amendment; do not lodge.")
+@click.option(
+    "--cites",
+    multiple=True,
+    type=_path,
+    help="The crossing certificate of the previous leg: FILE cites it, and it is attached. Not needed if FILE is it.",
+)
+@click.option(
+    "--other-ledger",
+    "other_ledgers",
+    multiple=True,
+    type=_path,
+    help="Crossing certificates: the trust file of their ledger. Without it, they are read unchecked.",
+)
+@click.option(
+    "--opened-by",
+    "previous_files",
+    multiple=True,
+    type=_path,
+    help="Crossing certificates: the earlier declaration's .openings or .goods file, a disclosure, or its opened "
+    "content as JSON. Repeat for each.",
+)
+@click.option(
+    "--previous-ucr", default="", metavar="UCR", help="Crossing certificates: the declaration to continue, of several."
+)
 @tables_option
 @click.option(
     "--contract-version",
@@ -196,7 +225,9 @@ class _Arguments:
 @click.option("--report", "full", is_flag=True, help="Show how every value was imported, not only the totals.")
 @click.option("--json", "as_json", is_flag=True, help="Print all reports as JSON.")
 def import_(**values: Any) -> None:
-    """Import declarations: EAEU R.055, China's DecMessage, WCO XML, or goods lists in Excel or CSV.
+    """Import declarations: EAEU R.055 or R.048, China's DecMessage, WCO XML, or goods lists in Excel or CSV.
+
+    A crossing certificate of another ledger becomes the onward declaration, which cites it.
 
     The report accounts for every value of each FILE. With --key, files that are ready are signed: prices and personal
     details are sealed for the two authorities, and the original file is attached. A national declaration that is
@@ -252,7 +283,8 @@ def _check_usage(arguments: _Arguments) -> None:
         stop("--attach and --seal-to go with --key: files are sealed when the declaration is signed", EXIT_USAGE)
     if arguments.policy_path is not None and (arguments.gateway is None or arguments.named_keys):
         stop("--policy goes with --submit, and not with --seal-to", EXIT_USAGE)
-    for option, value in (("--ucr", arguments.ucr), ("--goods", arguments.goods), ("--attach", arguments.attachments)):
+    of_one_file = {"--ucr": arguments.ucr, "--goods": arguments.goods, "--attach": arguments.attachments}
+    for option, value in (of_one_file | {"--cites": arguments.cites, "--opened-by": arguments.previous_files}).items():
         if value and len(files) > 1:
             stop(f"{option} goes with one FILE", EXIT_USAGE)
     if arguments.mapping_out is not None and (signs or arguments.out is not None or arguments.as_json):
@@ -295,13 +327,19 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         authorities=network.authorities,
         contract_version=arguments.contract_version or network.contract_version,
         ucr_secret=b"" if arguments.key is None else _secret_of(private_key(arguments.key)),
+        cites=[read_small_file(path) for path in arguments.cites],
     )
 
 
 def _read_options(arguments: _Arguments) -> ReadOptions:
     mapping = with_answers(_mapping(arguments.mapping_path), _pairs("--answer", arguments.answers, str.rpartition))
     saved = saved_mappings(arguments.mappings_folder)
-    return ReadOptions(code_tables(arguments.tables_path), mapping, arguments.sheet, saved)
+    previous = PreviousLeg(
+        [read_policy(path) for path in arguments.other_ledgers],
+        [read_small_file(path, MAX_FILE_BYTES) for path in arguments.previous_files],
+        arguments.previous_ucr,
+    )
+    return ReadOptions(code_tables(arguments.tables_path), mapping, arguments.sheet, saved, previous=previous)
 
 
 def _fields(path: Path | None) -> dict[str, Any]:
@@ -367,7 +405,7 @@ def _sign(
     earlier: dict[str, Candidate] = {}
     for job in ready:
         if not _import_run.skip_if_lodged(job, earlier, reachable, arguments.out, options.ucr_secret):
-            _import_run.sign(job, signing, options, arguments.goods)
+            _import_run.sign(job, signing, options, (*arguments.goods, *arguments.cites))
         elif signing.attachments:
             job.report["warnings"].append("the files of --attach were neither sent nor compared with the lodged ones")
 
@@ -378,6 +416,8 @@ def _write(folder: Path, jobs: list[ImportJob]) -> None:
         folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
     except OSError as error:
         stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    for job in jobs:
+        _import_run.remove_unsigned_output(job, folder)
     write_all_or_none(
         *(
             (folder / f"{job.file.stem}{suffix}", data, PRIVATE_FILE_MODE)

@@ -11,9 +11,11 @@ from pathlib import Path
 
 import click
 
+from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.kernel.identifiers import parse_mrn
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
+from comity.nodes.cli._corridor import corridor_option
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
@@ -144,8 +146,14 @@ def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
     multiple=True,
     help="English, Russian, Kazakh or Chinese; give it twice for two languages.",
 )
+@corridor_option("A corridor file with the names of posts and the time zones, if they have changed since founding.")
 def crossing_pdf(
-    file: Path, policy_path: Path, out: Path, disclosures: tuple[Path, ...], languages: tuple[str, ...]
+    file: Path,
+    policy_path: Path,
+    out: Path,
+    disclosures: tuple[Path, ...],
+    languages: tuple[str, ...],
+    corridor: Corridor | None = None,
 ) -> None:
     """Verify the crossing certificate in FILE and print it as a PDF.
 
@@ -162,7 +170,7 @@ def crossing_pdf(
     policy = read_policy(policy_path)
     try:
         opened = [read_small_file(each, MAX_DISCLOSURE_BYTES) for each in disclosures]
-        pdf = certificate_pdf(policy, read_small_file(file), opened, *languages)
+        pdf = certificate_pdf(policy, read_small_file(file), opened, languages[0], languages[-1], corridor)
     except LedgerError as error:
         stop(f"{file}: {error}", EXIT_FAILED)
     write_new(out, pdf, FILE_MODE)

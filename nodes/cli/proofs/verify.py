@@ -8,6 +8,7 @@ from __future__ import annotations
 import glob
 import json
 import time
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -18,7 +19,6 @@ from comity.ledger.safe_text import escape_controls
 from comity.ledger.tlog.policy import Pin, is_trust_file
 from comity.nodes.cli.offline import (
     STATEMENT_SUFFIX,
-    policy_option,
     read_policy,
     read_scanned,
     read_small_file,
@@ -35,7 +35,14 @@ if TYPE_CHECKING:
 
 @click.command()
 @click.argument("files", nargs=-1, required=True, metavar="FILE...", type=click.Path(path_type=Path, dir_okay=False))
-@policy_option
+@click.option(
+    "--policy",
+    "policy_path",
+    required=True,
+    multiple=True,
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="Your trust file (comity trust), or a plain policy file. For a journey file, repeat it for each ledger.",
+)
 @click.option(
     "--statement",
     "statement_path",
@@ -49,9 +56,13 @@ if TYPE_CHECKING:
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
 def verify(
-    files: tuple[Path, ...], policy_path: Path, statement_path: Path | None, as_json: bool, against: str | None = None
+    files: tuple[Path, ...],
+    policy_path: Path | tuple[Path, ...],
+    statement_path: Path | None,
+    as_json: bool,
+    against: str | None = None,
 ) -> None:
-    """Verify proofs, receipts, passes, crossing certificates and evidence offline.
+    """Verify proofs, receipts, passes, crossing certificates, journey files and evidence offline.
 
     The kind of each FILE is detected. The command prints each check, its result, and what such a file cannot prove.
     Exit status: 0 every check of every FILE passes, 1 a check fails, 2 usage error, 3 a file cannot be read.
@@ -60,7 +71,7 @@ def verify(
 
     if statement_path is not None and len(files) > 1:
         stop("--statement can be used with only one FILE", EXIT_USAGE)
-    policy = read_policy(policy_path)
+    policy, *others = map(read_policy, (policy_path,) if isinstance(policy_path, Path) else policy_path)
     if against is not None and not is_trust_file(policy):
         stop(
             "--against needs a trust file as --policy: a plain policy does not record when its keys were retired",
@@ -70,10 +81,31 @@ def verify(
     is_prefix = None if against is None else partial(_is_prefix, against)
     found: list[tuple[Path, Verification]] = []
     for file in files:
-        data = read_scanned(file)
-        statement = _statement(file, kind_of(data, file.name), statement_path)
-        found.append((file, verify_file(data, file.name, Context(policy, at_s, statement, is_prefix=is_prefix))))
+        data = _read(file)
+        kind = kind_of(data, file.name)
+        is_journey = kind is not None and kind.name == "journey"
+        if others and not is_journey:
+            stop(
+                f"--policy is given {len(others) + 1} times: {file} is not a journey file, so give it once", EXIT_USAGE
+            )
+        if is_journey and against is not None:
+            stop(f"{file}: --against compares with one ledger: use it with that ledger's certificate", EXIT_USAGE)
+        statement = _statement(file, kind, statement_path)
+        context = Context(policy, at_s, statement, is_prefix=is_prefix, other_policies=tuple(others))
+        found.append((file, verify_file(data, file.name, context)))
     report(found, as_json)
+
+
+def _read(file: Path) -> bytes:
+    """Read a file to verify. Only a journey may be larger than one certificate."""
+    from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, START
+
+    with suppress(OSError):  # `read_scanned` reports it
+        if file.is_file():
+            with file.open("rb") as opened:
+                if opened.read(len(START)) == START:
+                    return read_small_file(file, MAX_JOURNEY_BYTES)
+    return read_scanned(file)
 
 
 def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
@@ -122,7 +154,11 @@ def _lacks_signers(check: Check) -> bool:
     if check.verdict.value != "fails" or "key_retired" in check.detail:
         return False
     unknown_keys = ("quorum_not_met", "log_signature_missing", "no log of the policy")
-    return check.name == "quorum" or any(text in check.detail for text in unknown_keys)
+    return (
+        check.name == "quorum"
+        or check.detail.startswith("quorum: ")
+        or any(text in check.detail for text in unknown_keys)
+    )
 
 
 def _statement(file: Path, kind: FileKind | None, named: Path | None) -> bytes | None:

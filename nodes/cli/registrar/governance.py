@@ -18,6 +18,7 @@ from comity.ledger.binding import is_bound_elsewhere
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyLocation
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli._corridor import corridor_change_lines, corridor_in_force, corridor_lines, corridor_option
 from comity.nodes.cli._ledger import held_ledger, ledger_option
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
@@ -71,6 +72,7 @@ governance.add_command(require_documents)
     metavar="NAME=VALUE",
     help="A parameter and its new value; repeat for each.",
 )
+@corridor_option("A corridor file, which replaces the time zones, languages, posts and routes in force.")
 @click.option(
     "--contract",
     "contracts",
@@ -348,7 +350,10 @@ def show(proposal_id: str, gateway: str, participant_id: str | None, key: KeyLoc
 def _echo_changes(changes: list[dict[str, Any]]) -> None:
     for change in changes:
         for kind, fields in change.items():
-            click.echo(f"  {kind}: " + ", ".join(f"{name} {value}" for name, value in fields.items()))
+            if kind == "parameter" and fields["name"] == "corridor":
+                click.echo("\n    ".join(("  corridor:", *corridor_change_lines(fields["from"], fields["to"]))))
+            else:
+                click.echo(f"  {kind}: " + ", ".join(f"{name} {value}" for name, value in fields.items()))
 
 
 def _summary_line(record: dict[str, Any]) -> str:
@@ -476,7 +481,26 @@ def parameters(gateway: str, as_json: bool) -> None:
             else "as of genesis"
         )
         pending = f"; {each['pending']} waits to replace it" if each["pending"] else ""
-        click.echo(f"{each['name']:<24} {each['value']!s:<16} {since}{pending}")
+        value = "(a file)" if each["name"] == "corridor" and each["value"] != each["default"] else each["value"]
+        click.echo(f"{each['name']:<24} {value!s:<16} {since}{pending}")
+
+
+@governance.command("corridor")
+@_GATEWAY
+@click.option("--out", type=_FILE, help="Write the corridor file, to edit it for `propose --corridor`.")
+@_JSON
+def _show_corridor(gateway: str, out: Path | None, as_json: bool) -> None:
+    """Show the corridor in force: time zones, languages, posts and routes."""
+    from comity.contracts._corridors.file import format_corridor_file
+    from comity.contracts._corridors.in_force import corridor_view
+
+    with open_client(gateway) as client:
+        corridor = corridor_in_force(client)
+    if out is not None:
+        write_new(out, format_corridor_file(corridor).encode())
+    click.echo(json.dumps(corridor_view(corridor), indent=2) if as_json else "\n".join(corridor_lines(corridor)))
+    if not corridor.agreed:
+        click.echo("no corridor file is in force: a plan may pair any two posts of different countries", err=True)
 
 
 @governance.command("membership")

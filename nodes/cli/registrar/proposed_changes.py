@@ -32,6 +32,8 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
     changes = _parameter_changes(client, asked["parameters"]) + _contract_changes(
         client, asked["contracts"], asked["release"]
     )
+    if asked.get("corridor") is not None:
+        changes.append(_corridor_change(client, asked["corridor"].text()))
     registrars, replaced = _values(asked["registrar_key"]), _values(asked["replaces"])
     if len(replaced) > len(registrars):
         stop("--replaces: expected one for each --registrar-key", EXIT_USAGE)
@@ -83,6 +85,14 @@ def _parameter_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, An
                 stop(f"--parameter {name}: expected an integer, got {value!r}", EXIT_USAGE)
         changes.append({"parameter": {"name": name, "from": present[name], "to": to}})
     return changes
+
+
+def _corridor_change(client: Any, text: str) -> dict[str, Any]:
+    versions = {each["name"]: each["version"] for each in client.governance()["contracts"]}
+    if versions.get("governance", 0) < 5:
+        stop("--corridor needs version 5 of `governance`: first propose --contract governance=5", EXIT_USAGE)
+    present = next(each["value"] for each in client.parameters()["parameters"] if each["name"] == "corridor")
+    return {"parameter": {"name": "corridor", "from": present, "to": text}}
 
 
 def _contract_changes(client: Any, asked: tuple[str, ...], release: str | None) -> list[dict[str, Any]]:

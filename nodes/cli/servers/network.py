@@ -19,11 +19,14 @@ import click
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
+from comity.nodes.cli._corridor import corridor_lines, corridor_option
 from comity.nodes.cli.keys import token_option
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
+    from comity.contracts.kernel._corridor import Corridor
+    from comity.ledger.tlog.entry import Genesis
     from comity.nodes.provisioning.founding_documents import Agreement, AuthorityPart, NetworkTerms
     from comity.nodes.provisioning.rehearsal_network import Network
 
@@ -42,6 +45,7 @@ _PARAMETER = click.option(
     metavar="NAME=VALUE",
     help="A governed parameter and its initial value; repeat for each.",
 )
+_CORRIDOR = corridor_option("The corridor file: time zones, languages, posts and routes. Default: Bakhty - Baketu.")
 _CONTRACT = click.option(
     "--contract",
     "contracts",
@@ -94,6 +98,7 @@ def network() -> None:
     is_flag=True,
     help="Let the gateways copy each other's attachments, and give each its authority's envelope key.",
 )
+@_CORRIDOR
 @_MAJORITY
 @_PARAMETER
 @_CONTRACT
@@ -113,12 +118,14 @@ def network_init(
     contracts: tuple[str, ...],
     as_json: bool,
     documents: bool = False,
+    corridor: Corridor | None = None,
 ) -> None:
     """Create keys, certificates, genesis record, policies and configuration in DIRECTORY.
 
     Everything is created in one place: for one machine, a demonstration or a rehearsal. Two real authorities each
     create their own part on their own machines, with `comity network part`.
     """
+    from comity.ledger.tlog.entry import Genesis
     from comity.nodes.config import ConfigError
     from comity.nodes.provisioning.additional_gateway import check_host
     from comity.nodes.provisioning.rehearsal_network import contracts_of, init_network
@@ -137,15 +144,23 @@ def network_init(
             witness=witness,
             majority=majority,
             contracts=contracts_of(contracts),
-            parameters=_parameters(parameters),
+            parameters=_parameters(parameters, corridor),
             documents=documents,
         )
     except ConfigError as error:
         _usage_error(str(error))
+    _warn(Genesis.decode(made.genesis.read_bytes()))
     if as_json:
         click.echo(json.dumps(_network_json(made), indent=2))
     else:
         _show_network(made)
+
+
+def _warn(genesis: Genesis) -> None:
+    from comity.nodes.provisioning._founding_corridor import founding_warnings
+
+    for line in founding_warnings(genesis):
+        click.echo(f"warning: {line}", err=True)
 
 
 def _authority(text: str) -> tuple[str, str]:
@@ -210,12 +225,14 @@ def _pairs(texts: tuple[str, ...], option: str) -> dict[str, str]:
     return pairs
 
 
-def _parameters(texts: tuple[str, ...]) -> dict[str, int | str]:
+def _parameters(texts: tuple[str, ...], corridor: Corridor | None) -> dict[str, int | str]:
     from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, find_contradiction
     from comity.ledger.errors import Misuse
 
-    values: dict[str, int | str] = {}
+    values: dict[str, int | str] = {} if corridor is None else {"corridor": corridor.text()}
     for name, text in _pairs(texts, "parameter").items():
+        if name in values:
+            _usage_error("expected --corridor or --parameter corridor, got both")
         try:
             values[name] = int(text) if isinstance(PARAMETERS.get(name), IntegerParameter) else text
             check_parameter(name, values[name])
@@ -300,13 +317,19 @@ def network_part(
 @click.option(
     "--origin", required=True, help="Name of the log: a domain and a path, without https://. It can never be changed."
 )
+@_CORRIDOR
 @_MAJORITY
 @_PARAMETER
 @_CONTRACT
 def network_terms(
-    file: Path, origin: str, majority: bool, parameters: tuple[str, ...], contracts: tuple[str, ...]
+    file: Path,
+    origin: str,
+    majority: bool,
+    parameters: tuple[str, ...],
+    contracts: tuple[str, ...],
+    corridor: Corridor | None = None,
 ) -> None:
-    """Write the terms on which both sides agree: name, contracts, parameters.
+    """Write the terms on which both sides agree: name, corridor, contracts, parameters.
 
     One side runs this command, and sends FILE to the other.
     """
@@ -318,13 +341,15 @@ def network_terms(
 
     try:
         now_ms = time.time_ns() // 1_000_000
-        terms = NetworkTerms(origin, now_ms, majority, contracts_of(contracts), _parameters(parameters))
+        terms = NetworkTerms(origin, now_ms, majority, contracts_of(contracts), _parameters(parameters, corridor))
         data = terms.text().encode()
         parse_terms(data)
     except (ConfigError, LedgerError, UnicodeEncodeError) as error:
         _usage_error(str(error))
     write_new(file, data)
     click.echo(terms.text(), nl=False)
+    if not terms.parameters.keys() & {"corridor", "posts"}:
+        click.echo("note: without --corridor, the posts and time zones are those of Bakhty - Baketu", err=True)
     click.echo(f"written to {file}: send it to the other side; it is public", err=True)
 
 
@@ -336,7 +361,7 @@ def network_terms(
     "heard",
     multiple=True,
     metavar="DIGITS",
-    help="The digits that the other side reads to you; with three authorities, repeat for each.",
+    help="The digits that the other side reads to you.",
 )
 @click.option(
     "--copy-from",
@@ -376,6 +401,7 @@ def network_agree(
         click.echo(f"error: {error}", err=True)
         raise SystemExit(EXIT_FAILED) from error
     own = ceremony.part.name
+    _warn(agreement.genesis)
     if as_json:
         document = _agreement_json(agreement) | {
             "read_out": agreement.codes[own],
@@ -421,14 +447,18 @@ def _short(key: bytes) -> str:
 
 
 def _show_agreement(agreement: Agreement, own: str) -> None:
+    from comity.contracts._corridors.in_force import corridor_of
+
     terms = agreement.terms
     cosigners = "more than half of the validators" if terms.majority else "any one validator"
     begins = datetime.fromtimestamp(terms.time_ms / 1000, UTC).isoformat(" ", "seconds").removesuffix("+00:00")
     click.echo(f"{terms.origin}, from {begins} UTC")
     click.echo(f"  final with {cosigners} of each authority")
     click.echo(f"  contracts  {', '.join(f'{name} {version}' for name, version in sorted(terms.contracts.items()))}")
-    changed = ", ".join(f"{name} = {value}" for name, value in sorted(terms.parameters.items()))
+    changed = ", ".join(f"{name} = {value}" for name, value in sorted(terms.parameters.items()) if name != "corridor")
     click.echo(f"  parameters {changed or 'all default'}")
+    for line in corridor_lines(corridor_of(terms.parameters)):
+        click.echo(f"  {line}")
     for part in agreement.parts:
         click.echo(f"\n{part.name}, {part.country}{' (this side)' if part.name == own else ''}")
         rows = [("CA", part.ca_certificate, ""), ("log key", part.log_key, "")]

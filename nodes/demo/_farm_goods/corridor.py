@@ -4,20 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import datetime
-import secrets
-import time
-from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, Final, TypeVar
+from collections.abc import Mapping
+from typing import Any, Final
 
 from comity.api.attachments.kinds import PHOTO
-from comity.api.client.http import AsyncClient, NotCopied, NotFound, RejectedStatement, TokenSigner
+from comity.api.client.http import RejectedStatement
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.contracts.official_documents.ids import document_id
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.ledger.binding import genesis_sha256_of
-from comity.ledger.statement import CTI_BYTES, sign_statement
+from comity.nodes.demo._participants import Participants
 from comity.nodes.demo.authoring.custom_stories import recognition_of
-from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.pictures import hash_of, picture
@@ -43,70 +39,14 @@ _ENROLMENTS: Final[dict[str, dict[str, Any]]] = {
     KZ_ROADS: {"roles": ["agency"], "document_kinds": ["road_permit"]},
     CN_QUARANTINE: {"roles": ["agency"], "document_kinds": ["phytosanitary", "veterinary", "producer"]},
 }
-_PATIENCE_S: Final = 60.0
-_POLL_S: Final = 0.2
-_T = TypeVar("_T")
 
 
-def side_of(participant: str) -> str:
-    return KZ if participant.startswith("kz") else CN
-
-
-async def eventually(what: str, ask: Callable[[], Awaitable[_T]], holds: Callable[[_T], object] = bool) -> _T:
-    """Ask until the answer is the expected one. Lists and copied files follow the log with a short delay."""
-    deadline_s = time.monotonic() + _PATIENCE_S
-    while True:
-        try:
-            answer = await ask()
-            if holds(answer):
-                return answer
-            got = repr(answer)
-        except (NotCopied, NotFound) as error:
-            got = str(error)
-        if time.monotonic() > deadline_s:
-            raise CheckFailed(f"expected {what}, got {got:.300}")
-        await asyncio.sleep(_POLL_S)
-
-
-class Corridor:
-    """Signs and reads as any participant, at the gateway of its own side."""
-
+class Corridor(Participants):
     def __init__(self, run: DemoRun, running: RunningNetwork) -> None:
+        super().__init__(running, run.keys, run.places.work)
         self.run = run
-        self.running = running
-        self._ledger = genesis_sha256_of(running.network.genesis.read_bytes())
-        self._clients: dict[str, AsyncClient] = {}
         self._today = datetime.datetime.now(datetime.UTC).date()
         self._serial = 0
-
-    async def aclose(self) -> None:
-        for client in self._clients.values():
-            await client.close()
-
-    def client(self, who: str) -> AsyncClient:
-        if who not in self._clients:
-            side = side_of(who)
-            signer = TokenSigner(self.run.keys[who], participant=who, origin=self.run.scenario.origin, authority=side)
-            self._clients[who] = AsyncClient(self.running.url(side), signer=signer)
-        return self._clients[who]
-
-    async def say(self, who: str, kind: str, subject: str, payload: Mapping[str, Any] | None = None) -> str:
-        """Sign a statement, wait until it is final, and return its id."""
-        members: Any = payload or {}
-        statement = sign_statement(
-            self.run.keys[who],
-            kind=kind,
-            iss=who,
-            sub=subject,
-            iat_s=int(time.time()),
-            cti=secrets.token_bytes(CTI_BYTES),
-            payload=members,
-            genesis_sha256=self._ledger,
-        )
-        client = self.client(who)
-        await client.submit(statement.raw, wait="committed")
-        await client.proof(statement.id_hex, wait_s=_PATIENCE_S)
-        return statement.id_hex
 
     async def expect_rejection(
         self, outcome: str, who: str, kind: str, subject: str, payload: Mapping[str, Any]
@@ -118,19 +58,11 @@ class Corridor:
             return
         raise CheckFailed(f"{kind} of {subject} was accepted: expected {outcome}")
 
-    async def command(self, who: str, *arguments: str) -> None:
-        """Run `comity` as a participant."""
-        key = self.run.places.work / f"{who.replace('/', '-')}.key"
-        key.write_bytes(self.run.keys[who].to_pem())
-        caller = ("--gateway", self.running.url(side_of(who)), "--as", who, "--key", str(key))
-        ended = await asyncio.to_thread(run_comity, *arguments, *caller)
-        require(ended.status == 0, f"comity {arguments[0]} exited with status {ended.status}: {ended.said()}")
-
     async def enrol(self) -> int:
         statements = list(document_statements(self.running.network))
         for name, enrolment in _ENROLMENTS.items():
             key = self.run.keys.setdefault(name, PrivateKey.generate(EDDSA))
-            statements.append((side_of(name), "registry.enrol", name, {**enrolment, "key": key.public.cose_key}))
+            statements.append((self.side_of(name), "registry.enrol", name, {**enrolment, "key": key.public.cose_key}))
         await asyncio.gather(
             *(self.say(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
         )

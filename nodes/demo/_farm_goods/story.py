@@ -29,8 +29,8 @@ from comity.nodes.demo._farm_goods.corridor import (
     MEAT_TRADER,
     TONNE_G,
     Corridor,
-    eventually,
 )
+from comity.nodes.demo._participants import eventually
 from comity.nodes.demo.checks.crossing_documents import PASS
 from comity.nodes.demo.pictures import picture
 from comity.nodes.demo.steps import CheckFailed, require

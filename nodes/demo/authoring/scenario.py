@@ -60,6 +60,7 @@ class Participant:
     authority: str
     roles: tuple[str, ...]
     algorithm: str
+    description: str = ""
 
 
 @dataclass(frozen=True, slots=True)

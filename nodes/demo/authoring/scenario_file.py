@@ -293,6 +293,7 @@ class _Reader:
             self._known(table, "authority", "authority", self._authorities),
             table.texts("roles", at_least=1),
             table.choice("algorithm", ALGORITHMS, "EdDSA"),
+            table.text("description", ""),
         )
         for role in participant.roles:
             if role not in ("declarant", "carrier", "auditor"):

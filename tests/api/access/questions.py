@@ -88,6 +88,8 @@ def _of_everybody() -> Iterator[Question]:
         "/v1/outcomes/0",
         "/v1/schemas/escort.plan",
         "/v1/parameters",
+        "/v1/corridor",
+        "/v1/formats",
         "/v1/document-kinds",
         "/v1/governance",
         f"/v1/governance/{s.PROPOSAL}",
@@ -112,10 +114,11 @@ def _of_everybody() -> Iterator[Question]:
 
 
 def _of_records() -> Iterator[Question]:
-    for path in ("", "/status-proof", "/notifications", "/goods", "/comparison"):
+    for path in ("", "/status-proof", "/notifications", "/goods", "/comparison", "/citations"):
         yield Question(f"/v1/declarations/{s.UCR}{path}")
     for path in ("", "/status-proof", "/events", "/pass", "/pass/code"):
         yield Question(f"/v1/movements/{s.MRN}{path}")
+    yield Question("/v1/citations")
     yield Question(f"/v1/movements/{s.WAITING_MRN}", "that waits for a terminal of departure")
     yield Question(f"/v1/movements/{s.MRN}/certificate", found=_certified)
     yield Question(f"/v1/participants/{s.DECLARANT}")
@@ -157,6 +160,10 @@ def _of_lists() -> Iterator[Question]:
     yield Question("/v1/statistics/trade")
     yield Question("/v1/statistics/traffic")
     yield Question("/v1/statistics/mirror")
+    yield Question("/v1/statistics/posts")
+    yield Question("/v1/statistics/wait")
+    yield Question("/v1/statistics/traffic/crossings")
+    yield Question("/v1/statistics/vehicles")
     yield Question("/v1/fleet", found=_listed("trips", "mrn"))
     yield Question("/v1/trips", found=_listed("trips", "mrn"))
     yield Question("/v1/certificates", found=_bundled)

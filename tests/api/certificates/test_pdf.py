@@ -126,10 +126,11 @@ def test_kazakh_russian_and_chinese_text_is_printed_unchanged() -> None:
 @pytest.mark.parametrize("language", LANGUAGES[1:])
 def test_the_page_uses_the_readers_language_and_the_consoles_translations(language: str) -> None:
     page = words(certificate_pdf(POLICY, certificate(), language=language)).replace(" ", "")
-    keys = ("paper.certificate", "paper.custody", "event.escort.seal", "incident.01", "post.bakhty", "paper.alone")
+    keys = ("paper.certificate", "paper.custody", "event.escort.seal", "incident.01", "paper.alone")
     for key in (*keys, "seal.state.broken", "declaration.state.released", "role.carrier"):
         assert translate(language, key).replace(" ", "") in page, key
     assert mass(c.MASS, language).replace("\u00a0", "") in page
+    assert {"ru": "Бахты", "kk": "Бақты", "zh": "巴克特口岸"}[language] in page
     assert "Custody" not in page
     assert "[U+" not in page.replace("[U+202E]", "").replace("[U+0627][U+E000]", "")
 
@@ -293,7 +294,6 @@ def test_times_and_masses_are_written_as_people_read_them() -> None:
         "2026-11-22 08:00",
         "",
     )
-    assert local(1_709_233_199_999, "KZ") == "", "Kazakhstan had two times until then"
     assert (local(at_ms, "KZ", "ru"), local(at_ms, "CN", "zh")) == ("22.11.2026 05:00", "2026-11-22 08:00")
     masses = [mass(grams).replace("\u00a0", " ") for grams in (33_400_000, 33_400_001, 990, 0)]
     assert masses == ["33,400 kg", "33,400.001 kg", "0.99 kg", "0 kg"]

@@ -22,12 +22,15 @@ class RabbitMq:
         (folder / "rabbitmq.conf").write_text(
             f"listeners.tcp.default = 127.0.0.1:{self.port}\ndistribution.listener.interface = 127.0.0.1\n"
             f"default_user = {USER}\ndefault_pass = {PASSWORD}\ndisk_free_limit.absolute = 1MB\n"
+            # The user may neither write nor read what begins with a capital Z.
+            "default_permissions.configure = .*\ndefault_permissions.write = ^[^Z]\ndefault_permissions.read = ^[^Z]\n"
         )
         (folder / "plugins").write_text("[].")
         path = f"{SERVER.parents[3] / 'bin'}:{os.environ['PATH']}"
         settings = {
             "PATH": path,
             "HOME": folder,
+            "ERL_CRASH_DUMP": folder / "erl_crash.dump",
             "ERL_EPMD_ADDRESS": "127.0.0.1",
             "ERL_EPMD_PORT": epmd_port,
             "RABBITMQ_NODENAME": "comity-test@localhost",

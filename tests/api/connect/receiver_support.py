@@ -12,7 +12,10 @@ SECRET = "whsec_" + "c2VjcmV0IG9mIHRoZSB0ZXN0cywgMzIgYnl0ZXMgISE="
 
 @contextmanager
 def receiver(port, status_of=lambda event: 204, keep=None):
-    """Yield the list of (headers, body) that were answered with success. `keep` takes them instead."""
+    """Yield the list of (headers, body) that were answered with success. `keep` takes them instead.
+
+    `status_of` returns a status, a status with headers, or the bytes after which the connection is closed.
+    """
     taken = []
 
     class Handler(BaseHTTPRequestHandler):
@@ -22,9 +25,16 @@ def receiver(port, status_of=lambda event: 204, keep=None):
             body = self.rfile.read(int(self.headers["content-length"]))
             standardwebhooks.Webhook(SECRET).verify(body, dict(self.headers), json_parse=False)
             status = status_of(json.loads(body) if body[:1] == b"{" else body)
+            if isinstance(status, bytes):
+                self.wfile.write(status)
+                self.close_connection = True
+                return
+            status, headers = status if isinstance(status, tuple) else (status, {})
             if status < 300:
                 (keep or taken.append)((dict(self.headers), body))
             self.send_response(status)
+            for name, value in headers.items():
+                self.send_header(name, value)
             self.send_header("content-length", "0")
             self.send_header("location", "/elsewhere")
             self.end_headers()

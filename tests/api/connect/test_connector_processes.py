@@ -6,6 +6,7 @@ import json
 import multiprocessing
 import random
 import shutil
+import socket
 import sqlite3
 import time
 from collections import Counter
@@ -242,11 +243,20 @@ def test_webhooks_survive_a_receiver_that_is_down_and_messages_that_it_chokes_on
     assert "NO  out.hook" in home.command("check", status=3).stdout
     good, refused, choking = (world.lodged()[0] for _ in range(3))
     statuses = {refused: 422, choking: 500}
+    tried = set()
+
+    def status_of(event):
+        tried.add(event["subject"])
+        return statuses.get(event["subject"], 204)
 
     def post(message, secret=SECRET, age_s=0):
         body, when = json.dumps(message), datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=age_s)
-        signature = standardwebhooks.Webhook(secret).sign("m1", when, body)
-        headers = {"webhook-id": "m1", "webhook-timestamp": str(int(when.timestamp())), "webhook-signature": signature}
+        signature = standardwebhooks.Webhook(secret).sign(message["subject"], when, body)
+        headers = {
+            "webhook-id": message["subject"],
+            "webhook-timestamp": str(int(when.timestamp())),
+            "webhook-signature": signature,
+        }
         return httpx.post(f"http://127.0.0.1:{listen}/", content=body, headers=headers, trust_env=False).status_code
 
     def metric(name, **labels):
@@ -268,10 +278,10 @@ def test_webhooks_survive_a_receiver_that_is_down_and_messages_that_it_chokes_on
         assert [post(decision("register", ucr)) for ucr in (choking, good, good)] == [202] * 3
         until(lambda: metric("waiting_messages", channel="hook") == 5, "the queue")
         assert metric("oldest_waiting_seconds", channel="hook") > 0
-        with receiver(port, lambda event: statuses.get(event["subject"], 204)) as taken:
-            until(lambda: len(taken) == 2 and metric("dead_letters", channel="hook") == 1, "the good messages")
+        with receiver(port, status_of) as taken:
+            until(lambda: len(taken) == 2 and refused in tried, "the good messages")
             del statuses[choking]
-            until(lambda: len(taken) == 4, "the rest")
+            until(lambda: len(taken) == 4 and metric("dead_letters", channel="hook") == 1, "the rest")
             assert "NO" not in home.command("check").stdout
     events = [http_binding.from_http(http_binding.HTTPMessage(*each), JSONFormat()) for each in taken]
     assert [(event.get_subject(), summary(event)[0]) for event in events] == [
@@ -330,8 +340,125 @@ def test_queues_of_a_real_broker_that_is_down_at_first(world, tmp_path):
         assert len(home.dead_letters("system")) == 1
         assert world.kinds(ucr) == ["lodge", "register", "accept"]
         home.command("check")
+        assert "events: whether the receiver has 3 delivered messages: the broker" in home.command("reconcile").stdout
+        names_and_rights_are_checked(world, broker, tmp_path)
         (tmp_path / "password").write_text("wrong")
         assert "ACCESS_REFUSED" in home.command("check", status=3).stdout
+
+
+def names_and_rights_are_checked(world, broker, tmp_path):
+    common = f'amqp = "{broker.url}"\npassword_file = "../password"\n'
+    credentials = pika.PlainCredentials(rabbitmq_support.USER, rabbitmq_support.PASSWORD)
+    with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", broker.port, "/", credentials)) as link:
+        channel = link.channel()
+        channel.confirm_delivery()
+        for queue in ("Zoll", "full"):
+            channel.queue_declare(queue, durable=True)
+        channel.exchange_declare("Zoll")
+        channel.basic_publish("", "full", b"one")
+        channels = {
+            "out.typo": 'queue = "ledgr"',
+            "out.closed": 'exchange = "Zoll"',
+            "out.open": 'queue = "full"',
+            "in.secret": 'queue = "Zoll"',
+            "in.readable": 'queue = "full"',
+        }
+        tables = "".join(f"[{name}]\n{common}{line}\n" for name, line in channels.items())
+        results = json.loads(
+            world.connector(tmp_path / "rights", KZ_SYSTEM, tables).command("check", "--json", status=3).stdout
+        )
+        troubles = {each["what"].partition(":")[0]: each["trouble"] for each in results if each["trouble"]}
+        assert list(troubles) == ["out.typo", "out.closed", "in.secret"]
+        assert "has no queue ledgr" in troubles["out.typo"]
+        assert "ACCESS_REFUSED" in troubles["out.closed"]
+        assert "ACCESS_REFUSED" in troubles["in.secret"]
+        untouched = channel.basic_get("full", auto_ack=True)[0]
+        assert (untouched.redelivered, untouched.message_count) == (False, 0)
+
+        typo = f'[out.typo]\n{common}kinds = ["declaration.lodge"]\nqueue = "ledgr"\n'
+        assert world.connector(tmp_path / "typo", KZ_SYSTEM, typo).once(status=3)["typo"]["done"] == 0
+        done = world.connector(tmp_path / "typo", KZ_SYSTEM, f"{typo}create_queue = true").once()["typo"]["done"]
+        assert channel.queue_declare("ledgr", passive=True).method.message_count == done > 0
+
+
+def test_a_lost_or_restored_data_folder_is_noticed_and_now_does_not_move(world, tmp_path):
+    tables = '[out.events]\nfolder = "out"\nkinds = ["declaration.lodge"]\nfrom = "now"\n'
+    home, data = world.connector(tmp_path, KZ_SYSTEM, tables), tmp_path / "data"
+    assert '"now" is entry' in home.command("run", "--once").stderr
+    shutil.copytree(data, tmp_path / "backup")
+    first = world.lodged()[0]
+    home.once()
+    home.command("reconcile")
+    shutil.rmtree(data)
+    shutil.copytree(tmp_path / "backup", data)
+    assert "restored from a backup" in home.command("reconcile", status=1).stdout
+    assert "restored from a backup" in home.command("run", "--once").stderr
+    assert [event.get_subject() for event in cloud_events(home.take())] == [first]
+
+    shutil.rmtree(data)
+    second = world.lodged()[0]
+    assert "was lost or replaced" in home.command("run", "--once").stdout
+    assert [event.get_subject() for event in cloud_events(home.take())] == [second]
+    home.command("reconcile", "--repair", status=1)
+    assert "not checked: events: whether the receiver has 1 delivered" in home.command("reconcile").stdout
+
+
+def test_reconcile_asks_the_folder_and_the_tables_and_counts_dead_letters(world, tmp_path):
+    port, first = free_port(), world.size()
+    ucr, refusals = world.lodged()[0], [422]
+    (tmp_path / "secret").write_text(SECRET)
+    common = f'subjects = ["{ucr}"]\nfrom = {first}\n'
+    hook = f'webhook = "http://127.0.0.1:{port}/"\nsecret_file = "secret"\ntrust_refusals = true\n'
+    home = world.connector(
+        tmp_path, KZ_SYSTEM, f'[out.files]\nfolder = "out"\n{common}[out.hook]\n{hook}{common}[tables]'
+    )
+    home.once(status=3)
+    assert "failing: out/hook: the receiver cannot be reached" in home.command("status").stdout
+    assert "hook: 1 messages are not delivered" in home.command("reconcile", status=1).stdout
+    with receiver(port, lambda _: refusals.pop() if refusals else 204) as taken:
+        home.once(status=1)
+        next((tmp_path / "out").iterdir()).write_bytes(b"")
+        with closing(sqlite3.connect(tmp_path / "data/tables.sqlite")) as database, database:
+            database.execute("UPDATE declarations SET status = 'released' WHERE ucr = ?", (ucr,))
+            database.execute("DELETE FROM goods WHERE ucr = ?", (ucr,))
+        found = json.loads(home.command("reconcile", "--repair", "--json", status=1).stdout)["differences"]
+        expected = ("is damaged", "is a dead letter", f"other values, such as {ucr}", "goods lacks")
+        assert [words in line for words, line in zip(expected, found, strict=True)] == [True] * 4, found
+        home.once()
+    assert [body for _, body in taken] == home.take()
+    assert "they agree as far as was checked" in home.command("reconcile").stdout
+
+
+def test_check_fails_for_a_port_a_folder_and_data_with_which_run_would(world, tmp_path):
+    world.connector(tmp_path, TRADER, INBOX).once()
+    (tmp_path / "data/tables.sqlite").write_text("somebody's notes")
+    with socket.create_server(("127.0.0.1", 0)) as busy:
+        settings = f'metrics = "127.0.0.1:{busy.getsockname()[1]}"'
+        other = world.connector(tmp_path, KZ_SYSTEM, f'{INBOX}openings = "no/such"\n[tables]', settings=settings)
+        results = json.loads(other.command("check", "--json", status=1).stdout)
+    failed = [each["what"].partition(":")[0] for each in results if each["trouble"]]
+    assert failed == ["data", "in.system", "metrics", "tables"]
+
+
+def test_an_erasure_reaches_a_running_connector_and_the_other_copies_are_named(world, tmp_path):
+    first = world.size()
+    output = f'[out.events]\nfolder = "out"\nkinds = ["declaration.lodge"]\nfrom = {first}\n'
+    window = world.connector(tmp_path, KZ_SYSTEM, f'{SINGLE_WINDOW}openings = "openings"\n{output}', keys=True)
+    window.drop("wheat.xml", WHEAT.replace(b"INV-412", b"INV-415"))
+    with window.in_background():
+        (event,) = cloud_events(until(window.take, "the lodging"))
+        ucr, data = event.get_subject(), tmp_path / "data"
+        assert event.get_data()["content"]["status"] == "opened"
+        world.client(f"{KZ}/officer").delete_attachment(world.record(ucr)["content"]["envelope_sha256"])
+        until(lambda: "out.events: 1 done" in window.command("status").stdout, "the delivery to be recorded")
+        window.command("replay", "events", "--from", first)
+        (again,) = cloud_events(until(window.take, "the replay"))
+        assert again.get_data()["content"]["status"] == "sealed"
+        until(lambda: not any(b"8745.00" in path.read_bytes() for path in data.glob("*.sqlite*")), "the scrub")
+    copies = json.loads(window.command("copies", ucr, "--json", status=1).stdout)
+    assert (copies[0]["channel"], copies[0]["kind"]) == ("out.events", "delivered")
+    assert [each["where"] for each in copies[1:]] == [str(path) for path in (tmp_path / "openings").iterdir()]
+    window.command("copies", "KZ-MISSPELT", status=2)
 
 
 def test_a_broker_lodges_under_its_own_key(world, tmp_path):
@@ -386,6 +513,12 @@ def test_sealed_values_reach_postgresql_on_request_and_an_erasure_takes_them_out
         analyst = world.connector(tmp_path / "analyst", KZ_SYSTEM, tables, keys=True)
         assert "ok  tables" in analyst.command("check").stdout
         assert "tables: 0 entries behind" in analyst.command("run", "--once").stdout
+        second = world.connector(tmp_path / "second", KZ_SYSTEM, tables, keys=True)
+        assert "another connector" in second.command("check", status=1).stdout
+        analyst.command("reconcile")
+        database.execute("DELETE FROM comity.versions")
+        assert "PostgreSQL: versions lacks" in analyst.command("reconcile", "--repair", status=1).stdout
+        analyst.once()
         assert database.execute(query.format("comity.")).fetchall() == [(874500,)]
         officer = ["--gateway", world.urls[KZ], "--as", f"{KZ}/officer", "--key", str(world.key(f"{KZ}/officer"))]
         erased = CliRunner().invoke(comity, ["erase", lodged.sub, "--yes", *officer])
@@ -470,3 +603,14 @@ def test_a_carrier_hears_of_a_stop_and_a_deadline_and_gets_its_certificate(world
     world.seen_everywhere(world.size() - 1)
     customs.once()
     assert {event.get_id() for event in cloud_events(customs.take())} == {event.get_id() for event in heard}
+
+
+def test_a_discharge_that_was_undone_brings_no_certificate(world, tmp_path):
+    first, mrn = world.size(), world.trip(73, "unload", truck="kz/truck/t-002")
+    *_, unloading = world.client(CN_SYSTEM).events(subject=mrn, until=world.size())
+    world.say("escort.undo", f"{CN}/officer", mrn, {"statement": unloading.statement.id, "reason": "another truck"})
+    tables = f'[out.trips]\nfolder = "out"\nformat = "crossing"\nfrom = {first}\n'
+    carrier = world.connector(tmp_path, "kz/carrier/steppe", tables)
+    assert "the movement is arrived again" in carrier.command("run", "--once").stderr
+    assert carrier.take() == []
+    carrier.command("reconcile")

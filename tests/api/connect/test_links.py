@@ -50,3 +50,12 @@ def test_two_versions_that_get_the_same_number_stay_apart(links):
     assert links.resolve([str(version_reference("UCR-1", 1)).upper()], DeclarationLink()) == DeclarationLink(
         "UCR-1", "N1", 1
     )
+
+
+def test_a_reference_that_two_drafts_share_has_both_versions_and_each_draft_keeps_its_own(links):
+    drafts = [str(version_reference("UCR-1", version)) for version in (1, 2)]
+    for version, draft in enumerate(drafts, 1):
+        links.add_version("UCR-1", version)
+        links.add([draft, "seq"], DeclarationLink())
+    assert links.resolve(["seq"], DeclarationLink()) == DeclarationLink("UCR-1", shared_versions=(1, 2))
+    assert [links.resolve([draft], DeclarationLink()).version for draft in drafts] == [1, 2]

@@ -15,6 +15,7 @@ from tests.policy import REFERENCE_DATA
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLE = ROOT / "docs" / "examples" / "wheat-r055.xml"
 EXAMPLE_UCR = "KZ-ZHQQMOHAYQSDRAGCTPGY"
+TRANSIT_SAMPLE = ROOT / "docs" / "examples" / "transit-r048.xml"
 NATIONAL = REFERENCE_DATA / "national"
 CREATED = datetime.datetime(2026, 11, 16, 4, 40, tzinfo=datetime.UTC)
 GOODS_CSV = (

@@ -10,7 +10,7 @@ import openpyxl
 import pytest
 from cryptography.hazmat.primitives import serialization
 
-from comity.api.formats._enrolment_list import MAX_LISTED_PARTICIPANTS, read_enrolment_list
+from comity.api.formats._enrolment_list import MAX_LISTED_PARTICIPANTS, read_enrolment_list, settle_expiries
 from comity.api.formats.errors import FormatError
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey
 
@@ -82,3 +82,37 @@ def test_each_fault_is_named_by_row_and_column():
 def test_a_file_without_a_usable_table_is_refused(data):
     with pytest.raises(FormatError):
         read_enrolment_list(data)
+
+
+@pytest.mark.parametrize(
+    ("written", "roles", "is_privileged"),
+    [
+        ("", ["truck"], False),
+        ("truck eseal", ["truck", "eseal"], False),
+        ("Беспилотный грузовик", ["truck"], False),
+        ("承运人、申报单位", ["carrier", "declarant"], False),
+        ("truck, Администратор доступа", ["truck", "customs.registrar"], True),
+        ("CUSTOMS.SYSTEM", ["customs.system"], True),
+        ("Auditor", ["auditor"], True),
+    ],
+)
+def test_a_role_is_read_by_its_name_on_the_screen_and_one_of_customs_stands_out(written, roles, is_privileged):
+    (row,) = read_enrolment_list(f"id;key;role\nkz/truck/a;{HEX};{written}".encode())
+    assert (row.payload["roles"], row.is_privileged, row.problems) == (roles, is_privileged, {})
+
+
+def test_faults_have_translated_messages():
+    (row,) = read_enrolment_list(f"id;key;role;name;post\nkz/т;{HEX};водитель;a;CNBKT".encode())
+    assert {column: message.code for column, message in row.problems.items()} == {
+        "id": "enrol_list.bad_id",
+        "roles": "enrol_list.bad_role",
+        "post": "enrol_list.post_not_of_terminal",
+    }
+
+
+@pytest.mark.parametrize(("before_end_ms", "faulty"), [(1, set()), (0, {"valid_until"}), (10**12, {"valid_until"})])
+def test_a_key_is_valid_to_the_end_of_the_official_day(before_end_ms, faulty):
+    listed = read_enrolment_list(f"id;key;valid until\nkz/truck/a;{HEX};31.12.2027".encode())
+    end_ms = int(datetime.datetime.fromisoformat("2027-12-31T23:59:59+05:00").timestamp()) * 1000
+    settle_expiries(listed, 300, end_ms - before_end_ms)
+    assert (listed[0].payload["valid_until_ms"], set(listed[0].problems)) == (end_ms, faulty)

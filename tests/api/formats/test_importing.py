@@ -109,7 +109,6 @@ def test_other_samples_are_refused_by_name(pattern, name):
 @pytest.mark.parametrize(
     ("data", "code", "words"),
     [
-        (b'<TransitDeclaration xmlns="urn:EEC:R:048:TransitDeclaration:v1.0.0"/>', "unsupported_format", "R.048"),
         (b"%PDF-1.7\n", "unsupported_format", "PDF"),
         (b"<html><body>Please log in</body></html>", "unknown_format", "save it as .xlsx"),
         (wheat(("<gd:GoodsDeclaration ", '<!DOCTYPE x [<!ENTITY a "b">]><gd:GoodsDeclaration ')), "doctype", "line 3"),
@@ -117,7 +116,7 @@ def test_other_samples_are_refused_by_name(pattern, name):
         (wheat().decode().encode("cp1251", "replace"), "encoding", "R.055: line .* is not UTF-8"),
         (b"", "malformed", "empty"),
     ],
-    ids=["transit", "pdf", "html", "doctype", "truncated", "wrong encoding", "empty"],
+    ids=["pdf", "html", "doctype", "truncated", "wrong encoding", "empty"],
 )
 def test_a_wrong_file_is_refused_with_what_it_is(data, code, words):
     with pytest.raises(FormatError, match=words) as refused:

@@ -9,7 +9,6 @@ import sqlite3
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
-from typing import Any
 
 import pytest
 from hypothesis import given, settings
@@ -18,7 +17,7 @@ from hypothesis import strategies as st
 from comity.api.attachments.envelope import EnvelopePrivateKey, seal_envelope
 from comity.api.attachments.kinds import ENVELOPE, PHOTO, TELEMETRY, references_of
 from comity.api.gateway.config import AttachmentLimits
-from comity.api.gateway.files import store as attachments
+from comity.api.gateway.files._storage.folder import FolderBlobStore
 from comity.api.gateway.files.store import (
     BLOCK_BYTES,
     DAMAGED,
@@ -240,34 +239,30 @@ def test_the_docs_state_the_space_that_a_trucks_telemetry_needs(opened: Opener) 
     assert f"512 MiB, which are {own_days} days" in GATEWAYS_PAGE.read_text()
 
 
-def test_startup_opens_only_files_that_are_missing_from_the_index(
-    opened: Opener, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_start_neither_lists_nor_opens_files(opened, monkeypatch):
+    store = opened()
+    store.put(sha(batch(1)), TELEMETRY, TRUCK, batch(1))
+    store.close()
+    for method in ("hashes", "read"):
+        monkeypatch.delattr(FolderBlobStore, method)
+    assert len(opened()) == 1
+
+
+def test_the_index_of_an_earlier_release_is_completed_at_the_first_start(opened, tmp_path):
     store = opened()
     for number in range(5):
         store.put(sha(batch(number)), TELEMETRY, TRUCK, batch(number))
     before = {sha(batch(number)): store.entry(sha(batch(number))) for number in range(5)}
     store.close()
-    opened_files: list[str] = []
-    read_header = attachments._read_header
-
-    def noted(file: Any, sha256: bytes, file_bytes: int) -> Any:
-        opened_files.append(sha256.hex())
-        return read_header(file, sha256, file_bytes)
-
-    monkeypatch.setattr(attachments, "_read_header", noted)
-    # Removed by hand, and as a release without this table would have kept it.
     path_of(tmp_path, sha(batch(0))).unlink()
-    with closing(sqlite3.connect(tmp_path / "kept" / INDEX)) as index, index:
-        index.execute("DELETE FROM files WHERE sha256 = ?", (sha(batch(1)),))
-    for read in ([sha(batch(1)).hex()], []):
-        opened_files.clear()
-        store = opened()
-        assert opened_files == read
-        assert {each: store.entry(each) for each in before} == before | {sha(batch(0)): None}
-        assert store.used_bytes == 4 * BLOCK_BYTES
-        store.close()
+    with closing(sqlite3.connect(tmp_path / "kept" / INDEX)) as index:
+        index.executescript(
+            "DROP TRIGGER count_added; DROP TRIGGER count_removed; DROP TABLE usage; DROP TABLE settings; "
+            f"DROP TABLE unsettled; DELETE FROM files WHERE sha256 = x'{sha(batch(1)).hex()}'"
+        )
     store = opened()
+    assert {each: store.entry(each) for each in before} == before | {sha(batch(0)): None}
+    assert store.used_bytes == 4 * BLOCK_BYTES
     assert store.put(sha(batch(0)), TELEMETRY, OTHER, batch(0))
 
 
@@ -291,12 +286,13 @@ def test_small_files_are_counted_by_their_disk_blocks(opened: Opener, tmp_path: 
         "document": (0, 0),
     }
     assert store.delete(sha(large))
+    used_bytes, counts = store.used_bytes, store.counts()
     store.close()
     again = opened()
-    assert again.used_bytes == 10 * BLOCK_BYTES == store.used_bytes
+    assert again.used_bytes == 10 * BLOCK_BYTES == used_bytes
     assert (
         again.counts()
-        == store.counts()
+        == counts
         == {"telemetry": (10, small), "envelope": (0, 0), "photo": (0, 0), "goods": (0, 0), "document": (0, 0)}
     )
 
@@ -382,10 +378,12 @@ def test_a_deletion_interrupted_by_a_crash_finishes_at_the_next_start(
 ) -> None:
     store, data = opened(), batch(1)
     store.put(sha(data), TELEMETRY, TRUCK, data)
-    whole = path_of(tmp_path, sha(data)).read_bytes()
-    store.delete(sha(data))
+    with monkeypatch.context() as patch:
+        patch.delattr(FolderBlobStore, "purge")
+        with pytest.raises(AttributeError):
+            store.delete(sha(data))
     store.close()
-    path_of(tmp_path, sha(data)).write_bytes(whole)
+    assert path_of(tmp_path, sha(data)).exists()
     assert opened().get(sha(data)) is None
     assert not path_of(tmp_path, sha(data)).exists()
 

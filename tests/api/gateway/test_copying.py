@@ -15,7 +15,8 @@ from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import Unreachable
 from comity.api.gateway.config import CopySettings, CopySource
 from comity.api.gateway.files import _pushing, copying
-from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
+from comity.api.gateway.files._copy_queue import CopyQueue, WantedFile
+from comity.api.gateway.files._partial_files import PartialFiles
 from comity.api.gateway.files.copying import RateLimiter
 from comity.api.problems import Problem
 from comity.ledger.algorithms import EDDSA, PrivateKey

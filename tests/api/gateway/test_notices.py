@@ -139,7 +139,7 @@ def test_a_request_is_not_acknowledged_on_a_full_disk(tmp_path: Path) -> None:
     notices = NoticeStore(tmp_path, "kz-kgd")
     waiting = EnrolmentQueue(notices=notices)
     waiting.ask(PERSON, KEYS[0], ("auditor",), None, "a")
-    notices._db.execute("PRAGMA max_page_count = 1")  # SQLite caps the file at its current size
+    notices._database._db.execute("PRAGMA max_page_count = 1")  # SQLite caps the file at its current size
     with pytest.raises(Problem, match="disk is full"):
         waiting.ask(PERSON, KEYS[1], ("auditor",), "x" * 20_000, "a")
     assert [each.key for each in waiting.waiting()] == [KEYS[0]]

@@ -90,6 +90,54 @@ async def test_nobody_else_gets_anything_opened(corridor, home):
         assert problem(await home.get(who, "/v1/openings")) == (404, "not_found")
 
 
+async def request_amendment(corridor, side, content, ucr=UCR):
+    prepared = corridor.prepare(documents=(), content=content, ucr=ucr)
+    payload = {"content": prepared.statement.payload["content"], "reason": "Price"}
+    request = replace(prepared, statement=corridor.sign(DECLARANT, "declaration.request_amendment", ucr, payload))
+    await side.upload(request)
+    return request
+
+
+async def test_a_requested_amendment_is_opened_and_logged_like_the_present_content(corridor, home):
+    lodged = await corridor.lodge(home)
+    request = await request_amendment(corridor, home, {**wheat(), "value": usd(700_000)})
+    path = f"{CONTENT}?statement={request.statement.id_hex}"
+    assert problem(await home.get(KZ_OFFICER, path)) == (404, "not_found"), "the ledger has not accepted it"
+    corridor.ledger.append(request.statement.raw)
+    answer = (await home.get(KZ_OFFICER, path)).json()
+    assert (answer["statement"], answer["content"]) == (request.statement.id_hex, json_view(request.content))
+    earlier = (await home.get(DECLARANT, f"{CONTENT}?statement={lodged.statement.id_hex}")).json()
+    assert earlier["content"] == json_view(lodged.content)
+    for who in (CN_OFFICER, "kz/auditor", CARRIER):
+        assert problem(await home.get(who, path)) == (403, "not_yours_to_open"), who
+    assert await openings(home) == [(KZ_OFFICER, "envelope", "read"), (DECLARANT, "envelope", "read")]
+
+
+async def test_only_a_content_of_the_same_declaration_is_opened_by_its_statement(corridor, home):
+    await corridor.lodge(home)
+    other = await corridor.lodge(home, ucr=OTHER_UCR, who=OTHER_DECLARANT)
+    registration = corridor.record(KZ_OFFICER, "declaration.register", UCR, {})
+    for statement in (other.statement, registration):
+        assert problem(await home.get(DECLARANT, f"{CONTENT}?statement={statement.id_hex}")) == (404, "not_found")
+    assert problem(await home.get(DECLARANT, f"{CONTENT}?statement=17")) == (400, "bad_request")
+    assert await openings(home) == []
+
+
+@pytest.mark.parametrize("items", [1, 150])
+async def test_a_correction_is_sealed_and_comes_back_as_it_will_be_opened(home, items):
+    goods = [{"hs": "100199", "description": f"Wheat {n}", "value": usd(n + 1)} for n in range(items)]
+    content = {"consignor": "A", "consignee": "B", "origin": "KZ", "destination": "CN", "gross_mass_g": 1_000}
+    content |= {"goods": goods, "containers": []}
+
+    def seal(kind, payload):
+        draft = {"kind": f"declaration.{kind}", "subject": UCR, "payload": payload}
+        return home.http.post("/v1/seal/declaration", json=draft, headers=home.auth(KZ_OFFICER))
+
+    answer = (await seal("correct", {"content": content, "reason": "Price", "version": 1})).json()
+    assert ("consignee" in answer["payload"]["content"], answer["opened"]) == (False, content)
+    assert problem(await seal("control_result", {"result": "corrected"})) == (400, "bad_request")
+
+
 async def test_a_gateway_opens_nothing_unless_it_was_given_a_key(corridor):
     async with corridor.gateway(KZ, envelope_keys=()) as side:
         lodged = await corridor.lodge(side)

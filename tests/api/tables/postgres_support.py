@@ -9,28 +9,55 @@ from pathlib import Path
 
 import pytest
 
+from comity.nodes.demo.processes import Port, is_listening
+from tests.api.connect.world_support import until
 from tests.api.gateway.document_support import free_port
 
 
 class Postgres:
     def __init__(self, programs, folder):
-        self._programs, self._data, self._port = programs, folder / "data", free_port()
-        self.address = f"postgresql://comity@127.0.0.1:{self._port}/postgres"
-        self._user = "nobody" if os.geteuid() == 0 else None  # the server refuses to run as root
-        if self._user:
-            shutil.chown(folder, self._user)
+        self._programs, self._data, self.port = programs, folder / "data", free_port()
+        self.folder = folder
+        self.address = f"postgresql://comity@127.0.0.1:{self.port}/postgres"
+        self.user = "nobody" if os.geteuid() == 0 else None  # the server refuses to run as root
+        if self.user:
+            shutil.chown(folder, self.user)
         self._run("initdb", "--username=comity", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")
 
     def _run(self, program, *arguments):
         command = [self._programs / program, f"--pgdata={self._data}", *arguments]
-        subprocess.run(command, user=self._user, cwd="/", check=True, stdout=subprocess.DEVNULL, timeout=120)
+        subprocess.run(command, user=self.user, cwd="/", check=True, stdout=subprocess.DEVNULL, timeout=120)
 
     def start(self):
-        options = f"-p {self._port} -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c fsync=off"
+        options = f"-p {self.port} -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c fsync=off"
         self._run("pg_ctl", "start", "--wait", f"--log={self._data / 'log'}", f"--options={options}")
 
     def stop(self):
         self._run("pg_ctl", "stop", "--wait", "--mode=fast")
+
+
+@contextmanager
+def running_pgbouncer(server):
+    """Yield the address of a pooler in transaction mode, whose clients all share one session of the server."""
+    program = shutil.which("pgbouncer", path=f"{os.environ['PATH']}:/usr/sbin")
+    if program is None:
+        pytest.skip("PgBouncer is not installed")
+    port, folder = free_port(), server.folder
+    (folder / "users").write_text('"comity" ""\n')
+    (folder / "pgbouncer.ini").write_text(
+        f"[databases]\npostgres = host=127.0.0.1 port={server.port}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
+        f"listen_port = {port}\nunix_socket_dir =\nauth_type = trust\nauth_file = {folder / 'users'}\n"
+        "pool_mode = transaction\ndefault_pool_size = 1\n"
+    )
+    for name in ("users", "pgbouncer.ini"):
+        (folder / name).chmod(0o644)
+    command = [program, "--quiet", folder / "pgbouncer.ini"]
+    with subprocess.Popen(command, user=server.user, cwd="/") as process:
+        try:
+            until(lambda: process.poll() is not None or is_listening(Port("127.0.0.1", port)), "PgBouncer")
+            yield f"postgresql://comity@127.0.0.1:{port}/postgres"
+        finally:
+            process.kill()
 
 
 @contextmanager

@@ -127,6 +127,11 @@ def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries,
     with built(tmp_path, entries) as earlier:
         for name in ACCOUNT_COLUMNS:
             earlier.sql.execute(f"ALTER TABLE loads DROP COLUMN {name}")
+        for name in ("exit_code", "entry_code", "crossed_g"):
+            earlier.sql.execute(f"ALTER TABLE movements DROP COLUMN {name}")
+        earlier.sql.execute("DROP TABLE trade")
+        earlier.sql.execute("UPDATE goods SET origin = (SELECT origin FROM versions AS v WHERE v.ucr = goods.ucr)")
+        earlier.sql.execute("INSERT INTO imports (ucr, number) SELECT min(ucr), 'mistyped' FROM declarations")
         earlier.set(layout=1)
         path, position, instance = earlier.path, earlier.position, earlier.setting("instance")
     with closing(TablesDatabase(path)) as database:
@@ -193,7 +198,7 @@ def test_somebody_elses_file_is_left_alone(tmp_path):
 
 def test_the_example_queries_agree_with_the_rows(database, tables):
     results = {path.stem: database.sql.execute(path.read_text()).fetchall() for path in QUERIES}
-    assert len(results) == 5
+    assert len(results) == 7
     in_trade = [row for row in tables["declarations"] if row["status"] in ("accepted", "released", "cleared")]
     assert sum(row[3] for row in results["mirror-by-month"]) == len(in_trade)
     waits = [row for row in tables["movements"] if row["border_wait_s"] is not None]

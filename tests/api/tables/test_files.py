@@ -2,7 +2,11 @@
 
 import csv
 import datetime
+import re
+import zipfile
 from contextlib import closing
+from itertools import product
+from xml.etree import ElementTree
 
 import openpyxl
 import pyarrow.parquet
@@ -55,7 +59,7 @@ def test_parquet_has_the_values_unchanged_and_typed(database, tmp_path):
     found = pyarrow.parquet.read_table(tmp_path / "out/goods.parquet").to_pylist()
     assert [row["description"] for row in found] == TEXTS
     assert (found[0]["hs"], found[0]["value_minor"]) == ("020130", 10**15 + 1)
-    assert found[0]["recorded_at"] == datetime.datetime.fromisoformat(TIMES[0])
+    assert found[0]["recorded_at"] == datetime.datetime.fromisoformat(f"{TIMES[0]}Z")
     assert pyarrow.parquet.read_table(tmp_path / "out/findings.parquet").column_names == list(TABLES["findings"].names)
 
 
@@ -65,13 +69,43 @@ def test_a_period_includes_both_of_its_days(database, tmp_path):
     assert [write_files(database, tmp_path / "out", "csv", days)["goods.csv"] for days in periods] == [1, 1, 8, 9]
 
 
-def test_a_failed_write_leaves_the_earlier_file(database, tmp_path, monkeypatch):
+def describe_goods(database, texts):
+    with database.transaction():
+        database.delete(TABLES["goods"], ucr="U")
+        row = {"ucr": "U", "version": 1, "recorded_at": TIMES[0]}
+        database.write(TABLES["goods"], [row | {"item": at, "description": text} for at, text in enumerate(texts)])
+
+
+@pytest.mark.parametrize("separator", ",;\t")
+def test_no_cell_of_a_csv_is_a_formula_whatever_separates_cells(database, tmp_path, separator):
+    texts = ["".join(each) for each in product('a;\t\n\r", =', repeat=4)]
+    describe_goods(database, texts)
+    write_files(database, tmp_path / "out", "csv")
+    with (tmp_path / "out/goods.csv").open(encoding="utf-8-sig", newline="") as file:
+        cells = [cell for row in csv.reader(file, delimiter=separator) for cell in row]
+        assert [cell for cell in cells if cell.lstrip(" ").startswith("=")] == []
+        file.seek(0)
+        assert [row["description"].replace("'", "") for row in csv.DictReader(file)] == texts
+
+
+def test_xlsx_is_well_formed_with_any_character_and_escapes_what_looks_like_an_escape(database, tmp_path):
+    describe_goods(database, ["Mill \uffff\ufffe\x01\x0b", "_x0041_x0042_ \U0010ffff"])
+    write_files(database, tmp_path / "out", "xlsx")
+    with zipfile.ZipFile(tmp_path / "out/goods.xlsx") as book:
+        parts = [ElementTree.fromstring(book.read(name)) for name in book.namelist()]
+    raw = [each.text for part in parts for each in part.iterfind(".//{*}t")]
+    texts = {re.sub("_x([0-9A-F]{4})_", lambda match: chr(int(match[1], 16)), text) for text in raw}
+    assert {"Mill " + "\ufffd" * 4, "_x0041_x0042_ \U0010ffff"} <= texts
+
+
+def test_a_failed_write_leaves_all_the_earlier_files(database, tmp_path, monkeypatch):
     write_files(database, tmp_path / "out", "csv")
     before = {path: path.read_bytes() for path in (tmp_path / "out").iterdir()}
 
-    def full(file, *_):
+    def full(file, table, _):
         file.write(b"half")
-        raise OSError(28, "No space left on device")
+        if table.name == "goods":
+            raise OSError(28, "No space left on device")
 
     monkeypatch.setitem(_files.WRITERS, "csv", full)
     with pytest.raises(OSError, match="No space"):

@@ -14,9 +14,10 @@ from comity.api.tables._database import quoted
 from comity.api.tables._postgres import PostgresCopy
 from comity.api.tables._schema import TABLES
 from comity.api.tables._updater import TablesTarget, TablesUpdater
+from comity.ledger.errors import Misuse
 from tests.api.tables.gateway_support import StoreClient
-from tests.api.tables.log_support import KEYS, QUERIES, SECRET_NAME, archive, built, entries_of, lodged, played
-from tests.api.tables.postgres_support import running_postgres
+from tests.api.tables.log_support import KEYS, QUERIES, SECRET_NAME, archive, built, entries_of, lodged, played, rows
+from tests.api.tables.postgres_support import running_pgbouncer, running_postgres
 
 pytestmark = pytest.mark.processes
 SCHEMA = 'an "odd" name; --'
@@ -72,7 +73,22 @@ def test_the_copy_follows_through_an_outage_and_answers_the_example_queries_alik
                 assert numbers == pytest.approx(list(ours), abs=0.11), path.name
 
 
-def test_an_erasure_reaches_the_database(server, tmp_path):
+def test_deleted_rows_leave_the_copy_and_those_written_again_stay(server, tmp_path):
+    with built(tmp_path, entries_of(played())) as database, closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        copy.update(database)
+        reading, loads = rows(database, "readings")[0], rows(database, "loads")
+        with database.transaction():
+            database.delete(TABLES["readings"], mrn=reading["mrn"])
+            database.delete(TABLES["loads"], mrn=loads[0]["mrn"], ucr=loads[0]["ucr"])
+            database.write(TABLES["readings"], [reading])
+        copy.update(database)
+        assert rows(database, "loads") == loads[1:]
+        assert query(server, f"SELECT count(*) FROM readings WHERE mrn = '{reading['mrn']}'") == [(1,)]
+        assert_same_rows(server, database)
+
+
+@pytest.mark.parametrize("is_of_release_0_3_0", [False, True])
+def test_an_erasure_reaches_the_database_and_its_statistics(server, tmp_path, is_of_release_0_3_0):
     entries, files = lodged(400)
     source, checkpoint = archive(tmp_path / "archive", entries)
     target = TablesTarget(tmp_path / "tables.sqlite", server.address, SCHEMA, [KEYS["kz-kgd"]])
@@ -81,10 +97,18 @@ def test_an_erasure_reaches_the_database(server, tmp_path):
         updater.step(checkpoint)
         what = "SELECT consignee, (SELECT count(*) FROM goods) FROM versions"
         assert query(server, what) == [(SECRET_NAME, 400)]
+        if is_of_release_0_3_0:
+            for table, column in (("versions", "consignee"), ("goods", "description")):
+                query(server, f"ALTER TABLE {table} ALTER COLUMN {column} SET STATISTICS -1")
+            query(server, "DELETE FROM comity_progress WHERE name IN ('token', 'writer', '_deletions')")
+        query(server, "ANALYZE versions, goods")
+        statistics = "SELECT count(*) FROM pg_stats WHERE most_common_vals::text LIKE '%говядина%'"
+        assert query(server, statistics) == [(int(is_of_release_0_3_0),)]
         for digest in files:
             client.store.delete(digest)
         updater.step(checkpoint)
         assert query(server, what) == [(None, 0)]
+        assert query(server, statistics) == [(0,)]
 
 
 @pytest.mark.parametrize("obstacle", ["crash", "reader"])
@@ -141,6 +165,111 @@ def test_an_older_copy_of_the_sqlite_file_does_not_leave_rows_out(server, tmp_pa
             with built(tmp_path, entries[:size], name) as database:
                 copy.update(database)
                 assert_same_rows(server, database)
+
+
+def test_a_restored_file_that_has_overtaken_the_copy_fills_it_again(server, tmp_path, caplog):
+    def add(name, *ids):
+        with built(tmp_path, lodged()[0], name) as database, closing(PostgresCopy(server.address, SCHEMA)) as copy:
+            with database.transaction():
+                database.write(TABLES["participants"], [{"participant": each} for each in ids])
+            copy.update(database)
+            assert_same_rows(server, database)
+
+    add("tables.sqlite")
+    shutil.copy(tmp_path / "tables.sqlite", tmp_path / "backup.sqlite")
+    add("tables.sqlite", "a")
+    assert caplog.text == ""
+    add("backup.sqlite", "b", "c")
+    assert "restored from a backup" in caplog.text
+
+
+def test_a_second_writer_is_refused_until_the_lease_of_the_first_has_expired(server, tmp_path, caplog):
+    with (
+        built(tmp_path, lodged()[0]) as first,
+        built(tmp_path, lodged()[0], "second.sqlite") as second,
+        closing(PostgresCopy(server.address, SCHEMA, "one")) as one,
+        closing(PostgresCopy(server.address, SCHEMA, "two")) as two,
+        psycopg.connect(server.address) as analyst,
+    ):
+        one.update(first)
+        for attempt in (two.check, two.update):
+            with pytest.raises(Misuse, match=r"another connector \(one\)"):
+                attempt(second)
+        assert (two.update(first), one.update(first)) == (0, 0)  # the same file, moved to another machine and back
+        analyst.isolation_level = psycopg.IsolationLevel.REPEATABLE_READ
+        analyst.execute("SELECT 1")
+        query(server, "UPDATE comity_progress SET reached = reached - 901 WHERE name = 'writer'")
+        assert two.update(second) > 0
+        assert "another connector (one) wrote it last" in caplog.text
+        assert analyst.execute('SELECT count(*) FROM "an ""odd"" name; --".declarations').fetchall() == [(1,)]
+        assert "its writer is two" in one.compare(first)[0][0]
+        one.invalidate()
+        assert one.update(first) > 0
+
+
+def test_a_comparison_finds_what_was_changed_behind_our_back_and_nothing_that_is_on_its_way(server, tmp_path):
+    entries = entries_of(played())
+    with (
+        built(tmp_path, entries[: len(entries) // 2]) as database,
+        closing(PostgresCopy(server.address, SCHEMA)) as copy,
+    ):
+        copy.update(database)
+        size = database.position.size
+        update_tables(database, *archive(tmp_path / "archive", entries))
+        with database.transaction():
+            database.delete(TABLES["decisions"], entry=rows(database, "decisions")[0]["entry"])
+        assert copy.compare(database) == ([], size)
+        copy.update(database)
+        assert copy.compare(database) == ([], len(entries))
+        ucr = rows(database, "declarations")[0]["ucr"]
+        query(server, f"UPDATE declarations SET status = 'x' WHERE ucr = '{ucr}'; DELETE FROM loads")
+        query(server, "INSERT INTO participants (participant) VALUES ('nobody')")
+        assert copy.compare(database)[0] == [
+            f"declarations has 1 rows with other values, such as {ucr}",
+            f"loads lacks {len(rows(database, 'loads'))} rows",
+            "participants has 1 rows that should not be there, such as nobody",
+        ]
+        query(server, "DROP TABLE findings; ALTER TABLE goods DROP COLUMN hs")
+        assert copy.compare(database)[0] == ["it lacks findings, goods.hs"]
+        copy.check(database)
+        copy.update(database)
+        assert_same_rows(server, database)
+
+
+def test_restarts_behind_pgbouncer_in_transaction_mode(server, tmp_path):
+    with running_pgbouncer(server) as address, built(tmp_path, lodged()[0]) as database:
+        for start in range(2):
+            with closing(PostgresCopy(address, SCHEMA)) as copy:
+                copy.check(database)
+                for update in range(7):  # psycopg would prepare a statement at its sixth use
+                    with database.transaction():
+                        database.write(TABLES["participants"], [{"participant": f"{start}/{update}"}])
+                    copy.update(database)
+                assert copy.compare(database)[0] == []
+        assert_same_rows(server, database)
+
+
+def test_a_check_fails_for_an_encoding_and_for_rights_with_which_updates_would(server, tmp_path):
+    query(server, "CREATE DATABASE cyrillic ENCODING WIN1251 TEMPLATE template0")
+    cyrillic = PostgresCopy(f"{server.address}?dbname=cyrillic", SCHEMA)
+    with closing(cyrillic), pytest.raises(Misuse, match="UTF8, got WIN1251"):
+        cyrillic.check()
+    query(server, "CREATE ROLE modest LOGIN; REVOKE TEMP ON DATABASE postgres FROM PUBLIC")
+    with (
+        built(tmp_path, lodged()[0]) as database,
+        closing(PostgresCopy(f"{server.address}?user=modest", SCHEMA)) as copy,
+    ):
+        with pytest.raises(OSError, match="permission denied"):
+            copy.check()
+        query(server, 'CREATE SCHEMA "an ""odd"" name; --" AUTHORIZATION modest')
+        copy.check()
+        copy.update(database)
+        query(server, "REVOKE DELETE ON loads FROM modest")
+        with pytest.raises(OSError, match="permission denied for table loads"):
+            copy.check(database)
+        query(server, "ALTER TABLE goods OWNER TO comity; GRANT ALL ON goods, loads TO modest")
+        with pytest.raises(Misuse, match="must own the table goods"):
+            copy.check(database)
 
 
 def test_a_table_of_somebody_else_is_not_touched(server, tmp_path):

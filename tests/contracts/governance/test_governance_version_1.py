@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.governance.changes import KINDS, contract_version
 from comity.contracts.governance.payloads import CHANGE_FIELDS
@@ -76,6 +77,7 @@ def test_a_later_parameter_is_unknown_until_its_version_is_in_force(name: str) -
     contract_name, version = rule.since
     ledger = Governed.begin()
     texts = {"zones": "CN+0800 KZ+0600", "bound_roles": "truck", "goods_tolerances": "none"}
+    texts["corridor"] = pilot_corridor().text()
     limits = (rule.highest, rule.lowest) if isinstance(rule, IntegerParameter) else (texts[name],)
     change = parameter(name, next(each for each in limits if each != rule.default))
     assert ledger.propose("kz-kgd/1", change) is Outcome.PARAMETER_UNKNOWN

@@ -18,6 +18,7 @@ from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import load_authority
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from tests.contracts import corridor as c
+from tests.contracts.corridors_support import PILOT
 from tests.contracts.governing import CN_DEPUTY, KZ_DEPUTY, Governed, contract, parameter
 
 AUTHORITIES = ("kz-kgd", "cn-gacc")
@@ -28,6 +29,7 @@ TEXTS = {
     "zones": "CN+0800 KZ+0600",
     "bound_roles": "truck",
     "goods_tolerances": "27:200",
+    "corridor": PILOT,
 }
 DAY_S = 86_400
 WITNESS = format_vkey(VerifierKey("witness.example", COSIGNATURE_V1, NoteSigner.generate().public_key))

@@ -35,8 +35,8 @@ def test_every_option_that_keeps_one_value_refuses_a_second():
 
 def test_the_spelling_with_an_equals_sign_counts_too_and_a_flag_may_be_repeated():
     verify = comity.get_command(click.Context(comity), "verify")
-    with pytest.raises(click.UsageError, match="--policy is given 2 times"):
-        verify.make_context("verify", ["a", "--policy=one", "--policy", "other"])
+    with pytest.raises(click.UsageError, match="--statement is given 2 times"):
+        verify.make_context("verify", ["a", "--policy", "one", "--statement=one", "--statement", "other"])
     assert verify.make_context("verify", ["a", "--policy", "one", "--json", "--json"]).params["as_json"]
 
 

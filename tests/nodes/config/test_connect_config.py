@@ -50,12 +50,44 @@ def load(folder, text):
         (IN + 'paths = { code = "Code", resaon = "Text" }', "resaon: no statement has such a field"),
         (IN + 'defaults = { legal_base = "x" }', "no statement has such a field"),
         (IN + 'declarants = { "1" = "Agro Ltd" }', "declarants"),
+        ('[in.b]\namqp = "amqps://me@mq.example/?verify=verify_peer"', "line 7: in.b.amqp: expected options .*verify"),
+        ('[out.a]\namqp = "amqps://me@mq.example/?heartbeat=hunter2"', "got heartbeat"),
+        (IN + "mappings = 1", "line 8: in.b.mappings"),
+        (IN + 'sheet_fields = "CN"', "line 8: in.b.sheet_fields"),
+        (IN + "sheet_fields = { packages = 3 }", "in.b.sheet_fields.packages"),
+        (IN + '[in.b.sheet_fields]\nconsignor.name = "Tacheng"', "in.b.sheet_fields.consignor"),
+        (IN + 'profiles = "importers"', "in.b.profiles: is not a known key"),
+        (OUT + 'profiles = "importers"', "out.a.profiles: is not a known key"),
+        (OUT + 'format = "cn-decmessage"\nprofiles = []', "line 9: out.a.profiles"),
     ],
 )
 def test_a_mistake_is_named(tmp_path, tables, complaint):
     with pytest.raises(ConfigError, match=complaint) as raised:
         load(tmp_path, HEAD + tables)
     assert "hunter2" not in str(raised.value)
+
+
+@pytest.mark.parametrize("is_set", [False, True])
+def test_the_behaviour_of_release_0_3_0_is_a_choice(tmp_path, is_set):
+    hook = '[out.a]\nwebhook = "https://customs.example/"\nsecret_file = "secret"\n'
+    queue = '[in.b]\namqp = "amqps://me@mq.example"\npassword_file = "amqp.password"\nqueue = "q"\n'
+    hook += "delivered_on_409 = true\ntrust_refusals = true\n" * is_set
+    config = load(tmp_path, HEAD + hook + queue + "create_queue = true\n" * is_set)
+    (output,), (source,) = config.outputs, config.inputs
+    assert [output.transport.delivered_on_409, output.trusts_refusals, source.transport.creates_queue] == [is_set] * 3
+
+
+def test_spreadsheets_and_profiles_are_set_with_paths_relative_to_the_file(tmp_path):
+    drafts = OUT + 'format = "cn-decmessage"\nprofiles = "importers"\n'
+    sheets = IN + 'mappings = "suppliers"\nunique_ids = false\n'
+    sheets += '[in.b.sheet_fields]\n"consignor.name" = "塔城"\ndispatch_country = "CN"\n'
+    queue = '[in.c]\namqp = "amqps://me@mq.example/?heartbeat=30"\npassword_file = "amqp.password"\nqueue = "q"'
+    config = load(tmp_path, HEAD + drafts + sheets + queue)
+    given, plain = config.inputs
+    assert config.outputs[0].profiles == tmp_path / "importers"
+    assert (given.mappings, given.has_unique_ids) == (tmp_path / "suppliers", False)
+    assert given.sheet_fields == {"consignor.name": "塔城", "dispatch_country": "CN"}
+    assert (plain.mappings, plain.sheet_fields, plain.has_unique_ids) == (None, {}, True)
 
 
 def test_the_examples_of_the_manual_make_one_valid_file(tmp_path):

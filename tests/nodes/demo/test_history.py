@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import csv
 import datetime
 import io
 import json
@@ -75,7 +76,9 @@ async def test_the_days_add_up_to_the_handovers_in_the_log(border):
     expected = Counter()
     async for record in border.clients[KZ].movements(state="discharged"):
         handover = datetime.datetime.fromtimestamp(record["custody"]["since_ms"] / 1000 + 8 * 3600, datetime.UTC)
-        expected[str(handover.date()), record["departure"]] += record["masses_g"]["accepted"]
+        expected[str(handover.date()), record["departure"]] += sum(
+            each["mass_g"] for each in record["account"] if each["crossed"]
+        )
     assert len(expected) > 2
     assert {(each["day"], each["departure"]): each["mass_g"] for each in figures["figures"]} == expected
 
@@ -105,6 +108,25 @@ async def test_a_carrier_gets_the_certificates_of_its_own_trips_in_a_period(bord
     assert {parse_certificate(bundle.read(name)).mrn for name in bundle.namelist()} == {each["mrn"] for each in listed}
     assert own <= {each["mrn"] for each in listed}
     assert 0 < len(own) < len(trips)
+
+
+async def test_a_download_has_the_pdfs_and_an_index_if_asked(border):
+    trips = await everything(border, CARRIER, "/v1/trips", "trips", "cursor")
+    trip = next(each for each in trips if each["state"] == "discharged" and each["departure"] == KZ)
+    asked = {"from_ms": trip["planned_ms"], "until_ms": trip["planned_ms"] + 1, "pdf": True, "index": True}
+    answer = await ask(border, CARRIER, "/v1/certificates", params={**asked, "language": "ru", "second": "zh"})
+    bundle = zipfile.ZipFile(io.BytesIO(answer.content))
+    rows = csv.DictReader(io.StringIO(bundle.read("index.csv").decode("utf-8-sig")), delimiter=";")
+    (row,) = [list(each.values()) for each in rows if each["Перевозка"] == trip["mrn"]]
+    assert abs(datetime.datetime.fromisoformat(row[2]).timestamp() - trip["planned_ms"] / 1000) < 60
+    assert (row[2][-6:], row[5], float(row[6].replace(",", "."))) == (
+        "+05:00",
+        *trip["declarations"],
+        trip["mass_g"] / 1000,
+    )
+    proof, printed = row[7].split()
+    assert parse_certificate(bundle.read(proof)).mrn == trip["mrn"]
+    assert bundle.read(printed).startswith(b"%PDF")
 
 
 async def test_trouble_comes_first_and_only_a_truck_that_may_pass_gets_a_code(border):
@@ -163,6 +185,22 @@ async def test_what_the_gateway_seals_is_hidden_on_the_ledger_and_opens_for_the_
     assert (await ask(border, OFFICER, f"/v1/declarations/{ucr}/documents/{document['sha256']}")).content == invoice
 
 
+async def test_search_finds_open_fields_for_those_who_may_see_them_and_sealed_ones_for_nobody(border):
+    payload = declaration([{"hs": "440710", "description": "Larch planks", "mass_g": 1000}])
+    payload["content"] |= {"consignee": "Qaragai Timber", "documents": [{"kind": "invoice", "number": "INV-77/2031"}]}
+    draft = {"kind": "declaration.lodge", "subject": "SEARCHED-1", "payload": payload}
+    sealed = await ask(border, DECLARANT, "/v1/seal/declaration", "POST", json=draft)
+    await border.traffic.say(DECLARANT, KZ, "declaration.lodge", "SEARCHED-1", with_bytes(sealed.text)["payload"])
+
+    async def found(who, text):
+        return [each["subject"] for each in (await ask(border, who, "/v1/lookup", params={"q": text})).json()["found"]]
+
+    for text in ("larch", "inv 77 2031"):
+        assert await found(OFFICER, text) == await found(DECLARANT, text) == ["SEARCHED-1"]
+        assert await found("kz/urzhar-meat", text) == []
+    assert await found(OFFICER, "qaragai") == []
+
+
 async def test_the_mirror_tells_undecided_goods_from_refused_ones(border):
     say = border.traffic.say
     for number, mass_g in ((1, 2_000), (2, 5_000)):
@@ -188,6 +226,14 @@ async def test_a_list_is_enrolled_once_and_a_faulty_list_not_at_all(border, tmp_
         sheet.write_text("\n".join(["id;key", *rows[:count]]))
         result = await run(*command, "--list", sheet)
         assert (result.returncode, summary in result.stdout) == (0, True), result.stdout
+    hidden, year = PrivateKey.generate(ES256).public, time.gmtime().tm_year + 2
+    sheet.write_text(f"id;key;role;valid until\nkz/truck/t-304;{hidden.cose_key.hex()};Customs officer;31.12.{year}")
+    result = await run(*command, "--list", sheet)
+    assert "row 2, kz/truck/t-304: ENROLLED AS customs.officer" in result.stdout
+    (enrolled,) = (await ask(border, OFFICER, "/v1/participants/kz/truck/t-304")).json()["record"]["keys"]
+    assert (
+        enrolled["valid_until_ms"] == datetime.datetime.fromisoformat(f"{year}-12-31T23:59:59+05:00").timestamp() * 1000
+    )
     key = rows[0].partition(";")[2]
     lines = [
         "id,key",

@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from comity.contracts.queries.mentions import MAX_NAMES_PER_STATEMENT
 from comity.contracts.queries.search import fold, split_position
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement
@@ -96,6 +97,20 @@ def test_a_text_is_found_as_people_type_it(typed: str, mention: tuple[str, str])
     found, _ = ledger.index.find("text", fold(typed), limit=50)
     assert {split_position(each.position)[1:3] for each in found} == {mention}
     assert [each.key for each in found] == ledger.find(*mention)
+
+
+def test_a_declaration_is_found_by_its_parties_documents_and_first_goods() -> None:
+    ledger = Ledger()
+    goods = [{"description": f"Пшеница, партия {number}"} for number in range(MAX_NAMES_PER_STATEMENT)]
+    named = {"consignee": "塔城粮油", "parties": [{"name": "Abai Agro", "contact": "Aliya"}], "goods": goods}
+    ledger.append(("declaration.lodge", UCR, {"content": {**named, "documents": [{"number": "INV 2026/117"}]}}))
+
+    def found(typed: str) -> set[str]:
+        return {each.key for each in ledger.index.find("text", fold(typed), limit=500)[0]}
+
+    for typed in ("粮油", "abai agro", "inv-2026-117", "пшеница", "партия 96"):
+        assert found(typed) == {f"declaration/{UCR}"}, typed
+    assert found("Aliya") == found("партия 97") == set()
 
 
 def test_matches_of_a_part_come_in_pages_without_gap_or_repetition() -> None:
@@ -200,6 +215,7 @@ def dumb(chain: Chain) -> dict[tuple[str, str], list[str]]:
             names += [("participant", payload["truck"]), ("participant", payload["carrier"])]
         if "content" in payload:
             names += [("container", box) for box in payload["content"]["containers"]]
+            names += [("name", each["number"]) for each in payload["content"]["documents"]]
         if entry.kind == "escort.seal":
             names += [("seal", seal["id"]) for seal in payload["seals"]]
             names += [("participant", seal["device"]) for seal in payload["seals"]]

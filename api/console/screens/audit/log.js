@@ -67,13 +67,13 @@ function listOf(query) {
     ...(period && timesOf(period)),
   };
   const source = { key: withQuery("log", { ...filter, steps }), load: () => loadEntries(filter, steps) };
-  return { period, steps, source };
+  return { period, steps, filter, source };
 }
 
 export const preloadLog = ({ query }) => preload(listOf(query).source);
 
 export function Log({ query }) {
-  const { period, steps, source } = listOf(query);
+  const { period, steps, filter, source } = listOf(query);
   const result = useSource(source);
   const columns = [
     {
@@ -96,12 +96,13 @@ export function Log({ query }) {
     },
     { title: "SHA-256", value: ({ id }) => id, exportOnly: true },
   ];
+  const loadAll = async () => (await loadEntries(filter, Number.POSITIVE_INFINITY)).rows;
   const list = ({ rows, before }) => {
     const more =
       before !== null &&
       html`<${Button} small data-more onClick=${() => setQuery({ steps: steps + 1 })}>${t("log.earlier", { n: decimal(before) })}<//>`;
     const empty = html`<${Empty} icon="scroll-text" title=${t("log.empty")}>${t("period.advice")}<//>`;
-    return html`<${Card} flush><${Table} label=${t("log.title")} csv="log" columns=${columns} rows=${rows} pageSize=${25} rowKey=${({ index }) => index} more=${more} empty=${empty} /><//>`;
+    return html`<${Card} flush><${Table} label=${t("log.title")} csv="log" columns=${columns} rows=${rows} pageSize=${25} rowKey=${({ index }) => index} more=${more} loadAll=${loadAll} empty=${empty} /><//>`;
   };
   const actions = html`
     <${Button} variant="quiet" icon="refresh-cw" onClick=${result.reload}>${t("log.refresh")}<//>

@@ -4,6 +4,7 @@ import { getCached, useData } from "../../core/data.js";
 import { decimal, mass } from "../../core/format.js";
 import { ifRefused, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { documentNumber } from "../../core/names.js";
 import { Badge, Card, html, RecordLink, Status, stateName, Table } from "../../ui/index.js";
 import { KINDS_PATH, kindTitle, useKinds } from "./kinds.js";
 
@@ -24,12 +25,12 @@ function problemText({ cause, codes, lacking }, unit) {
   return [what, lacking && amountText(unit, lacking), codes.join(", ")].filter(Boolean).join(" · ");
 }
 
-const COLUMNS = () => [
+const columnsOf = (rows, neededTitle) => [
   { title: t("field.kind"), value: ({ kind }) => kindTitle(kind) },
   {
-    title: t("field.id"),
+    title: t("certificate.printed_number"),
     value: ({ id }) => id,
-    cell: ({ id }) => (id ? html`<${RecordLink} contract="document" subject=${id}>${id.split("/").pop()}<//>` : "—"),
+    cell: ({ id, number }) => (id ? html`<${RecordLink} contract="document" subject=${id}>${number}<//>` : "—"),
   },
   {
     title: t("field.state"),
@@ -38,34 +39,55 @@ const COLUMNS = () => [
         ? html`<${Badge} tone="danger">${problemText(problem, unit)}<//>`
         : html`<${Status} of="document" state=${status} />`,
   },
-  { title: t("certificate.written_off"), type: "number", cell: ({ unit, amount }) => amountText(unit, amount) || "—" },
+  rows.some(({ needed }) => needed) && {
+    title: neededTitle,
+    type: "number",
+    cell: ({ unit, needed }) => (needed ? amountText(unit, needed) : "—"),
+  },
+  rows.some(({ uses }) => uses.length > 0) && { title: t("certificate.written_off"), type: "number", cell: writtenOff },
 ];
+
+/** The total, and each movement that makes it up. */
+function writtenOff({ unit, uses }) {
+  const total = uses.reduce((sum, { amount }) => sum + amount, 0);
+  const mrns = [...new Set(uses.map(({ mrn }) => mrn))];
+  const link = (mrn) => html`<span class="subline"><${RecordLink} contract="escort" subject=${mrn} /></span>`;
+  return html`${total ? amountText(unit, total) : "—"}${mrns.map(link)}`;
+}
+
+/** One row for each document that is presented or was used, and one for each problem. */
+function rowsOf({ kinds, written_off = [] }) {
+  const documents = new Map(written_off.map((each) => [each.id, { ...each, needed: 0 }]));
+  for (const { kind, unit, documents: found } of kinds)
+    for (const each of found)
+      documents.set(each.id, { kind, unit, ...each, needed: (documents.get(each.id)?.needed ?? 0) + each.amount });
+  const problems = kinds.flatMap(({ kind, unit, problems: found }) =>
+    found.map((problem) => {
+      const id = problem.document?.includes("/") ? problem.document : null;
+      return { kind, unit, id, number: id && documentNumber(id), ...documents.get(id), problem };
+    }),
+  );
+  const sound = [...documents.values()].filter(({ id }) => problems.every((problem) => problem.id !== id));
+  return [...problems, ...sound].map((row) => ({ ...row, uses: written_off.filter(({ id }) => id === row.id) }));
+}
 
 /** @param {{ collection: "declarations" | "movements", subject: string }} props */
 export function Coverage({ collection, subject }) {
-  return html`<${CoverageCard} data=${useData(pathOf(collection, subject), { every_ms: REFRESH_MS }).data} />`;
+  const { data } = useData(pathOf(collection, subject), { every_ms: REFRESH_MS });
+  const neededTitle = t(collection === "declarations" ? "certificate.needed_for_rest" : "certificate.needed");
+  return html`<${CoverageCard} data=${data} neededTitle=${neededTitle} />`;
 }
 
 /** `data` is the gateway's answer on the documents that goods need. */
-export function CoverageCard({ data }) {
+export function CoverageCard({ data, neededTitle = t("certificate.needed") }) {
   useKinds();
   // A network without the contract `document` has nothing to show.
   if (!data) return null;
-  const rows = data.kinds.flatMap(({ kind, unit, documents, problems }) => [
-    ...problems.map((problem) => ({
-      kind,
-      unit,
-      problem,
-      id: problem.document?.includes("/") ? problem.document : null,
-    })),
-    ...documents
-      .filter(({ id }) => !problems.some(({ document }) => document === id))
-      .map((each) => ({ kind, unit, ...each })),
-  ]);
+  const rows = rowsOf(data);
   return html`
     <${Card} id="certificates" flush title=${t("contract.document")} count=${rows.length}
       actions=${!data.complete && html`<${Badge} tone="danger">${t("certificate.incomplete")}<//>`}>
-      <${Table} plain label=${t("contract.document")} columns=${COLUMNS()} rows=${rows} rowTone=${({ problem }) => problem && "danger"}
+      <${Table} plain label=${t("contract.document")} columns=${columnsOf(rows, neededTitle)} rows=${rows} rowTone=${({ problem }) => problem && "danger"}
         empty=${html`<p class="card-section muted">${t("certificate.none")}</p>`} />
     <//>
   `;

@@ -4,6 +4,7 @@ import { getCached } from "../../core/data.js";
 import { date, mass } from "../../core/format.js";
 import { subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { documentNumber, participantName } from "../../core/names.js";
 import { href, setQuery } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
 import { Badge, Card, EntryLink, Facts, html, Payload, RecordLink, Status, Table, Time } from "../../ui/index.js";
@@ -15,7 +16,9 @@ import { amountText } from "./coverage.js";
 import { FORMS } from "./forms.js";
 import { KINDS_PATH, kindTitle, useKinds } from "./kinds.js";
 
-const link = (contract, subject) => subject && html`<${RecordLink} contract=${contract} subject=${subject} />`;
+const link = (contract, subject) =>
+  subject &&
+  html`<${RecordLink} contract=${contract} subject=${subject}>${contract === "document" ? documentNumber(subject) : subject}<//>`;
 
 function Standing({ record }) {
   const sides = {
@@ -30,7 +33,7 @@ function Standing({ record }) {
         sides[side].time_ms &&
         html`<${EntryLink} id=${sides[side].statement}><${Time} ms=${sides[side].time_ms} /><//>`,
     ],
-    [t("entry.by"), (side) => sides[side].by],
+    [t("entry.by"), (side) => participantName(sides[side].by)],
     [t("field.reason"), (side) => sides[side].reason && html`<${Reason} text=${sides[side].reason} />`],
     record.recognition.waived && [t("certificate.waived"), (side) => side === record.partner && t("yes")],
   ];
@@ -69,11 +72,11 @@ function Body({ view: { record } }) {
   useKinds();
   const facts = [
     [t("certificate.kind"), kindTitle(record.kind)],
-    [t("certificate.issued_by"), `${authorityName(record.authority)} · ${record.issued.by}`],
+    [t("certificate.issued_by"), `${authorityName(record.authority)} · ${participantName(record.issued.by)}`],
     [t("field.valid_from"), record.valid_from && date(record.valid_from)],
     [t("field.valid_until"), record.valid_until && date(record.valid_until)],
     [t("field.name"), record.name],
-    [t("field.holders"), record.holders.join(", ")],
+    [t("field.holders"), record.holders.map(participantName).join(", ")],
     [t("field.ucr"), link("declaration", record.ucr)],
     [t("movement"), link("escort", record.mrn)],
     [t("certificate.replaces"), link("document", record.replaces)],
@@ -102,7 +105,7 @@ function Body({ view: { record } }) {
 }
 
 profiles.set("document", {
-  title: (subject, view) => `${kindTitle(subject.split("/")[0])} ${view?.record.number ?? subject.split("/").pop()}`,
+  title: (subject, view) => `${kindTitle(subject.split("/")[0])} ${view?.record.number ?? documentNumber(subject)}`,
   list: () => ({ href: href("certificates"), label: t("contract.document") }),
   Body,
   headline({ tasks, record }) {

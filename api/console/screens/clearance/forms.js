@@ -2,13 +2,15 @@
 
 import { cached, recall, useData } from "../../core/data.js";
 import { date, ownCountry } from "../../core/format.js";
+import { exampleNumber, useFormats } from "../../core/formats.js";
 import { get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { href } from "../../core/router.js";
 import { Button, html, Notice, SelectField, TextField, useCheck } from "../../ui/index.js";
 import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { SchemaField } from "../records/schema-fields.js";
+import { loadChanges } from "./changes.js";
 
-const EXAMPLE_NUMBERS = { KZ: "57608/201226/0000123", CN: "940520261000000123" };
 const BASIS_KEY = "legal-basis";
 
 /** The latest legal basis that both sides have registered or, without a register, the one that this side cited last. */
@@ -55,7 +57,7 @@ function LegalBasis({ form, schema, record }) {
 }
 
 function NationalNumber({ form, schema }) {
-  const example = EXAMPLE_NUMBERS[ownCountry()];
+  const example = exampleNumber(useFormats().data ?? [], ownCountry());
   return html`<${TextField} form=${form} name="number" label=${t("declaration.own_number")} optional=${!schema.required.includes("number")}
     hint=${example && t("form.example", { text: example })} />`;
 }
@@ -77,16 +79,19 @@ const notice =
   (key, tone = "info") =>
   ({ record }) =>
     html`<${Notice} tone=${tone}>${t(key, { version: record.version })}<//>`;
-/** A correction restates the whole content, so it starts from the statement that has the present one. */
-function presentContent({ view: { history, record } }) {
-  const stated = history.find(({ id }) => id === (record.content_statement ?? record.lodged.statement));
-  return { content: stated?.payload.content };
+
+/** A corrected content is entered in the goods editor, which signs the result with it. */
+function CorrectedContent({ form, record }) {
+  const isCorrected = form.get("result") === "corrected";
+  useCheck(form, "#editor", () => isCorrected && t("correct.in_editor"));
+  const editor = html`<${Button} id=${form.idOf("#editor")} variant="primary" data-correct href=${href("correct", record.ucr, "control")}>${t("correct.open")}<//>`;
+  return isCorrected && html`<div>${editor}</div>`;
 }
 
-const CorrectedContent = ({ form, schema }) =>
-  form.get("result") === "corrected" &&
-  html`<${SchemaField} form=${form} name="content" schema=${schema.properties.content} />`;
-
+const withAmendment = { evidence: async ({ view }) => ({ changes: await loadChanges(view, true) }) };
+const withNewVersion = {
+  evidence: async ({ view }) => (view.record.version > 1 ? { changes: await loadChanges(view, false) } : {}),
+};
 const recognition = { fields: { reason: {}, legal_basis: LegalBasis } };
 
 /** @type {Record<string, import("../records/profiles.js").FormDesign>} */
@@ -94,11 +99,11 @@ export const FORMS = {
   register: { fields: { note: {} } },
   accept: { fields: { number: NationalNumber, note: {} } },
   control: { fields: { control: {}, note: {} } },
-  control_result: { initial: presentContent, fields: { result: {}, content: CorrectedContent, note: {} } },
-  correct: { initial: presentContent, fields: { reason: {}, content: {} } },
+  control_result: { fields: { result: {}, content: CorrectedContent, note: {} } },
   release: { intro: notice("declaration.release.about"), fields: { note: {} } },
   clear: { fields: { note: {} } },
   recognise: {
+    ...withNewVersion,
     intro: notice("declaration.recognise.about"),
     fields: { number: NationalNumber, ...recognition.fields },
   },
@@ -106,7 +111,9 @@ export const FORMS = {
   suspend_recognition: recognition,
   resume_recognition: recognition,
   withdraw_recognition: recognition,
-  accept_amendment: { fields: { note: {} } },
+  accept_amendment: { ...withAmendment, fields: { note: {} } },
+  // A request whose envelope never arrives must still be refusable.
+  refuse_amendment: { evidence: (context) => withAmendment.evidence(context).catch(() => ({})) },
   request_invalidation: { omit: ["declarant"] },
   declare_import: { fields: { number: NationalNumber, note: {} }, omit: ["receipt"] },
   amend_import: aboutImport(),

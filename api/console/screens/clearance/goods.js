@@ -2,23 +2,44 @@
 
 import { cached, useData } from "../../core/data.js";
 import { decimal, fileSize, mass, money } from "../../core/format.js";
-import { get, ifRefused, subjectPath } from "../../core/gateway.js";
+import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
-import { errorText } from "../../core/terms.js";
-import { Badge, Card, html, Icon, Notice, Table } from "../../ui/index.js";
+import { countryName, errorText } from "../../core/terms.js";
+import {
+  Badge,
+  Card,
+  documentKindName,
+  html,
+  Icon,
+  Notice,
+  Payload,
+  quantityText,
+  Table,
+  valueName,
+} from "../../ui/index.js";
 import { OpenFile } from "../records/files.js";
+import { sumOf, valueSums } from "./figures.js";
 
 const RETRY_MS = 3_000;
+const PAGE_ITEMS = 50;
 
 export const declarationPath = (ucr) => `v1/declarations/${subjectPath(ucr)}`;
 export const Confidential = () =>
   html`<span class="muted nowrap"><${Icon} name="lock" /> ${t("declaration.hidden")}</span>`;
 const mayOpen = (caller) => caller.isOfficer || caller.isDeclarant;
 
-async function fetchContent({ ucr, content }, caller) {
+export const contentPath = (ucr, statement) => query(`${declarationPath(ucr)}/content`, { statement });
+
+/** Open a statement's content, or else the present one. The gateway logs every opening, so a statement's is kept. */
+export function openContent(ucr, statement) {
+  const path = contentPath(ucr, statement);
+  return statement ? cached(path, () => get(path), Infinity) : get(path);
+}
+
+async function fetchContent({ ucr, content, content_statement: statement }, caller) {
   let refusal = null;
   if (content.envelope_sha256 && mayOpen(caller)) {
-    const opened = await get(`${declarationPath(ucr)}/content`).catch((error) => {
+    const opened = await openContent(ucr, statement).catch((error) => {
       // The other side's envelope may still be on its way.
       if (error.code === "attachment_not_copied") throw error;
       refusal = ifRefused(error)(error);
@@ -65,75 +86,76 @@ export function DangerNotice({ contents }) {
   );
 }
 
-// The codes of UN/ECE Recommendation 20 that have a name here.
-export const UNITS = ["KGM", "TNE", "LTR", "MTQ", "MTK", "H87", "NPR", "HEA", "XPK"];
-const unitKey = (unit) => (unit === "KGM" ? "unit.kg" : `quantity.${unit}`);
-export const unitText = (unit) => (hasWord(unitKey(unit)) ? `${t(unitKey(unit), { n: "" }).trim()} (${unit})` : unit);
-
-export function quantityText({ amount, unit }) {
-  const key = unitKey(unit);
-  return hasWord(key) ? t(key, { n: decimal(amount) }) : `${decimal(amount)} ${unit}`;
-}
-
-/** The declaration's own total, or the sum of its items if they share one currency. */
-export function totalValue({ value, goods }) {
-  if (value) return value;
-  const currency = goods[0]?.value?.currency;
-  if (!currency || goods.some((each) => each.value?.currency !== currency)) return null;
-  return { amount: goods.reduce((sum, each) => sum + each.value.amount, 0), currency };
-}
-
 function Codes({ item: { hs, tariff_codes: codes = [] } }) {
+  // A bare country code before a tariff code would read as the origin of the goods.
   const national = ({ country, code, extension }) =>
-    html`<div class="small muted nowrap">${[country, code, extension].filter(Boolean).join(" ")}</div>`;
-  return html`<strong class="mono">${hs}</strong>${codes.map(national)}`;
+    html`<div class="small muted">${t("goods.tariff", { country })} <span class="nowrap">${[code, extension].filter(Boolean).join(" ")}</span></div>`;
+  return html`<strong class="mono nowrap">${hs}</strong>${codes.map(national)}`;
 }
 
+// The fields of an item that have a place of their own in the table. Any other follows the description.
+const IN_COLUMNS = /^(hs|tariff_codes|description|dangerous|origin|(gross_)?mass_g|quantities|packages|value)$/;
+
+function Description({ item, fallback }) {
+  const rest = Object.fromEntries(Object.entries(item).filter(([name]) => !IN_COLUMNS.test(name)));
+  return html`
+    <div class="goods-text">
+      ${item.description || fallback}
+      ${item.dangerous && html`<div><${Badge} tone="danger">${dangerText(item.dangerous)}<//></div>`}
+      <div class="small inline-facts"><${Payload} value=${rest} parent="goods" /></div>
+    </div>
+  `;
+}
+
+function Measures({ item: { mass_g, gross_mass_g, quantities = [], packages } }) {
+  const line = (label, text) =>
+    html`<div class="small muted">${label && `${label} `}<span class="nowrap">${text}</span></div>`;
+  return html`
+    <div>${mass(mass_g) || "—"}</div>
+    ${gross_mass_g && line(t("goods.gross"), mass(gross_mass_g))}
+    ${quantities.map((each) => line(each.kind && valueName("kind", each.kind), quantityText(each)))}
+    ${typeof packages === "number" && line("", t("quantity.XPK", { n: decimal(packages) }))}
+  `;
+}
+
+/** Every field of every item. The totals are sums: the invoice's own total is not part of this table. */
 export function GoodsTable({ content, name }) {
-  const { goods } = content;
-  const isSealed = Boolean(content.envelope_sha256);
-  const orSealed = (shown) => shown || (isSealed ? html`<${Confidential} />` : "—");
-  const total = totalValue(content);
+  const goods = content.goods.map((item, at) => ({ item, number: at + 1 }));
+  const absent = content.envelope_sha256 ? html`<${Confidential} />` : "—";
   const withTotal = (text) => (goods.length > 1 ? text : undefined);
-  const description = (item) => html`
-    ${orSealed(item.description)}
-    ${item.specification && html`<div class="small muted">${item.specification}</div>`}
-    ${item.dangerous && html`<div><${Badge} tone="danger">${dangerText(item.dangerous)}<//></div>`}
-  `;
-  const quantities = (item) => html`
-    ${mass(item.mass_g) || (!item.quantities && "—")}
-    ${item.quantities?.map((each) => html`<div class=${item.mass_g && "small muted"}>${quantityText(each)}</div>`)}
-  `;
+  const sums = valueSums(content.goods).map((each) => html`<div>${money(each)}</div>`);
   const columns = [
     {
-      title: t("field.hs"),
-      value: ({ hs }) => hs,
-      cell: (item) => html`<${Codes} item=${item} />`,
+      title: t("goods.hs"),
+      value: ({ item }) => item.hs,
+      cell: ({ item, number }) =>
+        html`<div class="goods-code">${goods.length > 1 && html`<span class="muted">${number}.</span>`}<div><${Codes} item=${item} /></div></div>`,
       total: withTotal(t("goods.total")),
     },
-    { title: t("field.description"), value: (item) => item.description, cell: description },
-    goods.some(({ packages }) => packages) && {
-      title: t("field.packages"),
-      type: "number",
-      value: ({ packages }) => packages,
-    },
     {
-      title: t("goods.mass"),
-      type: "number",
-      value: ({ mass_g }) => (mass_g ? mass_g / 1000 : null),
-      cell: quantities,
-      total: withTotal(mass(goods.reduce((sum, { mass_g }) => sum + (mass_g ?? 0), 0))),
+      title: t("field.description"),
+      value: ({ item }) => item.description,
+      cell: ({ item }) => html`<${Description} item=${item} fallback=${absent} />`,
     },
+    { title: t("goods.origin"), value: ({ item }) => item.origin && countryName(item.origin) },
+    {
+      title: t("goods.net"),
+      type: "number",
+      value: ({ item }) => (item.mass_g ? item.mass_g / 1000 : null),
+      cell: ({ item }) => html`<${Measures} item=${item} />`,
+      total: withTotal(mass(sumOf(content.goods, (item) => item.mass_g))),
+    },
+    { title: t("field.packages"), type: "number", value: ({ item }) => item.packages, exportOnly: true },
     {
       title: t("field.value"),
       type: "number",
-      value: ({ value }) => value && money(value),
-      sortBy: ({ value }) => value?.amount,
-      cell: ({ value }) => (value ? money(value) : goods.length === 1 ? orSealed(total && money(total)) : "—"),
-      total: withTotal(orSealed(total && money(total))),
+      value: ({ item }) => item.value && money(item.value),
+      sortBy: ({ item }) => item.value?.amount,
+      cell: ({ item }) => (item.value ? money(item.value) : absent),
+      total: withTotal(sums.length ? sums : absent),
     },
   ];
-  return html`<${Table} plain=${goods.length < 10} label=${name} csv=${name} columns=${columns} rows=${goods} pageSize=${20} />`;
+  return html`<div class="goods-table"><${Table} plain=${goods.length < 10} label=${name} csv=${name} columns=${columns} rows=${goods} pageSize=${PAGE_ITEMS} /></div>`;
 }
 
 /** List the files once, since that is logged too. The other side's files may still be on their way. */
@@ -150,30 +172,9 @@ function useFiles({ ucr, content, attachments }, caller) {
   return useData(key, { load, every_ms: RETRY_MS });
 }
 
-// Codes of the EAEU's classifier and of UN/EDIFACT for the commonest documents.
-const DOCUMENT_CODES = new Map(
-  Object.entries({
-    "04021": "invoice",
-    380: "invoice",
-    "03011": "contract",
-    "04131": "packing_list",
-    271: "packing_list",
-    "02015": "cmr",
-    730: "cmr",
-  }),
-);
-
 function documentName({ kind, number, certificate }) {
-  const names = [
-    certificate,
-    DOCUMENT_CODES.get(kind),
-    kind
-      .toLowerCase()
-      .replace(/ certificate$/, "")
-      .replaceAll(" ", "_"),
-  ];
-  const known = names.find((name) => hasWord(`document.code.${name}`));
-  return `${known ? t(`document.code.${known}`) : kind} ${number}`;
+  const key = `document.code.${certificate}`;
+  return `${hasWord(key) ? t(key) : documentKindName(kind)} ${number}`;
 }
 
 /** The documents that a declaration cites, and the files that were attached to it. */

@@ -2,8 +2,7 @@
 
 import { mass, money } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
-import { Badge, Card, EntryLink, html, Status, Table, Time } from "../../ui/index.js";
-import { quantityText } from "./goods.js";
+import { Badge, Card, EntryLink, html, quantityText, Status, Table, Time } from "../../ui/index.js";
 
 const MAX_CODES_SHOWN = 5;
 

@@ -1,18 +1,23 @@
 // The fleet board: every trip under way, with trouble first. And the trips of a period, with their certificates.
 
 import { preload, useSource } from "../../core/data.js";
-import { download } from "../../core/files.js";
+import { fetchFile, saveBlob } from "../../core/files.js";
 import { decimal, duration } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
-import { t } from "../../core/i18n.js";
+import { language, t } from "../../core/i18n.js";
+import { chosenPost, usePost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import { ActionButton, Button, Card, Empty, html, Loaded, Notice, Page, Table, Tabs } from "../../ui/index.js";
 import { CorridorMap } from "../../ui/map.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
-import { mayPass } from "./pass.js";
+import { PostPicker } from "../../ui/post.js";
+import { mayPass, secondLanguage } from "./pass.js";
 import { matches, STAGES, tripColumns, useFleet } from "./trips.js";
 
 const MAX_LISTED_TRIPS = 5_000;
+// The gateway's limit on the PDFs of one download.
+const MAX_PRINTED = 200;
+const BUNDLE_TIMEOUT_MS = 30 * 60_000;
 const HISTORY_DAYS = 7;
 const SOON_MS = 15 * 60_000;
 // Addresses of the earlier console that listed finished movements.
@@ -39,6 +44,7 @@ const TripFilter = ({ text }) => html`
 
 function Actions({ caller }) {
   return html`
+    <${PostPicker} />
     ${caller.isCarrier && html`<${Button} variant="primary" icon="plus" href=${href("request")}>${t("trip.do.request")}<//>`}
     ${caller.isOfficer && html`<${Button} variant="primary" icon="plus" href=${href("plan")}>${t("movement.do.plan")}<//>`}
   `;
@@ -85,7 +91,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
     <${Tabs} label=${t("fleet.stages")} tabs=${tabs} />
     <div class="filters"><${TripFilter} text=${text} /></div>
     <${Card} flush>
-      <${Table} label=${t("fleet.title")} csv="fleet" columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
+      <${Table} label=${t("fleet.title")} csv="fleet" more=${!complete} columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
         rowKey=${(trip) => trip.mrn} rowTone=${(trip) => trip.trouble && "danger"} />
     <//>
   `;
@@ -104,23 +110,39 @@ export function Fleet({ params: [state = ""], query, caller }) {
   return html`<${LiveBoard} filter=${query.show ?? state} query=${query} caller=${caller} />`;
 }
 
-const tripsSource = (times) => ({
-  key: withQuery("trips", times),
-  load: () => getAll("v1/trips", "trips", times, MAX_LISTED_TRIPS + 1),
+const tripsSource = (filter) => ({
+  key: withQuery("trips", filter),
+  load: () => getAll("v1/trips", "trips", filter, MAX_LISTED_TRIPS + 1),
 });
 
-export const preloadTrips = ({ query }) => preload(tripsSource(timesOf(periodOf(query, HISTORY_DAYS))));
+export const preloadTrips = ({ query }) =>
+  preload(tripsSource({ ...timesOf(periodOf(query, HISTORY_DAYS)), post: chosenPost.value }));
+
+/** Printing is slow, so a long period is offered only as proof files. Both downloads have an index. */
+function Downloads({ period, post, trips }) {
+  const save = (pdf) => async () => {
+    const languages = { language: language.value, second: secondLanguage() };
+    const path = withQuery("v1/certificates", { ...timesOf(period), post, index: true, pdf, ...languages });
+    saveBlob(await fetchFile(path, undefined, BUNDLE_TIMEOUT_MS), `certificates-${period.from}-${period.to}.zip`);
+  };
+  const isLong = trips.length > MAX_PRINTED;
+  return html`
+    ${isLong && html`<span class="small muted">${t("trips.too_many_pdfs", { n: MAX_PRINTED })}</span>`}
+    <${ActionButton} id="certificates" icon="download" action=${save(true)} disabled=${!trips.length || isLong}>${t("trips.certificates")}<//>
+    <${ActionButton} id="proof-files" variant="quiet" action=${save(false)} disabled=${!trips.length}>${t("trips.without_pdfs")}<//>
+  `;
+}
 
 export function Trips({ query, caller }) {
   const period = periodOf(query, HISTORY_DAYS);
   const times = timesOf(period);
-  const result = useSource(tripsSource(times), 30_000);
-  const saveAll = () => download(withQuery("v1/certificates", times), `certificates-${period.from}-${period.to}.zip`);
-  const action = html`
-    <${ActionButton} id="certificates" icon="download" action=${saveAll} disabled=${!result.data?.length}>${t("trips.certificates")}<//>
-  `;
+  const filter = { ...times, post: usePost() };
+  const result = useSource(tripsSource(filter), 30_000);
+  const isWanted = (trip) => matches(trip, query.q ?? "");
+  const loadAll = async () => (await getAll("v1/trips", "trips", filter)).filter(isWanted);
+  const action = html`<${PostPicker} /><${Downloads} period=${period} post=${filter.post} trips=${result.data ?? []} />`;
   const list = (trips) => {
-    const rows = trips.filter((trip) => matches(trip, query.q ?? ""));
+    const rows = trips.filter(isWanted);
     const { vehicle, mrn, planned, way, status, carrier, mass } = tripColumns();
     const total = decimal(Math.round(rows.reduce((sum, trip) => sum + (trip.mass_g ?? 0), 0) / 1000));
     const columns = [
@@ -136,6 +158,7 @@ export function Trips({ query, caller }) {
       ${trips.length > MAX_LISTED_TRIPS && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
       <${Card} flush>
         <${Table} label=${t("trips.title")} csv="trips-${period.from}-${period.to}" columns=${columns} rows=${rows} pageSize=${25}
+          more=${trips.length > MAX_LISTED_TRIPS} loadAll=${loadAll}
           rowKey=${(trip) => trip.mrn} empty=${html`<${Empty} icon="calendar" title=${t("trips.empty")}>${t("period.advice")}<//>`} />
       <//>
     `;

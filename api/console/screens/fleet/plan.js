@@ -1,15 +1,17 @@
 // A carrier's request for a trip, and the plan that customs makes of it.
 
+import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
-import { mass, ownCountry } from "../../core/format.js";
+import { dateTime, mass, ownCountry } from "../../core/format.js";
 import { authorities, get, getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { postName } from "../../core/terms.js";
+import { authorityName } from "../../core/terms.js";
 import {
   Button,
   Card,
   CheckboxesField,
+  Facts,
   FormError,
   html,
   ListField,
@@ -17,26 +19,26 @@ import {
   MassField,
   MinutesField,
   MomentField,
+  Notice,
   NumberField,
   Page,
   RadioField,
-  SelectField,
   SignForm,
   TextField,
   useForm,
+  VehicleField,
 } from "../../ui/index.js";
-import { vehicleName } from "../../ui/map.js";
+import { hasGoodsLeft } from "../clearance/remainder.js";
 import { newReference } from "../lodging/content.js";
 import { CONTAINER_PATTERN, PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { loadDeclarations } from "../lodging/list.js";
+import { FirmField, PostField, ROLES_OF_FIELD } from "../records/named-fields.js";
 import { wayOf } from "./trips.js";
 
-const VEHICLE_PATTERN = "^(fleet/[A-Z0-9-]+|[A-Z]{2}/[^\\s/a-zА-Яа-я]+)$";
 const PLACE_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+@-?[0-9]+,-?[0-9]+)$";
 const MRN_VALUES = "0123456789A?BCDEFGHIJK?LMNOPQRSTU?VWXYZ";
 const NEW_ROUTE = "new";
 const DEFAULT_ROUTE = { corridor_m: 500, limit_to_border_s: 7_200, limit_to_destination_s: 7_200 };
-const LEFTOVER_SHARE = 0.03;
 const RECENT_TRIPS = 200;
 
 /** A new movement reference number: year, country, twelve random characters, the procedure, and a check digit. */
@@ -50,35 +52,30 @@ const unique = (values) => [...new Set(values.filter(Boolean))];
 const trimmed = (values) =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== null));
 
-// A little always seems to be left, because trucks weigh slightly less than was declared.
-const hasGoodsLeft = ({ consignment, content }) =>
-  !consignment || consignment.to_come_g > LEFTOVER_SHARE * content.gross_mass_g;
-
-/** What the form offers: goods that may travel, the vehicles and routes of recent trips, and the posts. */
+/** What the form offers: goods that may travel, and the vehicles and routes of recent trips. */
 async function loadChoices(caller) {
   const filter = { status: "released", recognition: "recognised", home: caller.seesAll ? caller.authority : "" };
-  const [{ rows }, trips, { parameters }, { places }] = await Promise.all([
+  const [{ rows }, trips] = await Promise.all([
     loadDeclarations(filter),
     getAll("v1/trips", "trips", {}, RECENT_TRIPS),
-    get("v1/parameters"),
-    get("v1/map"),
   ]);
   // The latest trip between each pair of posts gives its route and time limits.
   const latest = [...Map.groupBy(trips, (trip) => wayOf(trip)).values()].map(([trip]) => trip);
   const records = await Promise.all(latest.map(({ mrn }) => get(`v1/movements/${mrn}`).then(({ record }) => record)));
-  const withPosition = (code) => {
-    const known = places.find((place) => place.code === code);
-    return code.includes("/") && known ? `${code}@${known.latitude_udeg},${known.longitude_udeg}` : code;
-  };
-  return {
-    goods: rows.filter(hasGoodsLeft),
-    trips,
-    routes: records.filter(({ departure }) => !caller.seesAll || departure === caller.authority),
-    posts: parameters
-      .find(({ name }) => name === "posts")
-      .value.split(" ")
-      .map(withPosition),
-  };
+  const earlier = records.filter(({ departure }) => !caller.seesAll || departure === caller.authority);
+  return { goods: rows.filter(hasGoodsLeft), trips, routes: corridor.value.agreed ? agreedRoutes(earlier) : earlier };
+}
+
+/** The corridor's routes from this country, in the form of a movement, with the receiver of the last trip on each. */
+function agreedRoutes(earlier) {
+  return corridor.value.routes
+    .filter(({ exit_post }) => exit_post.startsWith(ownCountry()))
+    .map((route) => ({
+      ...route,
+      mrn: `${route.exit_post} ${route.entry_post}`,
+      legs: route,
+      receiver: earlier.find((record) => wayOf(record) === wayOf(route))?.receiver,
+    }));
 }
 
 function Load({ form, goods }) {
@@ -139,16 +136,16 @@ function Vehicle({ form, trips, children }) {
   ];
   // A vehicle that has travelled before brings its on-board computer.
   const chooser = form.intercepted({
-    set(name, text) {
-      const known = trips.find(({ vehicle }) => vehicle === text || vehicleName(vehicle) === text.toUpperCase());
+    set(name, id) {
+      const known = trips.find(({ vehicle }) => vehicle === id);
       const found = known && { truck: known.truck || undefined, driver: known.truck ? "unmanned" : "manned" };
-      form.replace({ ...form.values, [name]: known?.vehicle ?? (text || undefined), ...found });
+      form.replace({ ...form.values, [name]: id, ...found });
     },
   });
   return html`
     <${Card} title=${t("movement.vehicle")}>
       <div class="stack">
-        <${TextField} form=${chooser} name="vehicle" label=${t("plan.plate")} hint=${t("plan.plate.hint")} pattern=${VEHICLE_PATTERN} suggestions=${suggest("vehicle")} />
+        <${VehicleField} form=${chooser} name="vehicle" label=${t("plan.plate")} known=${suggest("vehicle")} />
         <${RadioField} form=${form} name="driver" label=${t("plan.driver")} hideLabel inline options=${drivers} />
         ${form.values.driver === "unmanned" && html`<${TextField} form=${form} name="truck" label=${t("field.truck")} hint=${t("plan.truck.hint")} pattern=${PARTICIPANT_PATTERN} suggestions=${suggest("truck")} />`}
         ${children}
@@ -157,22 +154,20 @@ function Vehicle({ form, trips, children }) {
   `;
 }
 
-function Route({ form, routes, posts }) {
-  const options = [
-    ...routes.map((route) => ({ value: route.mrn, label: wayOf(route), hint: t("plan.as_before") })),
-    { value: NEW_ROUTE, label: t("plan.other_route") },
-  ];
+function Route({ form, routes }) {
+  const known = routes.map((route) => ({ value: route.mrn, label: wayOf(route) }));
+  // A corridor file lists every pair of posts that the ledger accepts.
+  const options = corridor.value.agreed
+    ? known
+    : [
+        ...known.map((each) => ({ ...each, hint: t("plan.as_before") })),
+        { value: NEW_ROUTE, label: t("plan.other_route") },
+      ];
   const chooser = form.intercepted({
     set: (_, mrn) => form.replace({ ...form.values, ...routeValues(routes.find((route) => route.mrn === mrn)) }),
   });
-  const post = (name) => {
-    const props = { form, name, label: t(`field.${name}`) };
-    const places = unique([...posts, form.get(name)]);
-    if (places.every((place) => new RegExp(PLACE_PATTERN).test(place))) {
-      return html`<${SelectField} ...${props} options=${places.map((value) => ({ value, label: postName(value) }))} />`;
-    }
-    return html`<${TextField} ...${props} pattern=${PLACE_PATTERN} suggestions=${posts} hint=${t("plan.post.hint")} />`;
-  };
+  const post = (name) =>
+    html`<${PostField} form=${form} name=${name} label=${t(`field.${name}`)} pattern=${PLACE_PATTERN} hint=${t("plan.post.hint")} />`;
   return html`
     <${Card} title=${t("movement.route")}>
       <div class="stack">
@@ -201,9 +196,11 @@ function termsOf({ load, driver, declarations, containers = [], vehicle, truck }
   return { ...goods, ...(driver === "manned" ? { manned: true } : { truck }), vehicle, containers };
 }
 
-function PlanForm({ choices: { goods, trips, routes, posts, participants, request }, isEmpty, caller }) {
+function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller }) {
   const { terms = {} } = request ?? {};
-  const route = routes.find(({ exit_post }) => !terms.exit_post || exit_post === terms.exit_post);
+  const route = routes.find(
+    ({ exit_post }) => !terms.exit_post || exit_post.split("@")[0] === terms.exit_post.split("@")[0],
+  );
   const requested = trimmed({ ...terms, carrier: request?.carrier });
   const kinds = { load: terms.empty || isEmpty ? "empty" : "goods", driver: terms.manned ? "manned" : "unmanned" };
   const form = useForm(
@@ -242,39 +239,32 @@ function PlanForm({ choices: { goods, trips, routes, posts, participants, reques
       },
     };
   };
-  const party = (name, label, roles) => {
-    const ids = unique([
-      form.get(name),
-      ...participants.filter((each) => each.roles.some((role) => roles.includes(role))).map(({ id }) => id),
-    ]);
-    const nameOf = (id) => [participants.find((each) => each.id === id)?.description, id].filter(Boolean).join(" · ");
-    return html`<${SelectField} form=${form} name=${name} label=${label} options=${ids.sort().map((value) => ({ value, label: nameOf(value) }))} />`;
-  };
+  const party = (name, label) =>
+    html`<${FirmField} form=${form} name=${name} label=${label} roles=${ROLES_OF_FIELD[name]} />`;
+  const wishes = [
+    [t("field.wanted_ms"), dateTime(terms.wanted_ms)],
+    [t("field.note"), terms.note && html`<span class="remark">${terms.note}</span>`],
+  ];
   const done = ({ subject }) =>
     html`<div><${Button} variant="primary" data-follow href=${href("movement", subject)}>${t("plan.open")}<//></div>`;
   return html`
     <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
+      ${(terms.note || terms.wanted_ms) && html`<${Notice} title=${t("plan.wishes")}><${Facts} items=${wishes} /><//>`}
       <${Load} form=${form} goods=${goods} />
       <${Vehicle} form=${form} trips=${trips}>
         ${form.values.load === "empty" && html`<${MassField} form=${form} name="tare_g" label=${t("field.tare_g")} optional min=${1} />`}
-        <div class="field-row">${party("carrier", t("role.carrier"), ["carrier"])}${party("receiver", t("receiver"), ["carrier", "declarant"])}</div>
+        <div class="field-row">${party("carrier", t("role.carrier"))}${party("receiver", t("receiver"))}</div>
       <//>
-      <${Route} form=${form} routes=${routes} posts=${posts} />
+      <${Route} form=${form} routes=${routes} />
     <//>
   `;
 }
 
 export function Plan({ query, caller }) {
   const load = async () => {
-    const firms = (role) => getAll("v1/participants", "participants", { role });
     const asked = query.request && get(`v1/records/trip/${subjectPath(query.request)}`);
-    const [choices, carriers, declarants, request] = await Promise.all([
-      loadChoices(caller),
-      firms("carrier"),
-      firms("declarant"),
-      asked,
-    ]);
-    return { ...choices, participants: [...carriers, ...declarants], request: request?.record };
+    const [choices, request] = await Promise.all([loadChoices(caller), asked]);
+    return { ...choices, request: request?.record };
   };
   const result = useData(withQuery("plan", { request: query.request }), { load });
   return html`
@@ -305,7 +295,7 @@ function RequestForm({ choices: { goods, trips }, caller }) {
       payload,
     };
   };
-  const sides = authorities().map(({ name, country }) => ({ value: name, label: t(`country.${country}`) }));
+  const sides = authorities().map(({ name }) => ({ value: name, label: authorityName(name) }));
   const done = () =>
     html`<p>${t("request.sent")}</p><div><${Button} variant="primary" data-follow href=${href("requests")}>${t("requests.title")}<//></div>`;
   return html`

@@ -4,6 +4,7 @@ import { preload, useSource } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
 import { getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { participantLabel, participantName } from "../../core/names.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import {
@@ -74,7 +75,12 @@ export function Requests({ caller }) {
       cell: ({ record }) => html`<${Badge} tone=${TONES[record.state]}>${stateName("trip", record.state)}<//>`,
     },
     { title: t("plan.load"), value: ({ record }) => record.terms.declarations?.join(", ") ?? t("plan.empty") },
-    caller.seesAll && { title: t("role.carrier"), value: ({ record }) => record.carrier },
+    { title: t("field.note"), value: ({ record }) => record.terms.note },
+    caller.seesAll && {
+      title: t("role.carrier"),
+      value: ({ record }) => participantLabel(record.carrier),
+      cell: ({ record }) => participantName(record.carrier),
+    },
     { title: t("field.wanted_ms"), type: "time", value: ({ record }) => record.terms.wanted_ms },
     { title: t("requests.changed"), type: "time", value: ({ since_ms }) => since_ms, exportOnly: caller.isOfficer },
     {
@@ -92,7 +98,7 @@ export function Requests({ caller }) {
   return html`
     <${Page} title=${t("requests.title")} actions=${add}>
       <${Loaded} result=${result}>
-        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv="requests" columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
+        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv="requests" more=${rows.length >= RECENT_REQUESTS} loadAll=${() => getAll("v1/records/trip", "records")} columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
       <//>
     <//>
   `;

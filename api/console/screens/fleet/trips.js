@@ -2,20 +2,23 @@
 
 import { preload, useSource } from "../../core/data.js";
 import { age } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
+import { participantLabel, participantName } from "../../core/names.js";
+import { chosenPost, usePost } from "../../core/post.js";
 import { postName } from "../../core/terms.js";
 import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/index.js";
 import { preloadMap, vehicleName } from "../../ui/map.js";
 
 export const STAGES = ["preparing", "to_border", "at_border", "to_destination", "arrived"];
-const FLEET = { key: "v1/fleet" };
+const fleetSource = (post) => ({ key: query("v1/fleet", { post }) });
 const FLEET_EVERY_MS = 3_000;
 
 /** The trips under way that the user may see, with trouble first. */
-export const useFleet = () => useSource(FLEET, FLEET_EVERY_MS);
+export const useFleet = () => useSource(fleetSource(usePost()), FLEET_EVERY_MS);
 
 export async function preloadFleet() {
-  const { corridors } = await preload(FLEET);
+  const { corridors } = await preload(fleetSource(chosenPost.value));
   await preloadMap(corridors);
 }
 
@@ -66,7 +69,11 @@ export const tripColumns = () => ({
   },
   progress: { title: t("fleet.progress"), value: wayOf, cell: (trip) => html`<${ProgressLine} trip=${trip} />` },
   way: { title: t("movement.route"), value: wayOf },
-  carrier: { title: t("role.carrier"), value: (trip) => trip.carrier },
+  carrier: {
+    title: t("role.carrier"),
+    value: (trip) => participantLabel(trip.carrier),
+    cell: (trip) => participantName(trip.carrier),
+  },
   mass: {
     title: t("field.mass_g"),
     type: "number",
@@ -90,6 +97,9 @@ export function matches(trip, text) {
       .replace(/[^\p{L}\p{N}]/gu, "");
   const wanted = bare(text);
   return (
-    !wanted || [trip.vehicle, trip.mrn, trip.carrier, ...trip.declarations].some((each) => bare(each).includes(wanted))
+    !wanted ||
+    [trip.vehicle, trip.mrn, participantLabel(trip.carrier), ...trip.declarations].some((each) =>
+      bare(each).includes(wanted),
+    )
   );
 }

@@ -118,6 +118,7 @@ export function imported(values, report, file, keepsSubject) {
     content: merged,
     currency: currencyOf(merged),
     original: file,
+    cleared: report.format === "tabular" ? values.cleared : undefined,
     remarks: [
       ...dropped,
       ...report.warnings.map((english, at) => ({ english, message: report.warning_messages?.[at] })),
@@ -125,46 +126,40 @@ export function imported(values, report, file, keepsSubject) {
   };
 }
 
-const isEmpty = (value) => value === undefined || (Array.isArray(value) && !value.length);
-const filled = (object) => Object.fromEntries(Object.entries(object).filter(([, value]) => !isEmpty(value)));
-const priced = ({ value }, currency) => (value?.amount === undefined ? undefined : { currency, ...value });
+const isEmpty = (value) => value === undefined || (typeof value === "object" && !Object.keys(value).length);
+
+/** Remove what was left empty, at any depth, and what the form keeps for itself under names that begin with `#`. */
+function pruned(value) {
+  if (typeof value === "string") return value.trim() || undefined;
+  if (Array.isArray(value)) return value.map(pruned).filter((each) => !isEmpty(each));
+  if (typeof value !== "object" || value === null) return value ?? undefined;
+  const members = Object.entries(value).map(([name, each]) => [name, pruned(each)]);
+  return Object.fromEntries(members.filter(([name, each]) => !name.startsWith("#") && !isEmpty(each)));
+}
+
+/** Return the form's content with a currency for each amount. */
+export function withPrices({ content, currency }) {
+  const priced = (holder) => ({
+    ...holder,
+    value: holder.value?.amount === undefined ? undefined : { currency, ...holder.value },
+  });
+  return { ...priced(content), goods: content.goods.map(priced) };
+}
 
 /** Return the open content that the form's values stand for, without the files that are still to be sealed. */
-export function contentOf({ content, currency }) {
+export function contentOf(values) {
+  const content = withPrices(values);
   const containers = (content.containers ?? []).filter(Boolean);
-  const item = (each) =>
-    filled({
-      ...each,
-      description: each.description?.trim(),
-      value: priced(each, currency),
-      // The national codes and containers of an item follow the corrections of the fields that they depend on.
-      tariff_codes: each.tariff_codes?.filter(({ code }) => code.slice(0, 6) === each.hs?.slice(0, 6)),
-      containers: each.containers?.filter((container) => containers.includes(container)),
-    });
-  const document = ({ file: _file, ...each }) =>
-    filled({ ...each, certificate: CERTIFICATES[each.kind] ?? each.certificate });
-  const rest = {
-    ...content,
-    value: priced(content, currency),
-    goods: content.goods.map(item),
-    documents: content.documents?.map(document),
-  };
-  return { ...filled(rest), containers };
-}
-
-function leaves(value, path = []) {
-  const isLeaf =
-    !value || typeof value !== "object" || "hex" in value || "currency" in value || typeof value[0] === "string";
-  return isLeaf
-    ? [[path.join("."), value]]
-    : Object.entries(value).flatMap(([name, each]) => leaves(each, [...path, name]));
-}
-
-/** Return `{ path, before, after }` for each value that differs between two contents. */
-export function changesOf(before, after) {
-  const [old, now] = [new Map(leaves(before)), new Map(leaves(after))];
-  const text = (value) => JSON.stringify(value?.currency ? Object.entries(value).sort() : value);
-  return [...new Set([...old.keys(), ...now.keys()])]
-    .filter((path) => !/^(attachments|original)\b/.test(path) && text(old.get(path)) !== text(now.get(path)))
-    .map((path) => ({ path, before: old.get(path), after: now.get(path) }));
+  const item = (each) => ({
+    ...each,
+    quantities: each.quantities?.filter(({ amount, unit }) => amount || unit),
+    // An item's containers follow the corrections of the declaration's.
+    containers: each.containers?.filter((container) => containers.includes(container)),
+  });
+  const document = ({ file: _file, ...each }) => ({
+    ...each,
+    certificate: CERTIFICATES[each.kind] ?? each.certificate,
+  });
+  const rest = { ...content, goods: content.goods.map(item), documents: content.documents?.map(document) };
+  return { ...pruned(rest), containers };
 }

@@ -4,6 +4,7 @@ import { hex, sha256 } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
 import { openDraft } from "../../core/drafts.js";
 import { saveBlob } from "../../core/files.js";
+import { draftFormat, useFormats } from "../../core/formats.js";
 import { countryOf, get, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
@@ -25,7 +26,6 @@ import {
 import { useEffect, useMemo, useState } from "../../vendor/hooks.js";
 import { backTo } from "./files.js";
 
-const FORMATS = { CN: ["cn-decmessage", "DecMessage"], KZ: ["eaeu-r055", "R.055"] };
 const PROFILE_TYPE = "application/toml";
 const NEW_PROFILE = "importer.toml";
 
@@ -104,8 +104,7 @@ function Elements({ id, title, columns, rows = [] }) {
   return html`<${Card} id=${id} title=${title} count=${rows.length} flush><${Table} label=${title} csv=${id} columns=${[...columns, element]} rows=${rows} /><//>`;
 }
 
-function DraftOf({ ucr, country }) {
-  const [format, formatName] = FORMATS[country];
+function DraftOf({ ucr, format, formatName }) {
   const { profile, keep, forget } = useProfile(format);
   const path = query(`v1/declarations/${subjectPath(ucr)}/draft`, { format, file: profile?.name });
   const load = () => get(path, profile ? { method: "POST", body: profile.bytes, type: PROFILE_TYPE } : {});
@@ -132,21 +131,24 @@ function DraftOf({ ucr, country }) {
 }
 
 export function NationalDraft({ params: [ucr = "", chosen = ""] }) {
-  const shown = ({ record }) => {
-    const countries = [...new Set([countryOf(record.partner), ...Object.keys(FORMATS)])].filter(
-      (each) => each in FORMATS,
-    );
+  const known = useFormats();
+  const shown = (record, formats) => {
+    const countries = [record.partner, record.home].map(countryOf).filter((each) => draftFormat(formats, each));
+    if (!countries.length) return html`<${Notice}>${t("draft.no_format")}<//>`;
     const country = countries.includes(chosen) ? chosen : countries[0];
     const tabs = countries.map((each) => ({
-      label: `${countryName(each)} · ${FORMATS[each][1]}`,
+      label: `${countryName(each)} · ${draftFormat(formats, each)?.short_name}`,
       href: href("draft", ucr, each),
       current: each === country,
     }));
-    return html`<${Tabs} label=${t("field.format")} tabs=${tabs} /><${DraftOf} key=${country} ucr=${ucr} country=${country} />`;
+    const format = draftFormat(formats, country);
+    return html`<${Tabs} label=${t("field.format")} tabs=${tabs} /><${DraftOf} key=${country} ucr=${ucr} format=${format?.name} formatName=${format?.short_name} />`;
   };
   return html`
     <${Page} title=${t("draft.title")} subtitle=${t("draft.about")} back=${backTo(ucr)}>
-      <${Loaded} result=${useData(`v1/declarations/${subjectPath(ucr)}`)}>${shown}<//>
+      <${Loaded} result=${useData(`v1/declarations/${subjectPath(ucr)}`)}>
+        ${({ record }) => html`<${Loaded} result=${known}>${(formats) => shown(record, formats)}<//>`}
+      <//>
     <//>
   `;
 }

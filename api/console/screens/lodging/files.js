@@ -1,10 +1,9 @@
 // Attaches further documents to a declaration that is lodged.
 
 import { fromHex } from "../../core/bytes.js";
-import { fileSize } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { Button, Card, Facts, FileField, html, ListField, Page, SignForm, useForm } from "../../ui/index.js";
+import { Button, Card, FileField, html, ListField, Page, SignForm, useForm } from "../../ui/index.js";
 import { checkFile, sealFile } from "./sealing.js";
 
 export const backTo = (ucr) => ({ href: href("declaration", ucr), label: ucr });
@@ -12,13 +11,11 @@ export const backTo = (ucr) => ({ href: href("declaration", ucr), label: ucr });
 export function Attach({ params: [ucr = ""] }) {
   const form = useForm({ files: [undefined] }, `declaration.attach/${ucr}/files`);
   const build = async ({ files }) => {
-    const attachments = [];
-    for (const file of files) attachments.push(fromHex((await sealFile(ucr, file)).sha256));
-    return { kind: "declaration.attach", subject: ucr, payload: { attachments } };
+    const sealedFiles = [];
+    for (const file of files) sealedFiles.push([(await sealFile(ucr, file)).sha256, file]);
+    const attachments = sealedFiles.map(([sha256]) => fromHex(sha256));
+    return { kind: "declaration.attach", subject: ucr, payload: { attachments }, sealedFiles };
   };
-  const review = () => html`
-    <${Facts} items=${[[t("declaration"), ucr], ...form.values.files.map((file) => [t("documents.file"), `${file.name}, ${fileSize(file.size)}`])]} />
-  `;
   const done = () =>
     html`<div><${Button} variant="primary" href=${href("declaration", ucr)}>${t("lodge.follow")}<//></div>`;
   const row = (name) =>
@@ -26,7 +23,7 @@ export function Attach({ params: [ucr = ""] }) {
   return html`
     <${Page} title=${t("declaration.do.attach")} subtitle=${t("lodge.documents.hint")} back=${backTo(ucr)}>
       <${Card} class="narrow">
-        <${SignForm} form=${form} build=${build} review=${review} done=${done} cancel=${href("declaration", ucr)}>
+        <${SignForm} form=${form} build=${build} done=${done} cancel=${href("declaration", ucr)}>
           <${ListField} form=${form} name="files" label=${t("field.documents")} newItem=${() => undefined} addLabel=${t("lodge.add_document")}>${row}<//>
         <//>
       <//>

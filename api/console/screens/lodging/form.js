@@ -1,16 +1,17 @@
-// Lodges, copies or amends a declaration: from a file or by hand, through a goods table, to a review.
+// Lodges, copies, amends or corrects a declaration: from a file or by hand, through the goods editor, to a review.
 
+import { countryOptions } from "../../core/countries.js";
 import { useData } from "../../core/data.js";
-import { mass, money, ownCountry } from "../../core/format.js";
+import { mass, ownCountry } from "../../core/format.js";
 import { authorities, countryOf, GatewayError, get, query } from "../../core/gateway.js";
-import { language, t } from "../../core/i18n.js";
+import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { countryName } from "../../core/terms.js";
 import {
   Button,
   Card,
   CheckboxField,
   DropZone,
+  documentKindName,
   ErrorNotice,
   FileField,
   FormError,
@@ -30,7 +31,11 @@ import {
   useAction,
   useForm,
 } from "../../ui/index.js";
-import { useRef, useState } from "../../vendor/hooks.js";
+import { useLayoutEffect, useMemo, useRef, useState } from "../../vendor/hooks.js";
+import { invoiceConcern, sumOf, sumsText, valueSums } from "../clearance/figures.js";
+import { unavailableText } from "../records/decision.js";
+import { cachedView } from "../records/profiles.js";
+import { ReasonField, reasonValues } from "../records/reason-field.js";
 import {
   copyOf,
   currencyOf,
@@ -40,37 +45,30 @@ import {
   newReference,
   withCurrency,
   withoutGoods,
+  withPrices,
 } from "./content.js";
-import { cellsOf, GoodsTable, netMassOf, totalValueOf } from "./goods.js";
+import { Party, Terms } from "./details.js";
+import { backTo } from "./files.js";
+import { GoodsEditor } from "./goods.js";
+import { COLUMNS, rememberedGoods } from "./items.js";
 import { loadDeclarations } from "./list.js";
-import { DeclarationReview, documentName, Remarks } from "./review.js";
-import { AMEND, checkFile, LODGE, presentContent, SLOW_MS, sealedStatement } from "./sealing.js";
+import { contentAids, DeclarationReview, Remarks } from "./review.js";
+import {
+  AMEND,
+  CONTROL_RESULT,
+  CORRECT,
+  checkFile,
+  LODGE,
+  presentContent,
+  SLOW_MS,
+  sealedStatement,
+} from "./sealing.js";
 import { FileReading, saveAnswers, savedAnswers } from "./sheet.js";
 
 const UCR_PATTERN = "^[A-Z0-9/-]{1,35}$";
 export const CONTAINER_PATTERN = "^[A-Z]{3}[UJZR][0-9]{7}$";
 export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
 const FREQUENT_CURRENCIES = [DEFAULT_CURRENCY, "CNY", "KZT", "EUR", "RUB"];
-// Codes that browsers know, but that name no country or a former one.
-const NOT_COUNTRIES = /^(AN|BU|CS|DD|DY|EU|EZ|FX|HV|NH|QO|RH|SU|TP|UK|UN|VD|X[AB]|YD|YU|ZR|ZZ)$/;
-const countryLists = new Map();
-
-function countryOptions() {
-  if (!countryLists.has(language.value)) {
-    const names = new Intl.DisplayNames([language.value, "en"], { type: "region", fallback: "none" });
-    const letters = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
-    const codes = letters
-      .flatMap((one) => letters.map((other) => one + other))
-      .filter((code) => !NOT_COUNTRIES.test(code) && names.of(code));
-    const near = authorities().map(({ country }) => country);
-    const others = codes
-      .filter((code) => !near.includes(code))
-      .map((value) => ({ value, label: names.of(value) ?? value }));
-    others.sort((one, other) => one.label.localeCompare(other.label, language.value));
-    countryLists.set(language.value, [...near.map((value) => ({ value, label: countryName(value) })), ...others]);
-  }
-  return countryLists.get(language.value);
-}
 
 function FromFile({ form, kind }) {
   const [reading, setReading] = useState(/** @type {any} */ (null));
@@ -98,13 +96,14 @@ function FromFile({ form, kind }) {
     setReading({ file, report, layout, answers, isRemembered });
     // Figures of an earlier reading must not stay, and none are filled in while a question is open.
     const values = given || (report.questions.length && form.values.original) ? withoutGoods(form.values) : form.values;
-    form.replace(report.questions.length ? values : imported(values, report, file, kind === AMEND));
-    // The new rows register their checks when they appear.
-    if (!report.questions.length) setTimeout(() => form.validate());
+    form.replace(report.questions.length ? values : imported(values, report, file, kind !== LODGE));
+    // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
+    if (!report.questions.length && report.elements.some(({ fate, value }) => fate === "fault" && value))
+      setTimeout(() => form.validate());
   });
   const answer = (more) => run(reading.file, { ...reading.answers, ...more });
   const { original } = form.values;
-  const isFilled = Boolean(original || reading) || kind === AMEND;
+  const isFilled = Boolean(original || reading) || kind !== LODGE;
   const forget = () => form.replace({ ...form.values, original: undefined });
   return html`
     <${DropZone} id="import" class="sr-only" compact=${isFilled} accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file, undefined)}>
@@ -117,13 +116,13 @@ function FromFile({ form, kind }) {
   `;
 }
 
-function Consignment({ form, kind, field, carriers }) {
+function Consignment({ form, kind, field, carriers, children }) {
   const countries = countryOptions();
   return html`
     <${Card} title=${t("lodge.consignment")}>
       <div class="form-grid">
-        <${TextField} ...${field("content.consignor", "field.consignor")} maxLength=${300} />
-        <${TextField} ...${field("content.consignee", "field.consignee")} maxLength=${300} />
+        <${Party} form=${form} role="consignor" field=${field} />
+        <${Party} form=${form} role="consignee" field=${field} />
         <${SelectField} ...${field("content.origin", "field.origin")} options=${countries} />
         <${SelectField} ...${field("content.destination", "field.destination")} options=${countries} />
         ${
@@ -133,7 +132,7 @@ function Consignment({ form, kind, field, carriers }) {
           <${TextField} ...${field("carrier", "role.carrier")} optional pattern=${PARTICIPANT_PATTERN} suggestions=${carriers} hint=${t("lodge.carrier.hint")} />
         `
         }
-        ${kind === AMEND && html`<${TextField} form=${form} name="reason" label=${t("lodge.reason")} hint=${t("form.lasting")} maxLength=${200} />`}
+        ${children}
       </div>
     <//>
   `;
@@ -145,22 +144,29 @@ function Totals({ form, field }) {
     set: (_, code) => code && form.replace(withCurrency(form.values, code)),
   });
   const currencies = [...new Set([...FREQUENT_CURRENCIES, currency, ...Intl.supportedValuesOf("currency")])];
-  const sum = money({ amount: totalValueOf(content.goods, currency), currency });
+  const sums = valueSums(withPrices(form.values).goods);
+  const mismatch = invoiceConcern(withPrices(form.values));
+  const takeSum = html`<${Button} small data-take-sum onClick=${() => form.set("content.value", sums[0])}>${t("lodge.take_sum")}<//>`;
+  const [net_g, gross_g] = ["mass_g", "gross_mass_g"].map((name) => sumOf(content.goods, (item) => item[name]));
+  const grossHint = content.goods.every((item) => item.gross_mass_g)
+    ? t("lodge.items_together", { what: mass(gross_g) })
+    : net_g > 0 && t("lodge.items_net", { what: mass(net_g) });
   const container = (name, at) =>
     html`<${TextField} ...${field(name, "field.container")} what="${t("field.container")} ${at + 1}" hideLabel pattern=${CONTAINER_PATTERN} />`;
   // Totals that came with a file must be open to correction too. Their fields stay while they are being retyped.
   const stated = useRef({ net_mass_g: false, packages: false }).current;
   for (const name of Object.keys(stated)) stated[name] ||= name in content;
   const gross = { ...field("content.gross_mass_g", "gross_mass"), label: plainLabel("gross_mass_g") };
-  const checkGross = (grams) => (grams < netMassOf(content.goods) && t("lodge.gross_too_small")) || gross.check();
+  const checkGross = (grams) => (grams < net_g && t("lodge.gross_too_small")) || gross.check();
   return html`
     <${Card} title=${t("lodge.totals")}>
       <div class="form-grid">
-        <${MassField} ...${gross} check=${checkGross} min=${1} hint=${t("lodge.items_together", { what: mass(netMassOf(content.goods)) })} />
+        <${MassField} ...${gross} check=${checkGross} min=${1} hint=${grossHint} />
         <div class="field-row">
-          <${MoneyField} ...${field("content.value.amount", "lodge.invoice_total")} optional currency=${content.value?.currency ?? currency} hint=${t("lodge.items_together", { what: sum })} />
+          <${MoneyField} ...${field("content.value.amount", "lodge.invoice_total")} optional currency=${content.value?.currency ?? currency} hint=${sums.length > 0 && t("lodge.items_together", { what: sumsText(sums) })} />
           <${SelectField} form=${chooser} name="currency" label=${t("field.currency")} options=${currencies.map((value) => ({ value, label: value }))} />
         </div>
+        ${mismatch && html`<div class="whole-row"><${Notice} tone="warning" action=${sums.length === 1 && takeSum}>${mismatch}<//></div>`}
         ${stated.net_mass_g && html`<${MassField} ...${field("content.net_mass_g", "field.net_mass_g")} optional min=${1} />`}
         ${stated.packages && html`<${NumberField} ...${field("content.packages", "field.packages")} optional />`}
         <${ListField} form=${form} name="content.containers" label=${t("movement.containers")} optional newItem=${() => undefined} addLabel=${t("lodge.add_container")}>${container}<//>
@@ -174,7 +180,7 @@ function Documents({ form, field, canSeal }) {
     const kinds = [...new Set([...DOCUMENT_KINDS, form.get(`${name}.kind`)])].filter(Boolean);
     const hint = form.get(`${name}.sha256`) && t("lodge.file_attached");
     return html`
-      <${SelectField} ...${field(`${name}.kind`, "lodge.document_kind")} options=${kinds.map((value) => ({ value, label: documentName(value) }))} />
+      <${SelectField} ...${field(`${name}.kind`, "lodge.document_kind")} options=${kinds.map((value) => ({ value, label: documentKindName(value) }))} />
       <${TextField} ...${field(`${name}.number`, "lodge.document_number")} maxLength=${100} />
       ${canSeal && html`<${FileField} form=${form} name="${name}.file" label=${t("documents.file")} optional hint=${hint} check=${checkFile} />`}
     `;
@@ -201,7 +207,7 @@ function useRefusals(form) {
   const refuse = (problems) => {
     refused.current = new Map(problems.map(({ field, message }) => [field, { message, value: form.get(field) }]));
     const cells = new Set(
-      form.values.content.goods.flatMap((item, at) => cellsOf(item).map((cell) => `content.goods.${at}.${cell}`)),
+      form.values.content.goods.flatMap((_, at) => COLUMNS.map(({ name }) => `content.goods.${at}.${name}`)),
     );
     const elsewhere = problems.filter(({ field }) => !form.checks.has(field) && !cells.has(field));
     form.validate();
@@ -211,30 +217,51 @@ function useRefusals(form) {
   return { refusal, refuse };
 }
 
-function DeclarationForm({ kind, initial, draftName, before, notice }) {
+/**
+ * @param {object} props
+ * @param {string} props.kind
+ * @param {any} props.initial
+ * @param {string} props.draftName
+ * @param {(values: any) => object} props.head the payload's fields besides the content
+ * @param {(form: any) => any} [props.headFields] the controls for them, unless it is a new declaration
+ * @param {any} [props.before] the content that is replaced
+ * @param {any} [props.notice]
+ * @param {(isSigned: boolean) => void} [props.onSigned]
+ */
+function DeclarationForm({ kind, initial, draftName, head, headFields, before, notice, onSigned }) {
   const form = useForm(initial, draftName);
   const [isSigned, setSigned] = useState(false);
   const { refusal, refuse } = useRefusals(form);
   const field = (name, label) => ({ form, name, label: t(label), check: () => refusal(name) });
   const keys = useData("v1/envelope-keys").data;
   const canSeal = keys?.authorities.every((side) => side.keys.length > 0) ?? true;
-  const earlier = useData("declarations/recent", { load: () => loadDeclarations({}) }).data?.rows ?? [];
-  const carriers = [...new Set(earlier.map(({ carrier }) => carrier).filter(Boolean))];
+  // An officer's list has everybody's declarations, whose codes say nothing about this one.
+  const isOwn = kind === LODGE || kind === AMEND;
+  const earlier = useData(isOwn ? "declarations/recent" : null, { load: () => loadDeclarations({}) }).data?.rows;
+  const carriers = [...new Set(earlier?.map(({ carrier }) => carrier).filter(Boolean))];
+  const remembered = useMemo(() => rememberedGoods(earlier ?? []), [earlier]);
+  const signed = (value) => {
+    setSigned(value);
+    onSigned?.(value);
+  };
   const done = ({ subject }) => html`
     <div class="actions">
       <${Button} variant="primary" data-follow href=${href("declaration", subject)}>${t("lodge.follow")}<//>
       <${Button} href=${href("draft", subject)}>${t("draft.title")}<//>
+      ${kind === LODGE && html`<${Button} icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`}
     </div>
   `;
   return html`
     ${!isSigned && notice}
     <div class="lodge">
-      <${SignForm} form=${form} build=${(values) => sealedStatement(kind, values, refuse)} done=${done} onSigned=${setSigned} cancel=${href("declarations")}
-        review=${(statement) => html`<${DeclarationReview} statement=${statement} values=${form.values} before=${before} />`}>
+      <${SignForm} form=${form} build=${(values) => sealedStatement(kind, head(values), values, refuse)} done=${done} onSigned=${signed}
+        cancel=${before ? href("declaration", initial.subject) : href("declarations")} aids=${contentAids}
+        review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
         <${FromFile} form=${form} kind=${kind} />
-        <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers} />
-        <${Card} title=${t("declaration.goods")} flush><${GoodsTable} form=${form} refusal=${refusal} /><//>
+        <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form)}<//>
+        <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${form} refusal=${refusal} remembered=${remembered} /><//>
         <${Totals} form=${form} field=${field} />
+        <${Terms} form=${form} field=${field} />
         <${Documents} form=${form} field=${field} canSeal=${canSeal} />
         ${!canSeal && html`<${CheckboxField} form=${form} name="leave_open" label=${t("lodge.leave_open")} hint=${t("lodge.leave_open.hint")} />`}
       <//>
@@ -257,20 +284,31 @@ function newValues({ authority: home }, content, carrier) {
 
 const back = () => ({ href: href("declarations"), label: t("nav.mine") });
 
+const lodging = ({ home, partner, carrier }) => ({ home, partner, carrier });
+
 export function Lodge({ caller }) {
+  const [{ count, isSigned }, setRound] = useState({ count: 0, isSigned: false });
+  // A link to the present address changes nothing by itself, but after signing it means a new form.
+  useLayoutEffect(() => {
+    const restart = ({ target }) =>
+      isSigned && target.closest(`a[href="${href("lodge")}"]`) && setRound({ count: count + 1, isSigned: false });
+    addEventListener("click", restart);
+    return () => removeEventListener("click", restart);
+  }, [count, isSigned]);
   return html`
-    <${Page} title=${t("lodge.title")} subtitle=${t("lodge.about")} back=${back()}>
-      <${DeclarationForm} kind=${LODGE} initial=${newValues(caller)} draftName="${LODGE}/form" />
+    <${Page} title=${t("lodge.title")} subtitle=${!isSigned && t("lodge.about")} back=${back()}>
+      <${DeclarationForm} key=${count} kind=${LODGE} initial=${newValues(caller)} draftName="${LODGE}/form" head=${lodging}
+        onSigned=${(value) => setRound({ count, isSigned: value })} />
     <//>
   `;
 }
 
 /** The gateway logs each opening, and a form must start from the present version: so it is read once, and never cached. */
-function usePresent(ucr) {
+function usePresent(ucr, fetch = presentContent) {
   const [key] = useState(() => `present/${ucr}/${crypto.randomUUID()}`);
   const loading = useRef(/** @type {Promise<any> | null} */ (null));
   const load = () => {
-    loading.current ??= presentContent(ucr).catch((error) => {
+    loading.current ??= fetch(ucr).catch((error) => {
       loading.current = null;
       throw error;
     });
@@ -283,25 +321,63 @@ const incomplete = ({ isComplete }) => !isComplete && html`<${Notice} tone="warn
 
 export function Copy({ params: [ucr = ""], caller }) {
   const form = (present) => html`
-    <${DeclarationForm} kind=${LODGE} initial=${newValues(caller, copyOf(present.content), present.record.carrier)} draftName="${LODGE}/${ucr}/copy" notice=${incomplete(present)} />
+    <${DeclarationForm} kind=${LODGE} initial=${newValues(caller, copyOf(present.content), present.record.carrier)} draftName="${LODGE}/${ucr}/copy" head=${lodging} notice=${incomplete(present)} />
   `;
   return html`
     <${Page} title=${t("lodge.title")} subtitle=${t("lodge.copy.about", { ucr })} back=${back()}><${Loaded} result=${usePresent(ucr)}>${form}<//><//>
   `;
 }
 
+const presentValues = ({ record: { ucr, home, partner }, content }) => ({
+  subject: ucr,
+  home,
+  partner,
+  currency: currencyOf(content),
+  content,
+});
+
 export function Amend({ params: [ucr = ""] }) {
+  const reason = (form) =>
+    html`<${TextField} form=${form} name="reason" label=${t("lodge.reason")} hint=${t("form.lasting")} maxLength=${200} />`;
+  const form = (present) => html`
+    <${DeclarationForm} kind=${AMEND} initial=${presentValues(present)} draftName="${AMEND}/${ucr}/${present.record.version}"
+      head=${(values) => ({ reason: values.reason })} headFields=${reason} before=${present.content} notice=${incomplete(present)} />
+  `;
+  return html`
+    <${Page} title=${t("declaration.do.request_amendment")} subtitle=${t("lodge.amend.about")} back=${backTo(ucr)}>
+      <${Loaded} result=${usePresent(ucr)}>${form}<//>
+    <//>
+  `;
+}
+
+/** An officer's correction. With `control` in the address, it is the result of a control. */
+export function Correct({ params: [ucr = "", occasion] }) {
+  const kind = occasion === "control" ? CONTROL_RESULT : CORRECT;
+  const fetch = async () => {
+    const [present, view] = await Promise.all([presentContent(ucr), cachedView("declaration", ucr)]);
+    return { ...present, offer: view.possible.find((each) => each.kind === kind) };
+  };
   const form = (present) => {
-    const {
-      record: { home, partner, version },
-      content,
-    } = present;
-    const initial = { subject: ucr, home, partner, currency: currencyOf(content), content };
-    return html`<${DeclarationForm} kind=${AMEND} initial=${initial} draftName="${AMEND}/${ucr}/${version}" before=${content} notice=${incomplete(present)} />`;
+    const { offer } = present;
+    if (!offer || offer.refused) return html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`;
+    const schema = offer.json_schema;
+    const { version } = present.record;
+    const head = (values) => {
+      const fields = { ...reasonValues(schema, values), result: "corrected", note: values.note, version };
+      return Object.fromEntries(Object.entries(fields).filter(([name, value]) => value && name in schema.properties));
+    };
+    const headFields = (form) =>
+      kind === CORRECT
+        ? html`<${ReasonField} form=${form} kind=${kind} schema=${schema} />`
+        : html`<${TextField} form=${form} name="note" label=${t("field.note")} hint=${t("form.lasting")} optional maxLength=${200} />`;
+    return html`
+      <${DeclarationForm} kind=${kind} initial=${presentValues(present)} draftName="${kind}/${ucr}/${version}"
+        head=${head} headFields=${headFields} before=${present.content} notice=${incomplete(present)} />
+    `;
   };
   return html`
-    <${Page} title=${t("declaration.do.request_amendment")} subtitle=${t("lodge.amend.about")} back=${{ href: href("declaration", ucr), label: ucr }}>
-      <${Loaded} result=${usePresent(ucr)}>${form}<//>
+    <${Page} title=${t("correct.open")} subtitle=${t("lodge.amend.about")} back=${backTo(ucr)}>
+      <${Loaded} result=${usePresent(ucr, fetch)}>${form}<//>
     <//>
   `;
 }

@@ -1,131 +1,223 @@
-// The goods of a declaration as an editable table, with errors by row.
+// The goods editor: one line for each item, worked like a spreadsheet.
 
-import { decimal, mass, money } from "../../core/format.js";
+import { countryName, countryOptions } from "../../core/countries.js";
+import { decimal, mass } from "../../core/format.js";
+import { countryOf } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { Button, classes, DecimalField, html, Notice, SelectField, useCheck } from "../../ui/index.js";
+import { useLayoutEffect, useRef, useState } from "../../vendor/hooks.js";
+import { sumOf, sumsText, valueSums } from "../clearance/figures.js";
+import { withoutItem, withPrices } from "./content.js";
+import { ClearedNotice, OtherFields } from "./details.js";
 import {
-  Button,
-  classes,
-  DecimalField,
-  html,
-  MassField,
-  MoneyField,
-  NumberField,
-  plainLabel,
-  SelectField,
-  TextField,
-  useCheck,
-} from "../../ui/index.js";
-import { useState } from "../../vendor/hooks.js";
-import { UNITS, unitText } from "../clearance/goods.js";
-import { withoutItem } from "./content.js";
+  CLEARED,
+  COLUMNS,
+  cellsOf,
+  filledDown,
+  isFaulty,
+  MAX_ITEMS,
+  pasted,
+  unitOptions,
+  withClearedKept,
+  withRememberedCodes,
+} from "./items.js";
 
-const PAGE_ROWS = 20;
-const MAX_ITEMS = 999;
+const PAGE_ROWS = 25;
 const NAMED_ROWS = 12;
-const HS_PATTERN = "^[0-9]{6}([0-9]{4})?$";
 const MAX_QUANTITIES = 8;
+const MAX_SUGGESTIONS = 300;
 const QUANTITY_KINDS = ["commercial", "statutory", "supplementary"];
+const IN_THE_LINE = ["hs", "description", "origin", "mass_g", "gross_mass_g", "quantities", "packages", "value"];
 
-/** The paths, within an item, of the fields that its row has. */
-export const cellsOf = (item) => [
-  ...["hs", "description", "mass_g", "gross_mass_g", "packages", "value.amount"],
-  ...(item.quantities ?? []).flatMap((_, at) => [`quantities.${at}.amount`, `quantities.${at}.unit`]),
-];
-const isBelowNet = ({ mass_g, gross_mass_g }) => gross_mass_g < mass_g;
+const pageOf = (at) => Math.floor(at / PAGE_ROWS);
+const fieldOf = (at, name) => `content.goods.${at}.${name}`;
 
-const total = (goods, value) =>
-  goods.reduce((sum, item) => sum + (typeof value(item) === "number" ? value(item) : 0), 0);
-export const netMassOf = (goods) => total(goods, (item) => item.mass_g);
-export const totalValueOf = (goods, currency) =>
-  total(goods, ({ value }) => ((value?.currency ?? currency) === currency ? value?.amount : 0));
-
-/** The checks of the fields, for rows on other pages too. `refusal(name)` is what the gateway has objected to. */
-function isFaulty(item, name, refusal) {
-  const isText = [item.mass_g, item.gross_mass_g, item.packages, item.value?.amount].some(
-    (value) => typeof value === "string",
-  );
-  const isIncomplete = !new RegExp(HS_PATTERN).test(item.hs ?? "") || !item.description?.trim() || item.mass_g === 0;
-  const isUncounted = item.quantities?.some(({ amount, unit }) => typeof amount !== "string" || !unit);
-  const isRefused = cellsOf(item).some((cell) => refusal(`${name}.${cell}`));
-  return isText || isIncomplete || isUncounted || isBelowNet(item) || isRefused;
-}
-
-/** An item's gross mass and its quantities in other units, which national declarations state. */
-function Measures({ item, cell, onQuantities }) {
-  const { quantities = [] } = item;
+/** The line has an item's first quantity. This adds what it is stated as, and any further ones. */
+function Quantities({ form, at }) {
+  const quantities = form.get(fieldOf(at, "quantities")) ?? [];
   const kinds = QUANTITY_KINDS.map((value) => ({ value, label: t(`value.${value}`) }));
-  const quantity = ({ unit }, at) => {
-    const units = [...new Set([...UNITS, unit])].filter(Boolean).map((value) => ({ value, label: unitText(value) }));
+  const change = (all) => form.set(fieldOf(at, "quantities"), all);
+  const quantity = ({ unit }, index) => {
+    const field = (name, key) => ({
+      form,
+      name: fieldOf(at, `quantities.${index}.${name}`),
+      label: `${t(key)} ${index + 1}`,
+      what: t("goods.cell", { n: at + 1, what: `${t(key)} ${index + 1}` }),
+    });
     return html`
       <div class="goods-quantity">
-        ${cell(DecimalField, `quantities.${at}.amount`, t("field.quantities.amount"))}
-        ${cell(SelectField, `quantities.${at}.unit`, t("field.unit"), { options: units })}
-        ${cell(SelectField, `quantities.${at}.kind`, t("goods.quantity_kind"), { options: kinds, optional: true })}
-        <${Button} variant="quiet" icon="x" aria-label=${t("goods.remove_quantity", { n: at + 1 })} onClick=${() => onQuantities(quantities.toSpliced(at, 1))} />
+        ${index > 0 && html`<${DecimalField} ...${field("amount", "goods.quantity")} /><${SelectField} ...${field("unit", "goods.unit")} options=${unitOptions(unit)} />`}
+        <${SelectField} ...${field("kind", "goods.quantity_kind")} options=${kinds} optional />
+        ${index > 0 && html`<${Button} variant="quiet" icon="x" aria-label=${t("goods.remove_quantity", { n: index + 1 })} onClick=${() => change(quantities.toSpliced(index, 1))} />`}
       </div>
     `;
   };
   return html`
-    <div class="goods-measures">
-      ${cell(MassField, "gross_mass_g", plainLabel("gross_mass_g"), { optional: true, min: 1 }, () => isBelowNet(item) && t("goods.below_net"))}
-      <div class="goods-quantities">
-        ${quantities.map(quantity)}
-        <${Button} small variant="quiet" icon="plus" data-add="quantity" disabled=${quantities.length >= MAX_QUANTITIES}
-          onClick=${() => onQuantities([...quantities, {}])}>${t("goods.add_quantity")}<//>
-      </div>
+    ${quantities.map(quantity)}
+    ${quantities.length > 0 && quantities.length < MAX_QUANTITIES && html`<div><${Button} small icon="plus" data-add="quantity" onClick=${() => change([...quantities, {}])}>${t("goods.add_quantity")}<//></div>`}
+  `;
+}
+
+function Cell({ editor, at, column }) {
+  const { form, setting, refusal, active, suggestions } = editor;
+  const { name, Field, title, get, put, parse, props, fault } = column;
+  const itemName = `content.goods.${at}`;
+  const item = () => form.get(itemName);
+  // Each keystroke changes the item as it was before the typing, so that typing the old code again clears nothing.
+  const typing = useRef(/** @type {{ from: any, last: any } | null} */ (null));
+  const set = (_, value) => {
+    const from = typing.current?.last === item() ? typing.current?.from : item();
+    typing.current = { from, last: put(from, value === "" ? undefined : value, setting) };
+    form.set(itemName, typing.current.last);
+  };
+  const value = get(item(), setting);
+  const inRow = (what) => what && t("goods.cell", { n: at + 1, what });
+  const check = (each) => inRow(fault?.(each, item())) || refusal(fieldOf(at, name));
+  const isText = ["hs", "origin", "national_code"].includes(name);
+  const settle = ({ target }) => isText && set("", target.value.trim() && parse(target.value.trim(), item(), setting));
+  const leave = () => {
+    typing.current = null;
+  };
+  const isForeign = name === "value.amount" && (item().value?.currency ?? setting.currency) !== setting.currency;
+  return html`
+    <div class=${classes("goods-cell", isForeign && "with-unit")} data-column=${name} data-row=${at} data-title=${title(setting)}
+      title=${name === "origin" && value ? countryName(value) : undefined} onChange=${settle} onfocusout=${leave}>
+      <${Field} form=${form.intercepted({ get: () => item() && get(item(), setting), set })} name=${fieldOf(at, name)} label=${inRow(title(setting))}
+        hideLabel check=${check} suggestions=${active?.at === at && active.name === name ? suggestions(name) : undefined} ...${props(item(), setting)} />
     </div>
   `;
 }
 
-function Row({ form, at, refusal, onRemove }) {
+function Row({ editor, at, isOpen, onOpen, onRemove }) {
+  const { form, setting } = editor;
   const name = `content.goods.${at}`;
   const item = form.get(name);
-  // Once they are on screen, the measures stay while they are being retyped.
-  const [wasMeasured, setMeasured] = useState(false);
-  const isMeasured = wasMeasured || "gross_mass_g" in item || item.quantities?.length > 0;
-  if (isMeasured && !wasMeasured) setMeasured(true);
-  const inRow = (what) => what && t("goods.cell", { n: at + 1, what });
-  const cell = (Field, path, title, props = {}, fault = () => "") => {
-    const check = () => inRow(fault()) || refusal(`${name}.${path}`);
-    return html`
-      <div class="goods-cell" data-title=${title}>
-        <${Field} form=${form} name="${name}.${path}" label=${inRow(title)} hideLabel check=${check} ...${props} />
-      </div>
-    `;
-  };
-  const currency = form.get(`${name}.value.currency`) ?? form.values.currency;
+  const { [CLEARED]: cleared, ...kept } = item;
+  const hasMore =
+    item.quantities?.length > 1 ||
+    Object.keys(kept).some((each) => ![...IN_THE_LINE, "tariff_codes"].includes(each) && kept[each] !== undefined) ||
+    item.tariff_codes?.some(
+      ({ country, code, extension }) => extension || (country !== setting.country && code !== item.hs),
+    );
+  const hasError = COLUMNS.some((column) => form.errorOf(fieldOf(at, column.name)));
   return html`
-    <div class=${classes("goods-row", cellsOf(item).some((each) => form.errorOf(`${name}.${each}`)) && "faulty")}>
+    <div class=${classes("goods-row", hasError && "faulty")}>
       <span class="goods-number">${at + 1}</span>
-      ${cell(TextField, "hs", t("goods.hs"), { pattern: HS_PATTERN })}
-      ${cell(TextField, "description", t("field.description"), { maxLength: 1024 })}
-      ${cell(MassField, "mass_g", t("goods.net"), { optional: true, min: 1 })}
-      ${cell(NumberField, "packages", t("field.packages"), { optional: true })}
-      ${cell(MoneyField, "value.amount", t("field.value"), { optional: true, currency })}
+      ${COLUMNS.map((column) => html`<${Cell} editor=${editor} at=${at} column=${column} />`)}
       <div class="goods-actions">
-        ${!isMeasured && html`<${Button} variant="quiet" icon="scale" data-measure title=${t("goods.measures")} aria-label=${inRow(t("goods.measures"))} onClick=${() => setMeasured(true)} />`}
-        <${Button} variant="quiet" icon="x" aria-label=${t("goods.remove", { n: at + 1 })} disabled=${!onRemove} onClick=${onRemove} />
+        <${Button} small variant="quiet" icon="chevron-down" class=${hasMore && "has-more"} data-details aria-expanded=${isOpen}
+          title=${t("form.more")} aria-label=${t("goods.cell", { n: at + 1, what: t("form.more") })} onClick=${onOpen} />
+        <${Button} small variant="quiet" icon="x" aria-label=${t("goods.remove", { n: at + 1 })} disabled=${!onRemove} onClick=${onRemove} />
       </div>
-      ${isMeasured && html`<${Measures} item=${item} cell=${cell} onQuantities=${(all) => form.set(`${name}.quantities`, all)} />`}
+      ${cleared && html`<div class="goods-below"><${ClearedNotice} title=${t("cleared.item")} fields=${cleared} parent="goods" onKeep=${() => form.set(name, withClearedKept(item))} onDrop=${() => form.set(name, kept)} /></div>`}
+      ${isOpen && html`<div class="goods-below goods-details form"><${Quantities} form=${form} at=${at} /><${OtherFields} form=${form} path=${name} except=${IN_THE_LINE} /></div>`}
     </div>
   `;
 }
 
-export function GoodsTable({ form, refusal }) {
-  const { content, currency } = form.values;
-  const { goods } = content;
+/** The cell that an event is in. */
+function cellAt({ target }) {
+  const { row, column } = target.closest("[data-column]")?.dataset ?? {};
+  return column ? { at: Number(row), name: column } : null;
+}
+
+function Pages({ count, page, onPage }) {
+  const pages = Math.ceil(count / PAGE_ROWS);
+  const button = (icon, label, to) =>
+    html`<${Button} small variant="quiet" icon=${icon} aria-label=${t(label)} disabled=${to < 0 || to >= pages} onClick=${() => onPage(to)} />`;
+  const range = (_, at) =>
+    html`<option value=${at}>${at * PAGE_ROWS + 1}–${Math.min(count, (at + 1) * PAGE_ROWS)}</option>`;
+  return (
+    pages > 1 &&
+    html`
+      <span class="goods-pages">
+        ${button("chevron-left", "table.previous", page - 1)}
+        <select aria-label=${t("goods.rows")} value=${page} onChange=${({ target }) => onPage(Number(target.value))}>${Array.from({ length: pages }, range)}</select>
+        ${button("chevron-right", "list.next", page + 1)}
+      </span>
+    `
+  );
+}
+
+/** Offers the codes of earlier declarations, or else says how to enter many codes at once. */
+function MissingCodes({ goods, remembered, onFill }) {
+  const filled = withRememberedCodes(goods, remembered);
+  const found = filled.filter((item, at) => item !== goods[at]).length;
+  const missing = goods.filter(({ hs, description }) => !hs && description).length;
+  const fill = html`<${Button} small data-remembered onClick=${() => onFill(filled)}>${t("goods.remembered", { n: found })}<//>`;
+  return (
+    (found > 0 || missing > 1) &&
+    html`<div class="card-section"><${Notice} title=${t("goods.uncoded", { n: missing })} action=${found > 0 && fill} /></div>`
+  );
+}
+
+/** The page on screen, and a way to move the focus to any cell, also one on another page or in a new row. */
+function useCursor(form, count) {
   const [chosenPage, setPage] = useState(0);
-  const pages = Math.ceil(goods.length / PAGE_ROWS);
-  const page = Math.min(chosenPage, pages - 1);
-  const pageOf = (at) => Math.floor(at / PAGE_ROWS);
+  const [target, setTarget] = useState(/** @type {{ id: string } | null} */ (null));
+  useLayoutEffect(() => {
+    const control = target && document.getElementById(target.id);
+    control?.focus();
+    if (control instanceof HTMLInputElement) control.select();
+  }, [target]);
+  const moveTo = (at, name) => {
+    setPage(pageOf(at));
+    setTarget({ id: form.idOf(fieldOf(at, name)) });
+  };
+  return { page: Math.min(chosenPage, pageOf(count - 1)), setPage, moveTo };
+}
+
+/** Enter and the arrow keys move within a column, Ctrl+D fills down, and copied cells are pasted as a block. */
+function gridEvents({ goods, setting, moveTo, change, refuse, leave }) {
+  const onKeyDown = (event) => {
+    const cell = cellAt(event);
+    // While Chinese is being typed, these keys choose among characters.
+    if (!cell || event.isComposing || event.altKey) return;
+    const arrow = event.target instanceof HTMLSelectElement ? 0 : { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    const step = event.key === "Enter" ? (event.shiftKey ? -1 : 1) : arrow;
+    const isFill = (event.ctrlKey || event.metaKey) && event.code === "KeyD";
+    if (!step && !isFill) return;
+    event.preventDefault();
+    if (isFill) {
+      // Leaving the field settles what was typed in it.
+      event.target.blur();
+      change((all) => filledDown(all, cell.at, cell.name, setting));
+      moveTo(cell.at, cell.name);
+    } else if (cell.at + step >= 0 && cell.at + step < goods.length) moveTo(cell.at + step, cell.name);
+    else if (event.key === "Enter" && step > 0) leave();
+  };
+  const onPaste = (event) => {
+    const [cell, text] = [cellAt(event), event.clipboardData.getData("text/plain")];
+    if (!cell || !/[\t\n]/.test(text)) return;
+    event.preventDefault();
+    const result = pasted(goods, cell.at, cell.name, cellsOf(text), setting);
+    if (result.goods) change(() => result.goods);
+    else refuse(result.refusal);
+  };
+  return { onKeyDown, onPaste };
+}
+
+/** `refusal(name)` is what the gateway has objected to in a field, and `remembered` comes from `rememberedGoods`. */
+export function GoodsEditor({ form, refusal, remembered }) {
+  const { content, currency, partner } = form.values;
+  const { goods } = content;
+  const setting = { country: countryOf(partner), currency };
+  const { page, setPage, moveTo } = useCursor(form, goods.length);
+  const [active, setActive] = useState(/** @type {{ at: number, name: string } | null} */ (null));
+  const [opened, setOpened] = useState(-1);
+  const [pasteRefusal, refuse] = useState("");
+  const adder = useRef(/** @type {HTMLElement | null} */ (null));
+  const change = (update) => {
+    refuse("");
+    form.set("content.goods", update(form.values.content.goods));
+  };
+  const isWrong = (item, at) => isFaulty(item, setting) || COLUMNS.some(({ name }) => refusal(fieldOf(at, name)));
   const faultyElsewhere = () =>
-    goods.flatMap((item, at) => (pageOf(at) !== page && isFaulty(item, `content.goods.${at}`, refusal) ? [at] : []));
+    form.values.content.goods.flatMap((item, at) => (pageOf(at) !== page && isWrong(item, at) ? [at] : []));
   const error = useCheck(form, "goods", () => {
     const rows = faultyElsewhere().map((at) => at + 1);
-    return (
-      rows.length > 0 &&
-      t("goods.faulty_rows", { rows: rows.slice(0, NAMED_ROWS).join(", ") + (rows.length > NAMED_ROWS ? "…" : "") })
-    );
+    const named = rows.slice(0, NAMED_ROWS).join(", ") + (rows.length > NAMED_ROWS ? "…" : "");
+    return rows.length > 0 && t("goods.faulty_rows", { rows: named });
   });
   const showFaulty = () => {
     setPage(pageOf(faultyElsewhere()[0]));
@@ -133,26 +225,53 @@ export function GoodsTable({ form, refusal }) {
     setTimeout(() => form.validate());
   };
   const add = () => {
-    form.set("content.goods", [...goods, {}]);
-    setPage(pageOf(goods.length));
+    change((all) => [...all, {}]);
+    moveTo(goods.length, "hs");
   };
+  const remove = (at) => {
+    setOpened(-1);
+    setActive(null);
+    form.set("content", withoutItem(form.values.content, at));
+  };
+  const suggestions = (name) => {
+    if (name === "origin") return countryOptions().map(({ label }) => label);
+    if (name !== "hs" && name !== "description") return undefined;
+    return [...new Set([...remembered.values()].map((item) => item[name]))].slice(0, MAX_SUGGESTIONS);
+  };
+  const editor = { form, setting, refusal, active, suggestions };
   const row = (at) => html`
-    <${Row} key=${at} form=${form} at=${at} refusal=${refusal} onRemove=${goods.length > 1 && (() => form.set("content", withoutItem(content, at)))} />
+    <${Row} key=${at} editor=${editor} at=${at} isOpen=${opened === at} onOpen=${() => setOpened(opened === at ? -1 : at)} onRemove=${goods.length > 1 && (() => remove(at))} />
   `;
-  const titles = ["goods.hs", "field.description", "goods.net", "field.packages", "field.value"];
-  const pageButton = (icon, label, to) =>
-    html`<${Button} small variant="quiet" icon=${icon} aria-label=${t(label)} disabled=${to < 0 || to >= pages} onClick=${() => setPage(to)} />`;
+  const events = gridEvents({
+    goods,
+    setting,
+    moveTo,
+    change,
+    refuse,
+    leave: () => adder.current?.querySelector("button")?.focus(),
+  });
+  const canFill = active && active.at < goods.length - 1;
+  const fillDown = () => active && change((all) => filledDown(all, active.at, active.name, setting));
+  const totals = [
+    t("goods.count", { n: decimal(goods.length) }),
+    mass(sumOf(goods, (item) => item.mass_g)),
+    sumsText(valueSums(withPrices(form.values).goods)),
+  ];
   return html`
-    <div class="goods" id=${form.idOf("goods")} tabindex="-1">
-      <div class="goods-row goods-head" aria-hidden="true"><span>№</span>${titles.map((title) => html`<span>${t(title)}</span>`)}</div>
-      ${[...goods.keys()].filter((at) => pageOf(at) === page).map(row)}
-      <div class="table-foot">
+    <div class="goods" id=${form.idOf("goods")} tabindex="-1" ...${events} onfocusin=${(event) => cellAt(event) && setActive(cellAt(event))}>
+      <div class="goods-row goods-head" aria-hidden="true"><span>№</span>${COLUMNS.map(({ name, title }) => html`<span data-heading=${name}>${title(setting)}</span>`)}</div>
+      ${[...goods.keys()].slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(row)}
+      <div class="table-foot" ref=${adder}>
         <${Button} small icon="plus" data-add="goods" disabled=${goods.length >= MAX_ITEMS} onClick=${add}>${t("goods.add")}<//>
+        <${Button} small icon="arrow-down" data-fill-down disabled=${!canFill} onClick=${fillDown}>${t("goods.fill_down")}<//>
         ${error && html`<${Button} small variant="danger" data-faulty onClick=${showFaulty}>${error}<//>`}
         <span class="spacer"></span>
-        <span>${t("goods.totals", { n: decimal(goods.length), mass: mass(netMassOf(goods)), value: money({ amount: totalValueOf(goods, currency), currency }) })}</span>
-        ${pages > 1 && html`${pageButton("chevron-left", "table.previous", page - 1)}<span>${page + 1} / ${pages}</span>${pageButton("chevron-right", "list.next", page + 1)}`}
+        <span>${totals.filter(Boolean).join(" · ")}</span>
+        <${Pages} count=${goods.length} page=${page} onPage=${setPage} />
       </div>
+      ${pasteRefusal && html`<div class="card-section"><${Notice} tone="danger" role="alert">${pasteRefusal}<//></div>`}
+      <${MissingCodes} goods=${goods} remembered=${remembered} onFill=${(all) => change(() => all)} />
+      <p class="card-note goods-keys">${t("goods.keys")}</p>
     </div>
   `;
 }

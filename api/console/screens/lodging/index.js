@@ -2,7 +2,7 @@
 
 import { NationalDraft } from "./draft.js";
 import { Attach } from "./files.js";
-import { Amend, Copy, Lodge } from "./form.js";
+import { Amend, Copy, Correct, Lodge } from "./form.js";
 import { Declarations, preloadDeclarations } from "./list.js";
 
 export const screens = {
@@ -10,6 +10,7 @@ export const screens = {
   lodge: Lodge,
   copy: Copy,
   amend: Amend,
+  correct: Correct,
   attach: Attach,
   draft: NationalDraft,
 };
@@ -19,7 +20,7 @@ const list = {
   screen: "declarations",
   icon: "file-text",
   group: "work",
-  also: ["declaration", "amend", "attach", "draft"],
+  also: ["declaration", "amend", "correct", "attach", "draft"],
 };
 export const navigation = [
   { ...list, label: "nav.mine", order: 180, shown: (caller) => caller.isDeclarant },

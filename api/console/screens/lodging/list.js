@@ -42,8 +42,8 @@ function goodsOf({ content: { goods, goods_list: listed } }) {
 
 const numbersOf = ({ numbers }) => Object.values(numbers).filter(Boolean);
 
-/** @param {{ rows: any[], caller: any, limit?: number, more?: any, empty?: any }} props */
-export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINITY, more, empty }) {
+/** @param {{ rows: any[], caller: any, limit?: number, more?: any, loadAll?: () => Promise<any[]>, empty?: any }} props */
+export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINITY, more, loadAll, empty }) {
   const reference = (row) =>
     html`<${RecordLink} contract="declaration" subject=${row.ucr} /><span class="subline mono">${numbersOf(row)[0]}</span>`;
   const status = (row) => html`
@@ -83,7 +83,7 @@ export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINIT
   return html`
     <${Card} flush>
       <${Table} label=${t("nav.declarations")} csv="declarations" columns=${columns} rows=${rows} pageSize=${25} rowKey=${({ ucr }) => ucr}
-        rowTone=${toneOf} more=${more || cut} empty=${empty ?? html`<${Empty} icon="file-text" title=${t("mirror.empty")} />`} />
+        rowTone=${toneOf} more=${more || cut} loadAll=${loadAll} empty=${empty ?? html`<${Empty} icon="file-text" title=${t("mirror.empty")} />`} />
     <//>
   `;
 }
@@ -107,13 +107,13 @@ function listOf({ params: [chosen = "all"], query, caller }) {
   const filter = FILTERS[name][1](caller.seesAll ? caller.authority : "");
   const count = Number(query.rows) || STEP;
   const source = { key: `declarations/${name}/${count}`, load: () => loadDeclarations(filter, count) };
-  return { names, name, count, source };
+  return { names, name, filter, count, source };
 }
 
 export const preloadDeclarations = (props) => preload(listOf(props).source);
 
 export function Declarations({ params, query, caller }) {
-  const { names, name, count, source } = listOf({ params, query, caller });
+  const { names, name, filter, count, source } = listOf({ params, query, caller });
   const result = useSource(source, 5_000);
   const lodge =
     caller.isDeclarant && html`<${Button} variant="primary" icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`;
@@ -122,6 +122,7 @@ export function Declarations({ params, query, caller }) {
     href: href("declarations", each),
     current: each === name,
   }));
+  const loadAll = async () => (await loadDeclarations(filter, Number.POSITIVE_INFINITY)).rows;
   const isFirst = caller.isDeclarant && name === "all";
   const empty =
     isFirst &&
@@ -131,7 +132,7 @@ export function Declarations({ params, query, caller }) {
     <${Page} title=${t(caller.seesAll ? "nav.declarations" : "nav.mine")} actions=${lodge}>
       <${Tabs} label=${t("declaration.status")} tabs=${tabs} />
       <${Loaded} result=${result}>
-        ${({ rows, hasMore }) => html`<${DeclarationTable} rows=${rows} caller=${caller} empty=${empty || undefined} more=${hasMore && more} />`}
+        ${({ rows, hasMore }) => html`<${DeclarationTable} rows=${rows} caller=${caller} empty=${empty || undefined} more=${hasMore && more} loadAll=${loadAll} />`}
       <//>
     <//>
   `;

@@ -8,6 +8,8 @@ import { contentOf, withBytes, withHex } from "./content.js";
 
 export const LODGE = "declaration.lodge";
 export const AMEND = "declaration.request_amendment";
+export const CORRECT = "declaration.correct";
+export const CONTROL_RESULT = "declaration.control_result";
 export const MAX_DOCUMENT_BYTES = 16 * 1024 * 1024;
 export const SLOW_MS = 120_000;
 
@@ -32,12 +34,14 @@ export async function sealFile(subject, file) {
   return sealedFiles.get(file);
 }
 
-/** Return the content with the hashes of its files, which are uploaded first. */
+/** Upload the files. Return the content with their hashes, and the file behind each hash. */
 async function withFiles(content, { subject, original, content: { documents = [] } }) {
   const result = structuredClone(content);
+  const files = [];
   const attach = async (file) => {
     const sealed = await sealFile(subject, file);
     result.attachments = [...(result.attachments ?? []), { hex: sealed.sha256 }];
+    files.push([sealed.sha256, file]);
     return sealed;
   };
   for (const [at, { file }] of documents.entries()) {
@@ -45,7 +49,7 @@ async function withFiles(content, { subject, original, content: { documents = []
   }
   if (original)
     result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
-  return result;
+  return { open: result, files };
 }
 
 /** A problem's path as the name of a field: `content.goods[2].hs` is `content.goods.2.hs`. */
@@ -53,12 +57,12 @@ const fieldOf = (path) => (path === "sub" ? "subject" : path.replace(/\[(\d+)\]/
 
 /**
  * @param {string} kind
+ * @param {object} head the payload's fields besides the content
  * @param {any} values of the form
  * @param {(problems: { field: string, message: string }[]) => never} refuse
  */
-export async function sealedStatement(kind, values, refuse) {
-  const { subject, home, partner, carrier, reason, leave_open = false } = values;
-  const head = kind === AMEND ? { reason } : { home, partner, carrier };
+export async function sealedStatement(kind, head, values, refuse) {
+  const { subject, home, partner, leave_open = false } = values;
   const prepare = async (content, check_only) => {
     const json = { kind, subject, payload: { ...head, content }, check_only, leave_open };
     const answer = await get("v1/seal/declaration", { method: "POST", json, timeout_ms: SLOW_MS });
@@ -71,18 +75,19 @@ export async function sealedStatement(kind, values, refuse) {
   if (kind === LODGE && (await get(`v1/declarations/${subjectPath(subject)}`).catch(ifRefused(null)))) {
     throw new FormError(t("lodge.exists"), "subject");
   }
-  const open = leave_open ? checked : await withFiles(checked, values);
-  const { payload, sealed } = await prepare(open, false);
+  const { open, files } = leave_open ? { open: checked, files: [] } : await withFiles(checked, values);
+  const { payload, sealed, opened } = await prepare(open, false);
   // Missing certificates do not prevent lodging, but they will hold up the release.
   const asked = { method: "POST", json: { home, partner, content: checked } };
   const coverage = await get("v1/document-checks", asked).catch(ifRefused(null));
-  return { kind, subject, payload: withBytes(payload), open, sealed, coverage };
+  return { kind, subject, payload: withBytes(payload), content: opened, sealed, sealedFiles: files, coverage };
 }
 
 /** Return a declaration's present content. If the gateway cannot open the sealed fields, they are missing from it. */
 export async function presentContent(ucr) {
   const path = `v1/declarations/${subjectPath(ucr)}`;
-  const [{ record }, opened] = await Promise.all([get(path), get(`${path}/content`).catch(ifRefused(null))]);
+  const { record } = await get(path);
+  const opened = await get(query(`${path}/content`, { statement: record.content_statement })).catch(ifRefused(null));
   if (opened) return { record, content: opened.content, isComplete: true };
   const { statement } = await get(`v1/statements/${record.content_statement}`);
   const {

@@ -1,13 +1,16 @@
 // Says in the user's language what has happened to a movement.
 
-import { distance, mass, time } from "../../core/format.js";
+import { hex } from "../../core/bytes.js";
+import { dateTime, distance, mass, time } from "../../core/format.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
+import { documentNumber, participantName } from "../../core/names.js";
 import { readReason } from "../../core/reasons.js";
-import { authorityName, postName } from "../../core/terms.js";
+import { authorityName, eventName, postName } from "../../core/terms.js";
 import { areKinds, kindTitle } from "../certificates/kinds.js";
 
 const EARTH_RADIUS_M = 6_371_000;
 const DRIVING = ["started", "handed_over", "sent_back"];
+const DENIABLE_STEPS = ["truck_at_border", "gate_at_border", "offered", "arrived"];
 const MASS_KINDS = ["mass", "excess", "tare", "unweighed"];
 
 export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
@@ -29,7 +32,7 @@ export function findingText({ kind, subject, expected = null, seen = null }) {
   const name = capitalised(word("finding", kind));
   // Its subject is the id of an inspection result, or the kind of control.
   if (kind === "inspection")
-    return pair(name, subject.includes("/") ? subject.split("/").pop() : word("value", subject));
+    return pair(name, subject.includes("/") ? documentNumber(subject) : word("value", subject));
   return subject && !MASS_KINDS.includes(kind) ? pair(name, subject) : name;
 }
 
@@ -44,6 +47,37 @@ export function termsOf({ terms, statement }, history) {
   const { list_sha256: hash, ...others } = terms;
   const also = hash && history.find(({ id }) => id === statement)?.payload.also;
   return also ? { ...others, also } : terms;
+}
+
+/** The reports that date the crossing. A ruling that states a time which contradicts one must deny it. */
+export function datedReports({ steps, readings, finding_details: findings, departure }) {
+  const ofEvent = (each) => ({ ...each, label: eventName(`escort.${each.event}`) });
+  const reports = [
+    ...steps.filter((step) => DENIABLE_STEPS.includes(step.what) && !step.void).map(ofEvent),
+    ...readings
+      .filter(({ event, authority, mass_g }) => event === "read" && authority === departure && mass_g)
+      .map(ofEvent),
+    ...findings
+      .filter(({ open, kind }) => open && kind === "out_of_place")
+      .map((finding) => ({ ...finding, label: findingText(finding) })),
+  ];
+  const option = ({ statement, label, by, happened_ms }) =>
+    /** @type {const} */ ([
+      statement,
+      { value: statement, label, hint: `${dateTime(happened_ms)} · ${participantName(by)}` },
+    ]);
+  return [...new Map(reports.filter(({ statement }) => statement).map(option)).values()];
+}
+
+/** A ruling's terms for reading: each denied report is named, instead of being given by its hash. */
+export function spelledTerms(terms, record) {
+  if (!terms.denies) return terms;
+  const reports = datedReports(record);
+  const name = (statement) => {
+    const report = reports.find(({ value }) => value === (typeof statement === "string" ? statement : hex(statement)));
+    return report ? `${report.label}, ${report.hint}` : statement;
+  };
+  return { ...terms, denies: terms.denies.map(name) };
 }
 
 /** Translate a difference as versions 1 to 3 word it, such as "seal X broken". Returns "" for a person's own words. */

@@ -3,6 +3,7 @@
 import { useData } from "../../core/data.js";
 import { mass } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
 import { recordHref } from "../../core/router.js";
 import { authorityName, eventName } from "../../core/terms.js";
 import {
@@ -14,6 +15,7 @@ import {
   Notice,
   Payload,
   plainLabel,
+  quantityText,
   RecordLink,
   Status,
   Table,
@@ -22,10 +24,17 @@ import {
   valueName,
 } from "../../ui/index.js";
 import { useKinds } from "../certificates/kinds.js";
-import { quantityText } from "../clearance/goods.js";
 import { Photo } from "../records/files.js";
 import { Comparison, inOrder, Reason, sideOf } from "../records/parts.js";
-import { capitalised, differenceText, findingText, findingValue, obstacleText, termsOf } from "./describe.js";
+import {
+  capitalised,
+  differenceText,
+  findingText,
+  findingValue,
+  obstacleText,
+  spelledTerms,
+  termsOf,
+} from "./describe.js";
 
 const OBSTACLES_REFRESH_MS = 5_000;
 // The page's headline and facts tell these of a single lot.
@@ -171,13 +180,13 @@ export function Rulings({ record, history }) {
   const proposal = ({ authority, reason, reason_code, terms, statement }) => html`
     <div class="card-section stack">
       <div><${Badge} tone="warning">${t("ruling.proposed", { name: authorityName(authority) })}<//></div>
-      <${Payload} value=${termsOf({ terms, statement }, history)} />
+      <${Payload} value=${spelledTerms(termsOf({ terms, statement }, history), record)} />
       <div><${Reason} text=${reason} code=${reason_code} /></div>
     </div>
   `;
   const signature = ({ authority, by, statement, reason, reason_code }) => html`
     <div class="small">
-      <${EntryLink} id=${statement}>${authorityName(authority)} · ${by}<//><${Reason} text=${reason} code=${reason_code} />
+      <${EntryLink} id=${statement}>${authorityName(authority)} · ${participantName(by)}<//><${Reason} text=${reason} code=${reason_code} />
     </div>
   `;
   const liftsBreaches = (signatures) =>

@@ -1,33 +1,30 @@
 // Forms for the frequent decisions on a movement. They fill in known facts, but never an officer's own findings.
 
-import { dateTime, MINUTE_MS } from "../../core/format.js";
+import { dateTime } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
 import { normaliseIdentifier } from "../../core/parse.js";
-import { authorityName, eventName } from "../../core/terms.js";
+import { authorityName } from "../../core/terms.js";
 import {
+  Button,
   CheckboxesField,
   CheckboxField,
   html,
   ListField,
   MassField,
   MinutesField,
-  MomentField,
   Notice,
-  Payload,
   plainLabel,
   RadioField,
   SelectField,
   TextField,
-  useCheck,
   valueName,
 } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
-import { findingText, findingValue, openFindings, termsOf } from "./describe.js";
+import { findingText, findingValue, openFindings } from "./describe.js";
+import { RULING } from "./ruling.js";
 
 const COMPROMISED = ["broken", "opened", "missing"];
 const SEAL_INCIDENTS = ["seal_broken", "customs_opened", "01", "02", "04"];
-
-const DENIABLE_STEPS = ["truck_at_border", "gate_at_border", "offered", "arrived"];
 
 const choices = (field, values) => values.map((value) => ({ value, label: valueName(field, value) }));
 const intactSeals = (record) => record.seals.filter(({ state }) => state === "intact");
@@ -49,7 +46,7 @@ function NewSeals({ form, schema, record, isNeeded = false }) {
   const containers = record.containers.map((value) => ({ value, label: value }));
   const row = (name, at) => html`
     <${TextField} form=${form} name="${name}.id" label=${t("seal.number")} what="${t("seal.number")} ${at + 1}" pattern=${id.pattern} />
-    <${SelectField} form=${form} name="${name}.class" label=${t("field.class")} what="${t("field.class")} ${at + 1}" options=${choices("class", grade.enum)} />
+    <${RadioField} inline form=${form} name="${name}.class" label=${t("field.class")} what="${t("field.class")} ${at + 1}" options=${choices("class", grade.enum)} />
     ${containers.length > 0 && html`<${SelectField} form=${form} name="${name}.container" label=${t("field.container")} options=${containers} optional />`}
   `;
   const seals = html`<${ListField} form=${form} name="seals" label=${t("field.new_seals")} addLabel=${t("seal.add")} optional=${!isNeeded}>${row}<//>`;
@@ -73,7 +70,16 @@ function SealReadings({ form, schema, record }) {
       <${RadioField} inline form=${form} name="${name}.state" label=${isKnown ? id : t("field.state")} what="${t("seal")} ${id ?? at + 1}" options=${options} />
     `;
   };
-  return html`<${ListField} form=${form} name="seals" label=${t("field.seals")} addLabel=${t("seal.add")} optional=${!known.length}>${row}<//>`;
+  const markIntact = () =>
+    form.set(
+      "seals",
+      form.get("seals").map((seal) => (known.includes(seal.id) ? { state: "intact", ...seal } : seal)),
+    );
+  const unread = (form.get("seals") ?? []).filter(({ id, state }) => known.includes(id) && !state);
+  return html`
+    <${ListField} form=${form} name="seals" label=${t("field.seals")} addLabel=${t("seal.add")} optional=${!known.length}>${row}<//>
+    ${known.length > 1 && html`<div><${Button} small data-intact disabled=${!unread.length} onClick=${markIntact}>${t("seal.rest_intact")}<//></div>`}
+  `;
 }
 
 /** The ledger wants a mass, or the reason why there is none. */
@@ -90,7 +96,15 @@ function Weighing({ form, schema, record, kind }) {
   `;
 }
 
+/** Who has not reported the border yet. */
+const unreported = ({ truck, at_border }) =>
+  [!at_border.gate_ms && "gate", truck && !at_border.truck_ms && "truck"].filter(Boolean);
+
+const StandIn = ({ form, record }) =>
+  html`<${RadioField} inline form=${form} name="in_place_of" label=${t("field.in_place_of")} options=${choices("in_place_of", unreported(record))} />`;
+
 const reading = (first = {}, last = {}) => ({
+  opensAt: /** @type {const} */ ("typing"),
   initial: ({ record }) => ({ seals: intactSeals(record).map(({ id }) => ({ id })) }),
   fields: { ...first, seals: SealReadings, mass_g: Weighing, ...last, photo_sha256: {}, note: {} },
   omit: ["not_weighed"],
@@ -139,59 +153,6 @@ export function disputeText({ legs, custody }) {
   return t("movement.if_nobody_until", { time: dateTime(legs.deadline_ms), name: authorityName(custody.authority) });
 }
 
-const theirRuling = ({ record, caller }) =>
-  record.proposed_rulings.find(({ event, authority }) => event === "rule" && authority !== caller.authority);
-const isCountersigning = (context) => Boolean(theirRuling(context)) && context.form.get("#terms") !== "own";
-
-const theirTerms = (context) => termsOf(theirRuling(context), context.view.history);
-
-/** The reports that date the crossing, and that a ruling must deny if it states another time. */
-function DeniedReports({ form, record }) {
-  const steps = record.steps.filter((step) => DENIABLE_STEPS.includes(step.what) && !step.void);
-  const reports = [
-    ...steps.map((step) => ({ ...step, label: eventName(`escort.${step.event}`) })),
-    ...openFindings(record)
-      .filter(({ kind }) => kind === "out_of_place")
-      .map((finding) => ({ ...finding, label: findingText(finding) })),
-  ].filter(({ statement }) => statement);
-  const option = ({ statement, label, by, happened_ms }) =>
-    /** @type {const} */ ([statement, { value: statement, label, hint: `${dateTime(happened_ms)} · ${by}` }]);
-  const options = [...new Map(reports.map(option)).values()];
-  return (
-    options.length > 0 &&
-    html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${options} optional />`
-  );
-}
-
-/** Without its list, the same terms would be another ruling. */
-function ListCheck(context) {
-  const isMissing = () => isCountersigning(context) && "list_sha256" in theirTerms(context);
-  useCheck(context.form, "#list", () => isMissing() && t("ruling.list_unavailable"));
-  return null;
-}
-
-/** A ruling takes effect when both sides sign the very same terms, so the other side's are taken over, not retyped. */
-function RulingTerms(context) {
-  const { form, schema, record } = context;
-  const theirs = theirRuling(context);
-  const stances = ["theirs", "own"].map((value) => ({ value, label: t(`ruling.${value}`) }));
-  const own = html`
-    <${RadioField} form=${form} name="result" label=${t("ruling.result")} options=${choices("result", schema.properties.result.enum)} />
-    <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
-      check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
-    <${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} optional />
-    ${schema.properties.denies && html`<${DeniedReports} ...${context} />`}
-    ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
-  `;
-  if (!theirs) return html`<${Notice}>${t("ruling.about")}<//>${own}`;
-  return html`
-    <${Notice} title=${t("ruling.proposed", { name: authorityName(theirs.authority) })}><${Payload} value=${theirTerms(context)} /><//>
-    <${ListCheck} ...${context} />
-    <${RadioField} form=${form} name="#terms" label=${t("field.decision")} options=${stances} />
-    ${form.get("#terms") === "own" && own}
-  `;
-}
-
 function IncidentSeal({ form, record }) {
   const options = intactSeals(record).map(({ id }) => ({ value: id, label: id }));
   return (
@@ -226,18 +187,26 @@ const needsSeals = ({ record }) => sealsToReplace(record).length > 0;
 /** @type {Record<string, import("../records/profiles.js").FormDesign>} */
 export const FORMS = {
   load: {
+    opensAt: "typing",
     initial: ({ record }) => ({ containers: record.containers }),
     fields: { containers: {}, mass_g: Weighing },
     omit: ["not_weighed"],
   },
   seal: {
+    opensAt: "typing",
     initial: ({ record }) => ({
       seals: record.containers.length ? record.containers.map((container) => ({ container })) : [{}],
     }),
     fields: { seals: (context) => html`<${NewSeals} ...${context} isNeeded />`, photo_sha256: {} },
     omit: ["unsealed"],
   },
+  start: { opensAt: "review", fields: { note: {} } },
+  reach_border: {
+    initial: ({ record }) => (unreported(record).length === 1 ? { in_place_of: unreported(record)[0] } : {}),
+    fields: { in_place_of: StandIn, reason: { optional: false }, photo_sha256: {} },
+  },
   offer: reading(),
+  arrive: { opensAt: "review", fields: { photo_sha256: {} } },
   accept: reading(),
   accept_with_differences: reading({}, { found: {} }),
   unload: reading({ as_declared: {} }),
@@ -269,19 +238,11 @@ export const FORMS = {
   answer: {
     initial: (context) => (answerable(context).length === 1 ? { findings: [answerable(context)[0].number] } : {}),
     fields: { findings: FindingsToAnswer, verdict: Verdict, reason: {} },
-    review: ({ findings, ...rest }, { record }) => ({
-      answered_findings: findings.map((number) =>
-        findingText(record.finding_details.find((each) => each.number === number)),
-      ),
-      ...rest,
+    review: ({ findings }, { record }) => ({
+      findings: findings.map((number) => findingText(record.finding_details.find((each) => each.number === number))),
     }),
   },
-  rule: {
-    fields: { result: RulingTerms, reason: {} },
-    omit: ["happened_ms", "goods_g", "denies", "lift_breaches"],
-    fixed: (context) => (isCountersigning(context) ? theirTerms(context) : {}),
-    isComplete: isCountersigning,
-  },
+  rule: RULING,
   incident: { fields: { code: {}, seal: IncidentSeal, photo_sha256: {}, note: {} }, omit: ["fix"] },
   control: { fields: { control: {}, result: ControlOutcome, note: {} }, omit: ["not_done", "sha256"] },
   send_back: { intro: computerNotice },

@@ -5,7 +5,9 @@ import { download, openPdf } from "../../core/files.js";
 import { dateTime, duration, mass, money } from "../../core/format.js";
 import { query } from "../../core/gateway.js";
 import { LANGUAGES, language, t, word } from "../../core/i18n.js";
+import { documentNumber, participantName } from "../../core/names.js";
 import { href } from "../../core/router.js";
+import { session } from "../../core/session.js";
 import { authorityName, postName } from "../../core/terms.js";
 import {
   ActionButton,
@@ -26,7 +28,7 @@ import { CorridorMap, corridorOf, preloadMap, vehicleName } from "../../ui/map.j
 import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
-import { mayPass } from "../fleet/pass.js";
+import { mayPass, secondLanguage } from "../fleet/pass.js";
 import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { capitalised, movementHeadline, whereabouts } from "./describe.js";
@@ -71,14 +73,14 @@ function Journey({ record }) {
   ];
   const facts = [
     [t("movement.vehicle"), [vehicleName(record.vehicle), ...traits].filter(Boolean).join(" · ")],
-    [t("field.trailer"), record.trailer],
+    [t("field.trailer"), vehicleName(record.trailer)],
     [t("movement.route"), `${postName(record.exit_post)} → ${postName(record.entry_post)}`],
     [t("movement.containers"), record.containers.join(", ")],
     [
       t("movement.custody"),
       html`<${EntryLink} id=${record.custody.since_statement}>${authorityName(record.custody.authority)}<//>`,
     ],
-    [t("movement.liable"), record.custody.liable],
+    [t("movement.liable"), participantName(record.custody.liable)],
     [t("field.goods_g"), mass(record.goods_g)],
     [t("field.guarantee"), record.guarantee && `${record.guarantee.reference} · ${money(record.guarantee)}`],
     [
@@ -131,8 +133,7 @@ function Body({ view: { record, history }, caller }) {
 function Papers({ record }) {
   const [chosen, setChosen] = useState(/** @type {string | null} */ (null));
   const { mrn } = record;
-  const usual = language.value === "zh" ? "ru" : "zh";
-  const second = chosen === null || chosen === language.value ? usual : chosen;
+  const second = chosen === null || chosen === language.value ? secondLanguage() : chosen;
   const path = `v1/movements/${mrn}/certificate`;
   const print = async () =>
     (await openPdf(query(path, { language: language.value, second }), `${mrn}.pdf`)) ? null : t("file.saved");
@@ -174,9 +175,21 @@ const Actions = ({ view: { record } }) => html`
   <${Button} icon="printer" onClick=${() => print()}>${t("paper.this_page")}<//>
 `;
 
+/** What this side's gate or the truck is to report. An officer signs it where there are no such devices. */
+function stepsOfDevices({ record, tasks }) {
+  const own = [session.value.caller?.authority, record.truck];
+  const events = tasks
+    .filter(({ by, roles }) => own.includes(by) && (roles.includes("terminal") || roles.includes("truck")))
+    .flatMap(({ event }) => event.split(/[^a-z_]+/));
+  // An offer needs no report from the border before it, and one made at the same moment would tell nothing.
+  return events.includes("reach_border") ? ["offer", ...events] : events;
+}
+
 /** What the user should do next, the usual decision first. */
 function suggested({ record, tasks }) {
-  const events = eventsOfTasks({ tasks });
+  const mine = eventsOfTasks({ tasks });
+  const isRoutine = mine.every((event) => event === "reach_border");
+  const events = isRoutine ? stepsOfDevices({ record, tasks }) : mine;
   const first = record.proposed_rulings.some(({ event }) => event === "rule")
     ? "rule"
     : events.find((each) => each === "resolve" || each === "resume");
@@ -190,7 +203,7 @@ function Alerts({ view: { record, tasks } }) {
     .map(({ reason }) => reason.split(": "));
   const alert = ([id, state]) => html`
     <div class="actions">
-      <${RecordLink} contract="document" subject=${id}>${id.split("/").pop()}<//>
+      <${RecordLink} contract="document" subject=${id}>${documentNumber(id)}<//>
       <${Badge} tone="danger">${stateName("document", state.replaceAll(" ", "_"))}<//>
       <${Button} small href=${href("sign", "document.acknowledge", id)}>${t("document.do.acknowledge")}<//>
     </div>

@@ -2,11 +2,13 @@
 
 import { notificationPermission, playChime } from "../../core/alerts.js";
 import { useData } from "../../core/data.js";
-import { age, duration, lastDays } from "../../core/format.js";
-import { query } from "../../core/gateway.js";
+import { age, duration } from "../../core/format.js";
+import { getAll, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
 import { useObservable } from "../../core/observable.js";
 import { isUnsettled, outbox } from "../../core/outbox.js";
+import { usePost } from "../../core/post.js";
 import { sound } from "../../core/preferences.js";
 import { href } from "../../core/router.js";
 import { actionName, authorityName } from "../../core/terms.js";
@@ -27,11 +29,14 @@ import {
   Tabs,
 } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
+import { PostPicker } from "../../ui/post.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle } from "../certificates/kinds.js";
+import { wayOf } from "../fleet/trips.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
 import { actionHref, actionsOf, contractName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
+import { CrossedToday, HeadlineWait } from "../reports/figures.js";
 import { Gates } from "./gates.js";
 import { hasQueue, isUrgent, work, workCount } from "./work.js";
 
@@ -60,27 +65,25 @@ function AlertControls() {
 }
 
 function Figures({ items }) {
-  const now = useData("v1/statistics/now", { every_ms: 10_000 }).data;
-  const dwell = useData(query("v1/statistics/dwell", lastDays(1)), { every_ms: 60_000 }).data;
-  const border = dwell?.figures
-    .filter(({ interval, side }) => interval === "border" && side === "destination")
-    .map(({ all }) => all);
+  const now = useData(query("v1/statistics/now", { post: usePost() }), { every_ms: 10_000 }).data;
   const stopped = items.filter((item) => item.contract === "escort" && isUrgent(item)).length;
   return html`
     <div class="stats">
       <${Stat} icon="triangle-alert" label=${t("queue.stopped")} value=${stopped} tone=${stopped > 0 && "danger"} />
       <${Stat} icon="truck" label=${t("decide.moving")} href=${href("trucks", "moving")}
         value=${now ? MOVING.reduce((sum, state) => sum + now.movements[state], 0) : "—"} />
-      <${Stat} icon="flag" label=${t("decide.crossed")} href=${href("post")} value=${border?.reduce((sum, { count }) => sum + count, 0) ?? "—"} />
-      <${Stat} icon="clock" label=${t("decide.median")} href=${href("post")}
-        value=${border?.length ? duration(Math.max(...border.map(({ p50_ms }) => p50_ms))) : "—"} />
+      <${CrossedToday} />
+      <${HeadlineWait} />
     </div>
   `;
 }
 
 function Subject({ item }) {
   const { contract, subject, summary, record } = item;
-  const note = contract === "document" ? kindTitle(summary.category) : vehicleName(summary.vehicle) || record.declarant;
+  const note =
+    contract === "document"
+      ? kindTitle(summary.category)
+      : vehicleName(summary.vehicle) || participantName(record.declarant);
   return html`
     <div class="queue-subject tone-${isUrgent(item) ? "danger" : "neutral"}">
       <span class="queue-icon"><${Icon} name=${ICONS[contract] ?? "clipboard-check"} /></span>
@@ -102,6 +105,7 @@ function RowActions({ item }) {
 }
 
 function Items({ items, counts, contract }) {
+  const post = usePost();
   const headline = (item) => profileOf(item.contract).headline?.(item) ?? "";
   const columns = [
     { title: t("review.subject"), value: ({ subject }) => subject, cell: (item) => html`<${Subject} item=${item} />` },
@@ -110,6 +114,10 @@ function Items({ items, counts, contract }) {
       value: (item) => [stateName(item.contract, item.summary.state), headline(item)].filter(Boolean).join(". "),
       cell: (item) =>
         html`<div class="queue-what"><div class="actions"><${StateBadges} view=${item} /></div>${headline(item)}</div>`,
+    },
+    items.some(({ record }) => record.exit_post) && {
+      title: t("nav.post"),
+      value: ({ record }) => record.exit_post && wayOf(record),
     },
     {
       title: t("queue.waiting"),
@@ -124,6 +132,7 @@ function Items({ items, counts, contract }) {
   return html`
     <${Card} id="work" flush>
       <${Table} label=${t("queue.title")} csv="work-queue" columns=${columns} rows=${rows} rowKey=${({ key }) => key}
+        loadAll=${() => getAll("v1/work", "work", { contract, post })}
         rowTone=${(item) => isUrgent(item) && "danger"} more=${total > rows.length && rows.length > 0 && t("decide.more")}
         empty=${html`<${Empty} icon="circle-check" title=${t("queue.empty")}>${t("queue.empty.about")}<//>`} />
     <//>
@@ -143,8 +152,9 @@ const truckLink = ({ mrn, vehicle }) =>
 
 /** Trucks that need nothing from the user yet: those close to a time limit, and disputes that the other side decides. */
 function useWatched(items, caller) {
+  const post = usePost();
   const list = (filter) =>
-    useData(caller.isOfficer ? query("v1/movements", { ...filter, limit: 20 }) : null, { every_ms: 3_000 });
+    useData(caller.isOfficer ? query("v1/movements", { ...filter, post, limit: 20 }) : null, { every_ms: 3_000 });
   const others = ({ data }) => data?.movements.filter(({ mrn }) => !items.some(({ subject }) => subject === mrn)) ?? [];
   const soon = others(list({ due_within_s: SOON_S })).map(
     (record) => html`
@@ -205,7 +215,7 @@ function Queue({ data: { items, counts, gates, gatesError, erasures }, contract,
 
 function QueueScreen({ params: [contract = ""], caller }) {
   return html`
-    <${Page} title=${t("queue.title")} actions=${html`<${AlertControls} />`}>
+    <${Page} title=${t("queue.title")} actions=${html`<${PostPicker} /><${AlertControls} />`}>
       <${Loaded} result=${useObservable(work)}>${(data) => html`<${Queue} data=${data} contract=${contract} caller=${caller} />`}<//>
     <//>
   `;

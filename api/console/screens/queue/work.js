@@ -7,9 +7,11 @@ import { GatewayError, get, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { Observable } from "../../core/observable.js";
 import { progress } from "../../core/outbox.js";
+import { choosePost, chosenPost } from "../../core/post.js";
 import { href, recordHref } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import { alertCount, stateName } from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
 import { mayErase } from "../erasures/index.js";
 import { cachedView, profileOf, viewPath } from "../records/profiles.js";
 import { gateTitle } from "./gates.js";
@@ -55,14 +57,20 @@ async function fetchWork(caller) {
     gatesError = error.isTemporary ? error : null;
     return { gates: [] };
   };
+  const post = chosenPost.value;
+  // A remembered post that the ledger does not have must not silence the queue.
+  const forgetPost = (error) => {
+    if (post && error.status === 400) choosePost("");
+    throw error;
+  };
   const [{ work: counts }, { gates }, { erasures }] = await Promise.all([
-    get("v1/counts"),
+    get(query("v1/counts", { post })).catch(forgetPost),
     caller.isOfficer ? get("v1/gates").catch(noGates) : { gates: [] },
     mayErase(caller) ? getCached("v1/erasures?open=true", 5_000).catch(() => ({ erasures: [] })) : { erasures: [] },
   ]);
   const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);
   const pages = await Promise.all(
-    contracts.map((contract) => get(query("v1/work", { contract, limit: MAX_ITEMS_PER_CONTRACT }))),
+    contracts.map((contract) => get(query("v1/work", { contract, post, limit: MAX_ITEMS_PER_CONTRACT }))),
   );
   const rank = (item) => (isUrgent(item) ? 0 : item.priority ? 1 : item.contract === "escort" ? 2 : 3);
   const items = pages
@@ -82,7 +90,7 @@ function alertsOf({ items, gates, erasures }) {
     })),
     ...items.map((item) => ({
       key: revisionOf(item),
-      title: `${stateName(item.contract, item.summary.state)} · ${item.summary.vehicle || item.summary.title || item.subject}`,
+      title: `${stateName(item.contract, item.summary.state)} · ${vehicleName(item.summary.vehicle) || item.summary.title || item.subject}`,
       body: profileOf(item.contract).headline?.(item),
       href: recordHref(item.contract, item.subject),
       isUrgent: isUrgent(item),
@@ -192,6 +200,8 @@ session.subscribe(({ phase, caller }) => {
     watcher.poll();
   }
 });
+
+chosenPost.subscribe(() => watcher?.poll());
 
 let refreshTimer = 0;
 progress.subscribe(() => {

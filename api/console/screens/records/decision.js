@@ -5,10 +5,10 @@ import { dateTime } from "../../core/format.js";
 import { GatewayError, get, health } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href, recordHref } from "../../core/router.js";
-import { errorText } from "../../core/terms.js";
-import { Button, FormError, html, Notice, SignForm, StatementSummary, useForm } from "../../ui/index.js";
-import { useRef, useState } from "../../vendor/hooks.js";
-import { eventOf, profileOf, viewPath } from "./profiles.js";
+import { actionName, errorText } from "../../core/terms.js";
+import { Button, FormError, html, Notice, SignForm, useForm } from "../../ui/index.js";
+import { useEffect, useRef, useState } from "../../vendor/hooks.js";
+import { actionHref, actionsOf, eventOf, profileOf, viewPath } from "./profiles.js";
 import { ReasonField, reasonValues } from "./reason-field.js";
 import { buildPayload, SchemaField, SchemaFields } from "./schema-fields.js";
 
@@ -26,7 +26,7 @@ const IS_DESTRUCTIVE = /^(abort|reject|refuse|invalidate|withdraw|revoke|suspend
 
 const fingerprint = (record) => JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value));
 const offerOf = (view, kind) => view.possible.find((offer) => offer.kind === kind);
-const unavailableText = (offer) =>
+export const unavailableText = (offer) =>
   offer ? errorText({ code: offer.refused.outcome, message: offer.refused.detail }) : t("sign.gone");
 
 /** What a statement refers to comes from the record or the address, never from typing. */
@@ -101,10 +101,27 @@ async function ensureUnchanged(context, onChanged) {
   if (fingerprint(latest.record) !== form.values[SEEN]) throw changedError(context, latest.record);
 }
 
-function Done({ statement: { kind, subject }, caller }) {
+/** Saves a routine step its first click. It never signs: submitting a form leads only to the review. */
+function Opening({ form, at }) {
+  const marker = useRef(/** @type {HTMLElement | null} */ (null));
+  useEffect(() => {
+    const element = form.isUntouched ? marker.current?.closest("form") : null;
+    if (at === "review") return element?.requestSubmit();
+    const fields = [...(element?.querySelectorAll("input") ?? [])];
+    return fields
+      .find((each) => each.type === "text" && !each.value && !each.closest("details"))
+      ?.focus({ preventScroll: true });
+  }, []);
+  return html`<span hidden ref=${marker}></span>`;
+}
+
+/** `view` is the record after the statement, once it has loaded. */
+function Done({ statement: { kind, subject }, view, caller }) {
+  const next = view && actionsOf(view).due.find((offer) => offer.kind !== kind);
   return html`
     <div class="actions">
-      ${caller.isOfficer && html`<${Button} variant="primary" icon="inbox" href=${href("decide")}>${t("queue.title")}<//>`}
+      ${next && html`<${Button} variant="primary" data-next=${next.kind} href=${actionHref(next.kind, subject)}>${t("record.next", { do: actionName(next.kind) })}<//>`}
+      ${caller.isOfficer && html`<${Button} variant=${next ? undefined : "primary"} icon="inbox" href=${href("decide")}>${t("queue.title")}<//>`}
       <${Button} href=${recordHref(kind.split(".")[0], subject)}>${t("record.show")}<//>
     </div>
   `;
@@ -121,7 +138,8 @@ function Done({ statement: { kind, subject }, caller }) {
  * @param {() => void} [props.reload]
  */
 export function DecisionForm({ kind, schema, view, part = "", caller, cancel, reload = () => {} }) {
-  const design = profileOf(kind.split(".")[0]).forms?.[eventOf(kind)] ?? {};
+  const { forms, title, About } = profileOf(kind.split(".")[0]);
+  const design = forms?.[eventOf(kind)] ?? {};
   const context = { kind, schema, view, record: view?.record, part, caller };
   const initial = { ...design.initial?.(context), [SEEN]: view && fingerprint(view.record) };
   const form = useForm(initial, [kind, view?.subject ?? "new", part].filter(Boolean).join("/"));
@@ -139,26 +157,35 @@ export function DecisionForm({ kind, schema, view, part = "", caller, cancel, re
       throw changedError({ ...context, form }, view.record);
     const files = [];
     const shown = visibleValues(form);
-    const payload = await buildPayload(schema, { ...shown, ...reasonValues(schema, shown), ...fixed }, files);
+    const entered = await buildPayload(schema, { ...shown, ...reasonValues(schema, shown), ...fixed }, files);
+    const payload = (await design.complete?.(entered, { ...context, form })) ?? entered;
     const subject =
       view?.subject ?? (await design.subject?.(payload, { ...context, form })) ?? values["#number"].trim();
     const uploaded = await design.upload?.(subject, { ...context, form });
-    return { kind, subject, payload: { ...payload, ...uploaded }, files };
+    // The review keeps the record as it was when the statement was made.
+    const about = { view, ...(await design.evidence?.(context)) };
+    return { kind, subject, payload: { ...payload, ...uploaded }, files, about };
   };
-  const review = (statement) =>
-    html`<${StatementSummary} statement=${{ ...statement, payload: design.review?.(statement.payload, { ...context, form }) }} />`;
+  const aids = ({ subject, payload, about }) => ({
+    title: title?.(subject, about.view ?? { record: payload }),
+    version: about.view?.record.version,
+    spelled: design.review?.(payload, { ...context, form }),
+  });
+  const review = ({ about }) => view && About && html`<${About} ...${about} caller=${caller} />`;
   const offer = view && offerOf(view, kind);
   const isGone = view && !isSigned && (!offer || offer.refused) && !form.error;
+  const hasMovedOn = view && fingerprint(view.record) !== form.values[SEEN];
   const subjectSchema = { type: "string", maxLength: 128 };
   return html`
     <div class="stack">
       ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
-      <${SignForm} form=${form} build=${build} review=${design.review && review} cancel=${cancel} onSigned=${setSigned}
+      <${SignForm} form=${form} build=${build} review=${review} aids=${aids} cancel=${cancel} onSigned=${setSigned}
         danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
         beforeSign=${view && (() => ensureUnchanged({ ...context, form }, reload))}
-        done=${(statement) => html`<${Done} statement=${statement} caller=${caller} />`}>
+        done=${(statement) => html`<${Done} statement=${statement} view=${hasMovedOn && view} caller=${caller} />`}>
         ${!view && !design.subject && html`<${SchemaField} form=${form} name="#number" label=${t("field.id")} schema=${subjectSchema} />`}
         <${Fields} design=${design} fixed=${fixed} form=${form} ...${context} />
+        ${design.opensAt && html`<${Opening} form=${form} at=${design.opensAt} />`}
       <//>
     </div>
   `;

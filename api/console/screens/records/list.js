@@ -69,6 +69,7 @@ export function RecordList({ contract, filter: { state = "", category = "" }, co
     <${Card} flush>
       <${Table} label=${contractName(contract)} csv=${contract} columns=${allOf(rows)} rows=${rows} rowKey=${({ subject }) => subject}
         rowTone=${({ urgent }) => urgent && "danger"}
+        loadAll=${() => getAll(path, "records", { state, category })}
         more=${rows.length >= limit && html`<${Button} small onClick=${() => setLimit(limit + STEP)}>${t("record.load_more")}<//>`}
         empty=${html`<${Empty} icon="file-check" title=${t("table.empty")}>${about}<//>`} />
     <//>

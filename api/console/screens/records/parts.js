@@ -2,6 +2,7 @@
 
 import { authorities, countryOf } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
 import { readReason } from "../../core/reasons.js";
 import { authorityName, eventName } from "../../core/terms.js";
 import { Button, Card, EntryLink, html, Time } from "../../ui/index.js";
@@ -44,7 +45,7 @@ function Statement({ statement: { id, kind, iss, block_time_ms, payload } }) {
   return html`
     <li>
       <${EntryLink} id=${id}><strong>${eventName(kind)}</strong><//>
-      <span class="small muted"><${Time} ms=${block_time_ms} /> · ${iss}</span>
+      <span class="small muted"><${Time} ms=${block_time_ms} /> · <span title=${iss}>${participantName(iss)}</span></span>
       <${Reason} text=${first} code=${payload.reason_code} />
       ${others.map((text) => html`<${Reason} text=${text} />`)}
     </li>

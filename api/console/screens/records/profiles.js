@@ -15,8 +15,13 @@ import { href } from "../../core/router.js";
  * @property {(context: any) => any} [intro]
  * @property {(payload: any, context: any) => string | Promise<string>} [subject] of a new record
  * @property {(subject: string, context: any) => Promise<object>} [upload] stores files, and returns the fields that name them
- * @property {(payload: any, context: any) => object} [review] the payload with references spelled out for the review
+ * @property {(payload: any, context: any) => object} [review] by field, a reference spelled out for the review
+ * @property {(context: any) => Promise<object>} [evidence] props of `About` that must be loaded before the review opens
  * @property {(context: any) => boolean} [isComplete] whether the other fields of the schema are left out
+ * @property {(payload: any, context: any) => Promise<object>} [complete] returns the payload with what had to be looked
+ *   up, or throws a `FormError` for what the ledger is known to reject
+ * @property {"typing" | "review"} [opensAt] for routine steps: in the first empty field, or at the review if nothing
+ *   has to be entered
  * @property {boolean} [danger]
  *
  * @typedef {object} Profile
@@ -24,6 +29,7 @@ import { href } from "../../core/router.js";
  * @property {() => { href: string, label: string }} [list]
  * @property {(props: any) => any} [Badges]
  * @property {(props: any) => any} [Body]
+ * @property {(props: any) => any} [About] shown in the review of a decision: what it is about
  * @property {(props: any) => any} [Side] shown below the decision
  * @property {(props: any) => any} [Advice] shown above the buttons of the next step
  * @property {(props: any) => any} [QueueAction] the button in the work queue, if it is not the first due action

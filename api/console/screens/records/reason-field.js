@@ -20,6 +20,10 @@ const USUAL_CODES = [
 
 /** The values are `reason#code` and, as the remark, `reason`. */
 export function ReasonField({ form, kind, schema, optional }) {
+  // The codes are about goods and trucks. The registry's reasons are the registrar's own words.
+  if (kind.startsWith("registry."))
+    return html`<${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline
+      maxLength=${schema.properties.reason.maxLength} optional=${optional} />`;
   const usual = USUAL_CODES.find(([pattern]) => pattern.test(kind))?.[1] ?? [];
   const options = [...new Set([...usual, ...REASON_CODES])].map((value) => ({ value, label: t(`reason.${value}`) }));
   const hasText = schema.properties.reason || schema.properties.reasons;

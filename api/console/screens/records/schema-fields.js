@@ -2,6 +2,7 @@
 // therefore needs no new form.
 
 import { fromHex } from "../../core/bytes.js";
+import { countryOptions } from "../../core/countries.js";
 import { asPhoto, asUpload } from "../../core/files.js";
 import { authorities } from "../../core/gateway.js";
 import { hasWord, language, t } from "../../core/i18n.js";
@@ -11,6 +12,7 @@ import {
   CheckboxesField,
   CheckboxField,
   DecimalField,
+  DegreesField,
   FileField,
   FormError,
   html,
@@ -23,11 +25,14 @@ import {
   plainLabel,
   RadioField,
   SelectField,
+  SpeedField,
   TextField,
   useCheck,
+  VehicleField,
   valueName,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
+import { FirmField, KindsField, PostField, ROLES_OF_FIELD } from "./named-fields.js";
 
 const MAX_RADIO_OPTIONS = 4;
 const LONG_TEXT_CHARS = 200;
@@ -58,6 +63,8 @@ function hintOf(name, schema) {
 function IntegerField({ schema, field, ...props }) {
   const limits = { min: schema.minimum, max: Math.min(schema.maximum ?? Infinity, Number.MAX_SAFE_INTEGER) };
   if (field.endsWith("_g")) return html`<${MassField} ...${limits} ...${props} />`;
+  if (field.endsWith("_udeg")) return html`<${DegreesField} ...${limits} ...${props} />`;
+  if (field.endsWith("_mm_s")) return html`<${SpeedField} ...${limits} ...${props} />`;
   if (/^(limit|overlap)\w*_s$/.test(field)) return html`<${MinutesField} ...${limits} ...${props} />`;
   if (field.endsWith("_ms")) return html`<${MomentField} ...${props} />`;
   if (field !== "amount") return html`<${NumberField} ...${limits} ...${props} />`;
@@ -93,6 +100,7 @@ function ObjectField({ form, name, schema, label, optional }) {
 function ArrayField({ schema, field, parent, ...props }) {
   const { items } = schema;
   const optional = props.optional || !schema.minItems;
+  if (items.title === "kind of document") return html`<${KindsField} ...${props} hint=${undefined} />`;
   if (items.enum) {
     const options = items.enum.map((value) => ({ value, label: valueName(field, value, parent) }));
     return html`<${CheckboxesField} inline ...${props} optional=${optional} options=${options} />`;
@@ -102,6 +110,16 @@ function ArrayField({ schema, field, parent, ...props }) {
       ? html`<${SchemaFields} form=${props.form} schema=${items} path=${name} where="${props.label} ${at + 1}" />`
       : html`<${SchemaField} form=${props.form} name=${name} schema=${items} label="${props.label} ${at + 1}" hideLabel />`;
   return html`<${ListField} ...${props} optional=${optional} addLabel=${t("form.add_row")} newItem=${() => (items.properties ? {} : undefined)}>${row}<//>`;
+}
+
+/** The control for a text that names something on the ledger, or nothing for any other text. */
+function namedControl(field, schema, props) {
+  const plain = { ...props, hint: undefined };
+  if (schema.title === "vehicle") return html`<${VehicleField} ...${plain} />`;
+  if (/^(exit_|entry_)?post$/.test(field)) return html`<${PostField} ...${props} pattern=${schema.pattern ?? "^"} />`;
+  if (Object.hasOwn(ROLES_OF_FIELD, field) && schema.title === "participant id")
+    return html`<${FirmField} ...${plain} roles=${ROLES_OF_FIELD[field]} />`;
+  return schema.pattern === "^[A-Z]{2}$" && html`<${SelectField} ...${plain} options=${countryOptions()} />`;
 }
 
 /** The control for one schema. `name` is its path in the form; other props go to the control. */
@@ -129,6 +147,8 @@ export function SchemaField({ schema, where, ...given }) {
     const photo = isPhoto(field, schema);
     return html`<${FileField} ...${props} accept=${photo ? "image/*" : undefined} hint=${!photo && t("form.hash_only")} />`;
   }
+  const named = namedControl(field, schema, props);
+  if (named) return named;
   if (schema.title === "decimal number") return html`<${DecimalField} ...${props} hint=${given.hint} />`;
   if (isDate(schema)) return html`<${TextField} type="date" ...${props} hint=${given.hint} />`;
   if (field === "currency") return html`<${CurrencyField} ...${props} current=${props.form.get(props.name)} />`;

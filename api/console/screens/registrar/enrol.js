@@ -42,6 +42,7 @@ const TONES = {
   new: "info",
   enrolled: "neutral",
   faulty: "danger",
+  unconfirmed: "danger",
   signed: "warning",
   recorded: "warning",
   final: "success",
@@ -147,7 +148,7 @@ function Start({ onRows }) {
       new Blob([toCsv([headings, [exampleId(), "", "truck", "", ""]])], { type: "text/csv" }),
       "participants.csv",
     );
-  const unreadable = html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}><span lang="en">${error?.message}</span><//>`;
+  const unreadable = html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageSentence(error?.problem.detail_message, error?.message ?? "")}<//>`;
   return html`
     <div class="split">
       <${Card} title=${t("enrol.many")} actions=${html`<${Button} small variant="quiet" icon="download" onClick=${template}>${t("enrol.template")}<//>`}>
@@ -197,12 +198,43 @@ function Rows({ rows }) {
       cell: status,
     },
   ];
-  const isBad = ({ status: each }) => TONES[each] === "danger";
+  const isBad = (row) => TONES[row.status] === "danger" || (row.privileged && row.status === "new");
   const ordered = rows.toSorted((one, other) => Number(isBad(other)) - Number(isBad(one)));
   return html`<${Card} flush><${Table} label=${t("enrol.title")} csv="enrolment" columns=${columns} rows=${ordered} pageSize=${20} rowKey=${({ row }) => row} rowTone=${(row) => isBad(row) && "danger"} /><//>`;
 }
 
-function Batch({ rows, onBack }) {
+/** A list may come from a carrier, so a role of customs is enrolled only after the check that any request gets. */
+function Privileged({ rows, confirmed, onChange }) {
+  const confirmation = ({ row, id, kid, payload }) => html`
+    <div class="card-section stack">
+      <${Facts} columns items=${[
+        [t("enrol.row"), row],
+        [t("keys.who"), html`<strong>${id}</strong><span class="subline">${payload.description}</span>`],
+        [t("keys.roles"), html`<${Badge} tone="danger">${rolesOf(payload)}<//>`],
+        [t("keys.ends"), dateTime(payload.valid_until_ms) || t("keys.never")],
+      ]} />
+      <p class="key-digits digits">${thumbprint(kid)}</p>
+      <label class="choice alone">
+        <input type="checkbox" data-confirm=${id} checked=${confirmed.includes(row)}
+          onChange=${({ target }) => onChange(target.checked ? [...confirmed, row] : confirmed.filter((each) => each !== row))} />
+        <span>${t("enrol.privileged.confirm", { name: id, role: rolesOf(payload) })}</span>
+      </label>
+    </div>
+  `;
+  return html`
+    <${Card} id="privileged" flush title=${t("enrol.privileged")} count=${rows.length}>
+      <div class="card-section"><${Notice} tone="danger" role="alert">${t("enrol.privileged.about")}<//></div>
+      ${rows.map(confirmation)}
+    <//>
+  `;
+}
+
+function Batch({ rows: listed, onBack }) {
+  const [confirmed, setConfirmed] = useState(/** @type {number[]} */ ([]));
+  const privileged = listed.filter((each) => each.privileged && each.status === "new");
+  const rows = listed.map((each) =>
+    privileged.includes(each) && !confirmed.includes(each.row) ? { ...each, status: "unconfirmed" } : each,
+  );
   const [isReviewed, setReviewed] = useState(false);
   const [signed, setSigned] = useState(/** @type {Map<number, any> | null} */ (null));
   const fresh = rows.filter(({ status }) => status === "new");
@@ -226,6 +258,7 @@ function Batch({ rows, onBack }) {
       <${Stat} label=${t("enrol.status.faulty")} value=${failed} tone=${failed ? "danger" : undefined} />
     </div>
     ${!signed && failed > 0 && html`<${Notice} tone="warning">${t("enrol.faulty_skipped")}<//>`}
+    ${!signed && privileged.length > 0 && html`<${Privileged} rows=${privileged} confirmed=${confirmed} onChange=${setConfirmed} />`}
     <div class="actions">
       ${signed ? html`<${Button} variant="primary" href=${href("keys")}>${t("keys.title")}<//>` : html`<${Button} variant="primary" data-review disabled=${!fresh.length} onClick=${() => setReviewed(true)}>${t("review.open")}<//>`}
       <${Button} data-again onClick=${onBack}>${t("enrol.another")}<//>

@@ -4,7 +4,7 @@ import { fromHex } from "../../core/bytes.js";
 import { preload, useData, useSource } from "../../core/data.js";
 import { age, DAY_MS, decimal } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
-import { t, word } from "../../core/i18n.js";
+import { hasWord, t, word } from "../../core/i18n.js";
 import { ledgerText } from "../../core/reasons.js";
 import { href, setQuery } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
@@ -24,12 +24,16 @@ import {
   SignForm,
   Table,
   Tabs,
+  TextField,
   Time,
   useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
+import { KindsField } from "../records/named-fields.js";
 
 const DEFAULT_DAYS = 90;
+const FIRMS = ["declarant", "carrier", "agency"];
+const NAME_CHARS = 200;
 const MAX_DAYS = 3_650;
 const EXPIRING_MS = 14 * DAY_MS;
 const MAX_LISTED = 10_000;
@@ -44,7 +48,8 @@ const TONES = {
   revoked: "danger",
 };
 
-export const rolesOf = ({ roles }) => roles.map((role) => word("role", role)).join(", ");
+export const rolesOf = ({ roles }) =>
+  roles.map((role) => (hasWord(`role.${role}`) ? t(`role.${role}`) : role)).join(", ");
 
 /** An expired key keeps the state `active` on the ledger, which checks the expiry on each use. */
 export function keyState({ state, valid_until_ms }) {
@@ -66,22 +71,33 @@ export const KeyStatus = ({ state }) => html`<${Badge} tone=${TONES[state]}>${wo
 /** An existing participant keeps its roles: those in the request are not signed. */
 function Approval({ request, onClose }) {
   const { participant, key, roles, enrolled } = request;
-  const form = useForm({ days: DEFAULT_DAYS });
-  const build = ({ days }) => ({
+  // The name stays on record, so that of a person is not proposed.
+  const isFirm = !enrolled && roles.every((role) => FIRMS.includes(role));
+  const form = useForm({ days: DEFAULT_DAYS, description: (isFirm && request.description) || undefined });
+  const build = ({ days, description, document_kinds }) => ({
     kind: enrolled ? "registry.rotate" : "registry.enrol",
     subject: participant,
-    payload: { key: fromHex(key), roles: enrolled ? undefined : roles, valid_until_ms: Date.now() + days * DAY_MS },
+    payload: {
+      key: fromHex(key),
+      roles: enrolled ? undefined : roles,
+      description: description?.trim() || undefined,
+      document_kinds,
+      valid_until_ms: Date.now() + days * DAY_MS,
+    },
+    spelled: { key: digits },
   });
   const digits = html`<p class="key-digits digits">${thumbprint(request.thumbprint)}</p>`;
-  const facts = (until_ms) => html`
-    <${Facts} items=${[[t("keys.who"), participant], [t("keys.roles"), enrolled ? t("keys.another") : rolesOf(request)], [t("keys.ends"), until_ms && html`<${Time} ms=${until_ms} />`]]} />
+  const facts = html`
+    <${Facts} items=${[[t("keys.who"), participant], [t("keys.roles"), enrolled ? t("keys.another") : rolesOf(request)]]} />
   `;
   return html`
     <${Dialog} title=${t(enrolled ? "registry.do.rotate" : "registry.do.enrol")} onClose=${onClose}>
-      <${SignForm} form=${form} build=${build} review=${({ payload }) => html`${digits}${facts(payload.valid_until_ms)}`}
+      <${SignForm} form=${form} build=${build} review=${() => enrolled && html`<p>${t("keys.another")}</p>`}
         done=${() => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`}>
         <${Notice} tone="warning">${t("keys.compare")}<//>
-        ${digits}${facts()}
+        ${digits}${facts}
+        ${!enrolled && html`<${TextField} form=${form} name="description" label=${t("keys.name")} hint=${t("form.lasting")} maxLength=${NAME_CHARS} optional />`}
+        ${!enrolled && roles.includes("agency") && html`<${KindsField} form=${form} name="document_kinds" label=${t("field.document_kinds")} hint=${t("keys.kinds.hint")} />`}
         <${NumberField} form=${form} name="days" label=${t("keys.days")} min=${1} max=${MAX_DAYS} />
       <//>
     <//>
@@ -175,6 +191,7 @@ function Participants({ participants, query, caller }) {
     </div>
     <${Card} id="participants" flush>
       <${Table} label=${t("keys.participants")} csv="participants" columns=${columns} rows=${ofSide(isOwn)} pageSize=${25} rowKey=${({ id }) => id}
+        more=${participants.length > MAX_LISTED}
         empty=${html`<${Empty} icon="users" title=${t("keys.no_match")} />`} />
     <//>
   `;

@@ -1,6 +1,7 @@
 // Names and values of the rules that both authorities govern, in units that people use.
 
-import { decimal, mass, number } from "../../core/format.js";
+import { corridor } from "../../core/corridor.js";
+import { decimal, mass, number, offsetName } from "../../core/format.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { countryName, postName } from "../../core/terms.js";
 import { html, MassField, NumberField, TextField } from "../../ui/index.js";
@@ -32,9 +33,36 @@ const WORD_FORMATS = {
     each.replace(/^(\d+):(\d+)$/, (_, code, permille) => pair(code, `${number(permille / 10)}%`)),
 };
 
+/** Every entry of a corridor, so that a registrar sees all that a proposal sets. */
+function corridorText(text) {
+  const { countries, posts, routes } = JSON.parse(text);
+  const point = (each) => each.map((udeg) => number(udeg / 1e6, 6)).join(" / ");
+  const minutes = (seconds) => t("unit.min", { n: decimal(seconds / 60) });
+  const entries = [
+    ...countries.map((each) => [countryName(each.code), offsetName(each.utc_offset_min), ...each.languages]),
+    ...posts.map(({ code, names, position }) => [
+      code,
+      point(position),
+      ...Object.entries(names).map((each) => each.join(" ")),
+    ]),
+    ...routes.map((each) => [
+      each.posts.join(" – "),
+      t("unit.m", { n: decimal(each.corridor_m) }),
+      `${minutes(each.limit_to_border_s)} + ${minutes(each.limit_to_destination_s)}`,
+      ...each.via.map(point),
+    ]),
+  ];
+  return entries.map(([name, ...facts]) => pair(name, facts.join(" · "))).join("; ");
+}
+
+/** A corridor is proposed as a file, on the command line. Once there is one, it decides the posts and zones. */
+export const isTypeable = ({ name }) =>
+  name !== "corridor" && !(corridor.value.agreed && ["posts", "zones"].includes(name));
+
 /** A parameter's value, exactly. */
 export function parameterValue(name, value) {
   if (value === "none") return t("none");
+  if (name === "corridor") return corridorText(value);
   if (typeof value !== "number")
     return Object.hasOwn(WORD_FORMATS, name) ? value.split(" ").map(WORD_FORMATS[name]).join("; ") : value;
   if (SWITCHES.includes(name)) return `${t(value ? "yes" : "no")} (${value})`;

@@ -4,6 +4,7 @@ import { fromHex } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
 import { query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { participantLabel, participantName } from "../../core/names.js";
 import { ledgerText, reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { thumbprint } from "../../core/signing.js";
@@ -26,6 +27,8 @@ import {
   useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
+import { kindTitle, useKinds } from "../certificates/kinds.js";
+import { KindsField } from "../records/named-fields.js";
 import { KeyStatus, keyState, rolesOf } from "./keys.js";
 
 const KEY_ACTIONS = {
@@ -37,20 +40,26 @@ const KEY_ACTIONS = {
 };
 const WITH_REASON = ["suspend_all", "revoke_all"];
 // A new key comes with its owner's request; the envelope key is published by command.
-const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke"];
+const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke", "assign_kinds"];
 
 /** The ledger asks for a note on a participant only when its scale has been outvoted too often. */
 export const participantHeadline = ({ tasks }) =>
   tasks.some(({ event }) => event === "note") ? t("scale.outvoted") : "";
 
-function KeyAction({ id, event, kid, onClose }) {
-  const form = useForm();
+function KeyAction({ record: { id, document_kinds: present }, event, kid, onClose }) {
+  const isAboutKinds = event === "assign_kinds";
+  const form = useForm(isAboutKinds ? { document_kinds: present } : {});
   const kind = `registry.${event}`;
-  const build = ({ reason }) => ({ kind, subject: id, payload: { kid: kid && fromHex(kid), reason } });
+  const build = ({ reason, document_kinds }) => ({
+    kind,
+    subject: id,
+    payload: { kid: kid && fromHex(kid), document_kinds, reason },
+  });
   return html`
     <${Dialog} title=${actionName(kind)} onClose=${onClose}>
-      <${SignForm} form=${form} build=${build} danger=${event !== "resume"} done=${() => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`}>
-        <${Facts} items=${[[t("keys.who"), id], [t("keys.thumbprint"), kid && thumbprint(kid)]]} />
+      <${SignForm} form=${form} build=${build} danger=${event !== "resume" && !isAboutKinds} done=${() => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`}>
+        <${Facts} items=${[[t("keys.who"), participantLabel(id)], [t("keys.thumbprint"), kid && thumbprint(kid)]]} />
+        ${isAboutKinds && html`<${KindsField} form=${form} name="document_kinds" label=${t("field.document_kinds")} hint=${t("keys.kinds.hint")} optional />`}
         <${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline maxLength=${200} />
       <//>
     <//>
@@ -76,7 +85,7 @@ function KeyTable({ keys, history, may, onAction }) {
     {
       title: t("column.since"),
       cell: (key) =>
-        html`<${EntryLink} id=${key.statement}><${Time} ms=${key.since_ms} /><//><span class="subline">${key.by}</span>`,
+        html`<${EntryLink} id=${key.statement}><${Time} ms=${key.since_ms} /><//><span class="subline">${participantName(key.by)}</span>`,
     },
     { title: t("keys.ends"), cell: ends },
     { title: t("review.action"), type: "actions", cell: actions },
@@ -99,13 +108,15 @@ function History({ history, keys, isComplete }) {
     { title: t("entry.kind"), value: ({ kind }) => eventName(kind) },
     { title: t("keys.thumbprint"), value: digitsOf },
     { title: t("field.reason"), value: ({ payload }) => payload.reason && reasonText(payload.reason) },
-    { title: t("entry.by"), value: ({ iss }) => iss },
+    { title: t("entry.by"), value: ({ iss }) => participantLabel(iss) },
   ];
   const more = !isComplete && html`<span>${t("list.incomplete", { n: history.length })}</span>`;
   return html`<${Card} id="history" title=${t("keys.history")} flush><${Table} label=${t("keys.history")} csv="key-history" columns=${columns} rows=${history.toReversed()} more=${more} /><//>`;
 }
 
 function ParticipantPage({ view: { record, history, history_next, possible, tasks }, caller }) {
+  useKinds();
+  const name = ledgerText(record.description ?? "") || record.description;
   const headline = participantHeadline({ tasks });
   const [action, setAction] = useState(/** @type {any} */ (null));
   const events = possible.filter(({ refused }) => !refused).map(({ kind }) => kind.split(".")[1]);
@@ -114,12 +125,17 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
       ? html`<button type="button" data-do=${event} onClick=${() => setAction({ event })}>${actionName(`registry.${event}`)}</button>`
       : html`<a href=${href("sign", `registry.${event}`, record.id)}>${actionName(`registry.${event}`)}</a>`;
   const others = events.filter((event) => !ELSEWHERE.includes(event));
+  const isAgency = record.roles.includes("agency");
+  const kinds = record.document_kinds ?? [];
+  const assign = html`<${Button} data-do="assign_kinds" onClick=${() => setAction({ event: "assign_kinds" })}>${actionName("registry.assign_kinds")}<//>`;
   const actions = html`
+    ${isAgency && events.includes("assign_kinds") && assign}
     ${caller.seesAll && html`<${Button} icon="scroll-text" href=${query(href("log"), { signer: record.id })}>${t("log.signed_by_this")}<//>`}
     ${others.length > 0 && html`<${Menu} label=${t("actions.other")}>${others.map(item)}<//>`}
   `;
   const facts = [
     [t("keys.roles"), rolesOf(record)],
+    [t("field.document_kinds"), kinds.map(kindTitle).join(", ")],
     [t("network.side"), authorityName(record.authority)],
     [t("nav.post"), record.post && postName(record.post)],
     [
@@ -128,12 +144,13 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
     ],
   ];
   return html`
-    <${Page} title=${record.id} subtitle=${ledgerText(record.description ?? "") || record.description} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>
+    <${Page} title=${name || record.id} subtitle=${name && record.id} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>
       ${headline && html`<${Notice} tone="warning">${headline}<//>`}
+      ${isAgency && !kinds.length && html`<${Notice} tone="warning">${t("certificate.no_kinds")}<//>`}
       <${Card}><${Facts} columns items=${facts} /><//>
       <${KeyTable} keys=${record.keys} history=${history} may=${(event) => events.includes(event)} onAction=${setAction} />
       <${History} history=${history} keys=${record.keys} isComplete=${history_next === null} />
-      ${action && html`<${KeyAction} id=${record.id} ...${action} onClose=${() => setAction(null)} />`}
+      ${action && html`<${KeyAction} record=${record} ...${action} onClose=${() => setAction(null)} />`}
     <//>
   `;
 }

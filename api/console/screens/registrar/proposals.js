@@ -28,6 +28,7 @@ import {
   Review,
   SelectField,
   SignForm,
+  StatementSummary,
   stateName,
   Table,
   Tabs,
@@ -37,7 +38,7 @@ import {
   Value,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { ParameterField, parameterName, parameterValue } from "./parameters.js";
+import { isTypeable, ParameterField, parameterName, parameterValue } from "./parameters.js";
 
 const TONES = { open: "warning", approved: "info", in_force: "success", rejected: "danger" };
 const TEXT_CHARS = 200;
@@ -106,6 +107,7 @@ function Rules({ caller }) {
   const value = (row) =>
     html`<strong>${parameterValue(row.name, row.value)}</strong>${row.pending && html`<span class="subline"><${RecordLink} contract="governance" subject=${row.pending}>${t("rules.pending")}<//></span>`}`;
   const change = ({ name }) =>
+    isTypeable({ name }) &&
     html`<${Button} small href=${withQuery(href("propose"), { parameter: name })}>${t("rules.change")}<//>`;
   const columns = [
     { title: t("rules.rule"), value: ({ name }) => parameterName(name) },
@@ -171,16 +173,16 @@ function Decision({ event, proposal, onClose }) {
     kind: `governance.${event}`,
     subject: proposal.id,
     payload: { proposal: fromHex(proposal.proposal), ...payload },
+    spelled: { proposal: proposal.title },
   });
-  const summary = (reason) =>
-    html`<${Facts} items=${[[t("proposal"), proposal.title], [t("field.reason"), reason]]} /><${Card} flush><${Changes} changes=${proposal.changes} /><//>`;
+  const changes = html`<${Card} flush><${Changes} changes=${proposal.changes} /><//>`;
   const done = () => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`;
   const approve = async () => setId((await submit(statement({}))).id);
   const approval = id
     ? html`<${Progress} id=${id}>${done()}<//>`
-    : html`<${Review} action=${t("governance.do.approve")} onSign=${approve} onBack=${onClose} back=${t("cancel")}>${summary()}<//>`;
+    : html`<${Review} action=${t("governance.do.approve")} onSign=${approve} onBack=${onClose} back=${t("cancel")}><${StatementSummary} statement=${statement({})}>${changes}<//><//>`;
   const withReason = html`
-    <${SignForm} form=${form} danger build=${statement} review=${({ payload }) => summary(payload.reason)} done=${done}>
+    <${SignForm} form=${form} danger build=${statement} review=${() => changes} done=${done}>
       <${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline maxLength=${TEXT_CHARS} />
     <//>
   `;
@@ -235,15 +237,17 @@ export function Proposal({ params, caller }) {
 function ProposeForm({ parameters, first, caller }) {
   const form = useForm({ changes: [{ name: first }] }, `governance.propose/form/${first ?? ""}`);
   const named = (name) => parameters.find((each) => each.name === name);
-  const build = ({ title, changes }) => ({
-    kind: "governance.propose",
-    subject: `${caller.authority}/${dayOf(Date.now())}-${hex(randomBytes(2))}`,
-    payload: {
-      title: title.trim(),
-      changes: changes.map(({ name, to }) => ({ parameter: { name, from: named(name).value, to: to[name] } })),
-    },
-  });
-  const options = parameters.map(({ name }) => ({ value: name, label: parameterName(name) }));
+  const build = (values) => {
+    const changes = values.changes.map(({ name, to }) => ({
+      parameter: { name, from: named(name).value, to: to[name] },
+    }));
+    return {
+      kind: "governance.propose",
+      subject: `${caller.authority}/${dayOf(Date.now())}-${hex(randomBytes(2))}`,
+      payload: { title: values.title.trim(), changes },
+    };
+  };
+  const options = parameters.filter(isTypeable).map(({ name }) => ({ value: name, label: parameterName(name) }));
   const row = (path, at) => {
     const parameter = named(form.get(`${path}.name`));
     const repeated = (name) => form.values.changes.findIndex((each) => each.name === name) !== at && t("propose.twice");
@@ -253,12 +257,13 @@ function ProposeForm({ parameters, first, caller }) {
       ${parameter && html`<${ParameterField} key=${parameter.name} form=${form} name="${path}.to.${parameter.name}" label=${t("change.after")} parameter=${parameter} />`}
     `;
   };
-  const review = ({ payload }) =>
-    html`<${Facts} items=${[[t("proposal"), payload.title]]} /><${Card} flush><${Changes} changes=${payload.changes} /><//>`;
+  const aids = ({ payload }) => ({
+    opened: { changes: html`<${Card} flush><${Changes} changes=${payload.changes} /><//>` },
+  });
   const done = ({ subject }) =>
     html`<p>${t("propose.sent")}</p><div><${Button} variant="primary" data-follow href=${href("proposal", subject)}>${t("propose.open")}<//></div>`;
   return html`
-    <${SignForm} form=${form} build=${build} review=${review} done=${done} cancel=${href("proposals")}>
+    <${SignForm} form=${form} build=${build} aids=${aids} done=${done} cancel=${href("proposals")}>
       <${TextField} form=${form} name="title" label=${t("propose.purpose")} hint=${t("propose.purpose.hint")} maxLength=${TEXT_CHARS} />
       <${ListField} form=${form} name="changes" label=${t("lodge.changes")} addLabel=${t("propose.add")}>${row}<//>
       <p class="hint"><a href=${href("sign", "governance.propose", "new")}>${t("propose.other")}</a></p>

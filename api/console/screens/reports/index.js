@@ -1,5 +1,6 @@
 // The screens of a head of post: the live overview, statistics, mirror statistics and the network.
 
+import { Crossings, Vehicles } from "./crossings.js";
 import { Counted, Mirror, preloadMirror } from "./mirror.js";
 import { Network } from "./network.js";
 import { Overview, preloadOverview } from "./overview.js";
@@ -9,6 +10,8 @@ export const screens = {
   overview: Overview,
   post: Statistics,
   passages: Passages,
+  crossings: Crossings,
+  vehicles: Vehicles,
   mirror: Mirror,
   counted: Counted,
   network: Network,
@@ -25,8 +28,9 @@ export const navigation = [
     group: "reports",
     order: 400,
     shown,
-    also: ["passages"],
+    also: ["passages", "crossings"],
   },
   { screen: "mirror", label: "mirror.title", icon: "scale", group: "reports", order: 410, shown, also: ["counted"] },
+  { screen: "vehicles", label: "vehicles.title", icon: "truck", group: "reports", order: 415, shown },
   { screen: "network", label: "nav.network", icon: "network", group: "administration", order: 690 },
 ];

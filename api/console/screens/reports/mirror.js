@@ -3,10 +3,12 @@
 import { preload, useData, useSource } from "../../core/data.js";
 import { date, dayOf, decimal, number } from "../../core/format.js";
 import { authorities, getAll, query as withQuery } from "../../core/gateway.js";
-import { hasWord, language, t } from "../../core/i18n.js";
+import { hasWord, t } from "../../core/i18n.js";
+import { chosenPost, usePost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import { Chart } from "../../ui/chart.js";
 import { Card, classes, Empty, html, Loaded, Page, Stat, Table, Tabs } from "../../ui/index.js";
+import { PostPicker } from "../../ui/post.js";
 import { DeclarationTable } from "../lodging/list.js";
 import { directionName, sum, tonnes } from "./figures.js";
 
@@ -31,16 +33,22 @@ function monthsOf(query) {
   );
 }
 
-/** The name of a heading from the operator's table, or else of its chapter in the reader's language. */
+/** The name of a heading in the reader's language if it is a common one, or else from the operator's table. */
 function headingName({ heading, name }) {
   if (heading === SEVERAL) return t("mirror.several");
-  const chapter = `chapter.${heading.slice(0, 2)}`;
-  const names = [language.value === "en" && name, hasWord(chapter) && t(chapter), name];
-  return names.find(Boolean) ?? "";
+  return hasWord(`heading.${heading}`) ? t(`heading.${heading}`) : (name ?? "");
 }
 
-function Figures({ figures }) {
-  const address = ({ month, heading, home, partner }, which) => href("counted", month, heading, home, partner, which);
+function chapterName({ heading }) {
+  const chapter = heading.slice(0, 2);
+  return hasWord(`chapter.${chapter}`) ? t("mirror.chapter", { n: chapter, name: t(`chapter.${chapter}`) }) : "";
+}
+
+const headingTitle = (row) => [row.heading !== SEVERAL && row.heading, headingName(row)].filter(Boolean).join(" · ");
+
+function Figures({ figures, transit }) {
+  const address = ({ month, heading, home, partner }, which) =>
+    withQuery(href("counted", month, heading, home, partner, which), { transit });
   const mass = (name, which, tone) => ({
     title: t("statistics.in_tonnes", { what: t(`mirror.${name}`) }),
     type: "number",
@@ -51,11 +59,10 @@ function Figures({ figures }) {
         : "—",
     total: number(sum(figures, (row) => row[name]) / 1e6),
   });
-  const heading = (row) =>
-    html`<strong>${headingName(row)}</strong>${row.heading !== SEVERAL && html`<span class="subline">${[row.heading, row.name !== headingName(row) && row.name].filter(Boolean).join(" · ")}</span>`}`;
+  const heading = (row) => html`<strong>${headingTitle(row)}</strong><span class="subline">${chapterName(row)}</span>`;
   const columns = [
     { title: t("mirror.heading"), value: (row) => row.heading, cell: heading, total: t("table.total") },
-    { title: t("field.description"), value: headingName, exportOnly: true },
+    { title: t("field.description"), value: (row) => headingName(row) || chapterName(row), exportOnly: true },
     { title: t("mirror.month"), value: (row) => row.month, cell: (row) => date(row.month) },
     { title: t("statistics.direction"), value: (row) => directionName(row.home) },
     {
@@ -68,6 +75,8 @@ function Figures({ figures }) {
     mass("recognised_g", "recognised"),
     mass("undecided_g", "unrecognised"),
     mass("contested_g", "unrecognised", "contested"),
+    mass("compared_g", "all"),
+    mass("imported_g", "all"),
   ];
   const rows = figures.toSorted(
     (one, other) => other.month.localeCompare(one.month) || other.declared_g - one.declared_g,
@@ -95,7 +104,7 @@ function Bars({ figures, months }) {
   `;
 }
 
-function Report({ figures, months }) {
+function Report({ figures, months, transit }) {
   if (!figures.length)
     return html`<${Card}><${Empty} icon="scale" title=${t("mirror.empty")}>${t("period.advice")}<//><//>`;
   const total = (name, rows = figures) => sum(rows, (row) => row[name]);
@@ -104,20 +113,29 @@ function Report({ figures, months }) {
     <div class="stats">
       <${Stat} label=${t("mirror.declared_g")} value=${tonnes(total("declared_g"))} note=${t("mirror.accepted")} />
       ${PARTS.map((name) => html`<${Stat} label=${t(`mirror.${name}`)} value=${tonnes(total(name))} note=${share(name)} tone=${name === "contested_g" && total(name) > 0 ? "danger" : undefined} />`)}
+      <${Stat} label=${t("mirror.imported_g")} value=${total("imported_g") ? tonnes(total("imported_g")) : "—"} note=${t("mirror.against", { mass: tonnes(total("compared_g")) })} />
     </div>
     <${Bars} figures=${figures} months=${months} />
-    <${Card} flush><${Figures} figures=${figures} /><//>
+    <${Card} flush><${Figures} figures=${figures} transit=${transit} /><//>
   `;
 }
 
-const mirrorSource = (months) => ({ key: withQuery("v1/statistics/mirror", { from: months[0], to: months.at(-1) }) });
+const transitOf = (query) => (query.transit ? "true" : "");
 
-export const preloadMirror = ({ query }) => preload(mirrorSource(monthsOf(query)));
+function mirrorSource(query, post) {
+  const months = monthsOf(query);
+  return {
+    key: withQuery("v1/statistics/mirror", { from: months[0], to: months.at(-1), post, transit: transitOf(query) }),
+  };
+}
+
+export const preloadMirror = ({ query }) => preload(mirrorSource(query, chosenPost.value));
 
 export function Mirror({ query }) {
+  const [post, transit] = [usePost(), transitOf(query)];
   const months = monthsOf(query);
   const period = { from: months[0], to: months.at(-1) };
-  const result = useSource(mirrorSource(months), 60_000);
+  const result = useSource(mirrorSource(query, post), 60_000);
   const thisMonth = dayOf(Date.now()).slice(0, 7);
   const choices = [...new Set([...Array.from({ length: 60 }, (_, at) => addMonths(thisMonth, -at)), ...months])];
   const select = (name, label, value, options) => html`
@@ -133,39 +151,55 @@ export function Mirror({ query }) {
       choices.map((each) => [each, date(each)]),
     );
   const directions = [["", t("overview.both_ways")], ...authorities().map(({ name }) => [name, directionName(name)])];
+  const flows = [
+    ["", t("mirror.bilateral")],
+    ["true", t("mirror.transit")],
+  ];
   const text = (query.q ?? "").toLowerCase();
   const isWanted = (row) =>
     (!query.home || row.home === query.home) &&
-    `${row.heading} ${headingName(row)} ${row.name ?? ""}`.toLowerCase().includes(text);
+    `${row.heading} ${headingName(row)} ${chapterName(row)} ${row.name ?? ""}`.toLowerCase().includes(text);
   return html`
-    <${Page} title=${t("mirror.title")} subtitle=${t("mirror.intro")}>
+    <${Page} title=${t("mirror.title")} subtitle=${t(post ? "mirror.at_post" : "mirror.intro")} actions=${html`<${PostPicker} />`}>
       <div class="filters">
         ${month("from")}<span aria-hidden="true">–</span>${month("to")}
         ${select("home", t("statistics.direction"), query.home ?? "", directions)}
+        ${select("transit", t("field.kind"), transit, flows)}
         <input type="search" name="filter" value=${query.q ?? ""} aria-label=${t("mirror.filter")} placeholder=${t("mirror.filter")}
           onInput=${({ target }) => setQuery({ q: target.value })} />
       </div>
-      <${Loaded} result=${result}>${({ figures }) => html`<${Report} figures=${figures.filter(isWanted)} months=${months} />`}<//>
+      <${Loaded} result=${result}>${({ figures }) => html`<${Report} figures=${figures.filter(isWanted)} months=${months} transit=${transit} />`}<//>
     <//>
   `;
 }
 
 /** The declarations behind a figure. */
-export function Counted({ params, caller }) {
+export function Counted({ params, query, caller }) {
   const [month = "", heading = "", home, partner, which = "all"] = params;
-  const filter = { month, heading, home, partner, recognised: RECOGNISED[which] };
+  const [post, transit] = [usePost(), transitOf(query)];
+  const filter = {
+    month,
+    heading,
+    home,
+    partner,
+    post,
+    transit,
+    recognised: RECOGNISED[which],
+    imported: which === "all",
+  };
+  const loadAll = () => getAll("v1/declarations", "declarations", filter);
   const load = () => getAll("v1/declarations", "declarations", filter, MAX_LISTED + 1);
   const result = useData(withQuery("counted", filter), { load, every_ms: 30_000 });
   const tabs = Object.keys(RECOGNISED).map((name) => ({
     label: t(`mirror.only.${name}`),
-    href: href("counted", ...params.slice(0, 4), name),
+    href: withQuery(href("counted", ...params.slice(0, 4), name), { transit }),
     current: name === which,
   }));
   return html`
-    <${Page} title=${[heading !== SEVERAL && heading, headingName({ heading, name: null })].filter(Boolean).join(" · ")}
-      subtitle="${date(month)} · ${directionName(home)}" back=${{ href: href("mirror"), label: t("mirror.title") }}>
+    <${Page} title=${headingTitle({ heading, name: null })} actions=${html`<${PostPicker} />`}
+      subtitle="${date(month)} · ${directionName(home)}" back=${{ href: withQuery(href("mirror"), { transit }), label: t("mirror.title") }}>
       <${Tabs} label=${t("declaration.recognition")} tabs=${tabs} />
-      <${Loaded} result=${result}>${(rows) => html`<${DeclarationTable} rows=${rows} limit=${MAX_LISTED} caller=${caller} />`}<//>
+      <${Loaded} result=${result}>${(rows) => html`<${DeclarationTable} rows=${rows} limit=${MAX_LISTED} loadAll=${loadAll} caller=${caller} />`}<//>
     <//>
   `;
 }

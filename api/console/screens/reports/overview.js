@@ -3,25 +3,28 @@
 import { age, decimal, lastDays } from "../../core/format.js";
 import { query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { usePost } from "../../core/post.js";
 import { href } from "../../core/router.js";
 import { postName } from "../../core/terms.js";
 import { Button, Card, html, Icon, Loaded, Page, RecordLink, Stat, stateName } from "../../ui/index.js";
 import { CorridorMap, vehicleName } from "../../ui/map.js";
+import { PostPicker } from "../../ui/post.js";
 import { preloadFleet, STAGES, troubleText, useFleet } from "../fleet/trips.js";
 import {
-  postsOf,
+  CrossedToday,
+  crossingsHref,
+  HeadlineWait,
+  headlinePeriod,
   preloadFigures,
-  sum,
   TrafficChart,
   tonnes,
   useDwell,
-  useMedianWait,
   useTraffic,
+  useWait,
   WaitChart,
 } from "./figures.js";
 
 const CHART_DAYS = 14;
-const WAIT_DAYS = 7;
 const REFRESH_MS = 15_000;
 const TROUBLE_ROWS = 3;
 const board = (show) => query(href("trucks"), { show });
@@ -56,42 +59,40 @@ function Trouble({ trips }) {
 }
 
 /** A figure that could not be loaded is a dash, never a zero. */
-function Stats({ fleet, traffic, post }) {
+function Stats({ fleet, traffic }) {
   const troubled = fleet?.trips.filter(({ trouble }) => trouble).length;
-  const today = traffic?.filter(({ day }) => day === lastDays(1).to);
-  const wait = useMedianWait(lastDays(WAIT_DAYS), post, REFRESH_MS);
-  const perDay = (value) => t("overview.per_day", { n: value, days: CHART_DAYS });
+  const today = useTraffic(lastDays(1), REFRESH_MS).data;
+  const perDay = (format, name) =>
+    traffic?.days > 0 && t("overview.per_day", { n: format(traffic[name] / traffic.days), days: traffic.days });
   return html`
     <div class="stats">
       <${Stat} icon="truck" label=${t("overview.under_way")} href=${board()} note=${t("overview.both_ways")}
         value=${fleet ? decimal(fleet.trips.length) + (fleet.complete ? "" : "+") : "—"} />
       <${Stat} icon="triangle-alert" label=${t("fleet.trouble")} href=${board("trouble")} note=${t("overview.trouble.about")}
         value=${troubled ?? "—"} tone=${troubled ? "danger" : undefined} />
-      <${Stat} icon="clock" label=${t("overview.wait")} href=${href("post")} ...${wait} />
-      <${Stat} icon="route" label=${t("decide.crossed")} href=${query(href("post"), lastDays(1))}
-        value=${today ? decimal(sum(today, ({ trucks }) => trucks)) : "—"}
-        note=${traffic && perDay(decimal(Math.round(sum(traffic, ({ trucks }) => trucks) / CHART_DAYS)))} />
-      <${Stat} icon="package" label=${t("overview.tonnes")} href=${href("post")}
-        value=${today ? tonnes(sum(today, ({ mass_g }) => mass_g)) : "—"}
-        note=${traffic && perDay(tonnes(sum(traffic, ({ mass_g }) => mass_g) / CHART_DAYS))} />
+      <${HeadlineWait} />
+      <${CrossedToday} note=${perDay((trucks) => decimal(Math.round(trucks)), "trucks")} />
+      <${Stat} icon="package" label=${t("overview.tonnes")} href=${crossingsHref(lastDays(1))}
+        value=${today ? tonnes(today.mass_g) : "—"} note=${perDay(tonnes, "mass_g")} />
     </div>
   `;
 }
 
 export const preloadOverview = () =>
-  Promise.all([preloadFleet(), preloadFigures(lastDays(CHART_DAYS), lastDays(WAIT_DAYS))]);
+  Promise.all([preloadFleet(), preloadFigures(lastDays(CHART_DAYS), headlinePeriod())]);
 
 export function Overview() {
   const period = lastDays(CHART_DAYS);
   const fleet = useFleet();
   const dwell = useDwell(period, REFRESH_MS);
   const traffic = useTraffic(period, REFRESH_MS);
-  const [post] = postsOf(dwell.data ?? []);
+  const post = usePost();
+  const baseline = useWait(headlinePeriod()).data?.baseline;
   const troubled = fleet.data?.trips.filter(({ trouble }) => trouble) ?? [];
   const more = (address, label) => html`<${Button} small variant="quiet" href=${address}>${label}<//>`;
   return html`
-    <${Page} title=${[t("overview.title"), post && postName(post)].filter(Boolean).join(" · ")}>
-      <${Stats} fleet=${fleet.data} traffic=${traffic.data} post=${post} />
+    <${Page} title=${[t("overview.title"), post && postName(post)].filter(Boolean).join(" · ")} actions=${html`<${PostPicker} />`}>
+      <${Stats} fleet=${fleet.data} traffic=${traffic.data} />
       <div class="split overview">
         <${Card} title=${t("map.title")} flush actions=${more(board(), t("overview.all_trucks"))}>
           <${Loaded} result=${fleet}>${({ trips, corridors }) => html`<${CorridorMap} corridors=${corridors} trucks=${trips} height=${290} />`}<//>
@@ -105,10 +106,10 @@ export function Overview() {
       </div>
       <div class="grid">
         <${Card} title=${t("figures.wait")}>
-          <${Loaded} result=${dwell}>${(figures) => html`<${WaitChart} figures=${figures} post=${post} period=${period} height=${190} />`}<//>
+          <${Loaded} result=${dwell}>${(figures) => html`<${WaitChart} figures=${figures} baseline=${baseline} period=${period} height=${190} />`}<//>
         <//>
         <${Card} title=${t("figures.tonnes")}>
-          <${Loaded} result=${traffic}>${(figures) => html`<${TrafficChart} figures=${figures} period=${period} height=${190} />`}<//>
+          <${Loaded} result=${traffic}>${({ figures }) => html`<${TrafficChart} figures=${figures} period=${period} height=${190} />`}<//>
         <//>
       </div>
     <//>

@@ -1,30 +1,34 @@
 // Traffic and waiting times of any period. Each time links to the trucks behind it, and each truck to its log entry.
 
 import { useData } from "../../core/data.js";
-import { date, decimal, number } from "../../core/format.js";
+import { date, decimal, number, zoneName } from "../../core/format.js";
 import { authorities, get, query as withQuery } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
-import { href, setQuery } from "../../core/router.js";
+import { usePost } from "../../core/post.js";
+import { href } from "../../core/router.js";
 import { postName } from "../../core/terms.js";
 import { Button, Card, Empty, EntryLink, html, Loaded, Page, RecordLink, Stat, Table, Time } from "../../ui/index.js";
-import { dayCount, PeriodPicker, periodOf } from "../../ui/period.js";
+import { PeriodPicker, periodOf } from "../../ui/period.js";
+import { PostPicker } from "../../ui/post.js";
+import { wayOf } from "../fleet/trips.js";
 import {
+  crossingsHref,
   directionName,
-  postsOf,
   preloadFigures,
+  rangeOf,
   sum,
   TrafficChart,
   tonnes,
   useDwell,
-  useMedianWait,
   useTraffic,
+  useWait,
   WaitChart,
+  WaitStat,
 } from "./figures.js";
 
 const DEFAULT_DAYS = 30;
 const REFRESH_MS = 60_000;
 const PASSAGES_PAGE = 200;
-const rangeOf = (period) => [...new Set([period.from, period.to])].map(date).join(" – ");
 const noFigures = () => html`<${Empty} icon="chart-column" title=${t("figures.empty")}>${t("period.advice")}<//>`;
 
 /** The list begins at the truck whose time the percentile is (nearest rank). */
@@ -34,6 +38,7 @@ function passagesHref({ interval, side, post, all, report }, percentile) {
 }
 
 function Intervals({ figures }) {
+  const post = usePost();
   const time = (title, name, percentile) => ({
     title: t("statistics.in_minutes", { what: t(title) }),
     type: "number",
@@ -44,6 +49,7 @@ function Intervals({ figures }) {
   const hasParts = new Set(figures.map(({ report }) => report.from)).size > 1;
   const columns = [
     { title: t("post.interval"), value: ({ interval }) => word("interval", interval) },
+    !post && { title: t("nav.post"), value: (figure) => postName(figure.post) },
     { title: t("statistics.direction"), value: ({ side }) => t(`figures.side.${side}`) },
     hasParts && { title: t("period"), value: ({ report }) => rangeOf(report) },
     { title: t("post.count"), type: "number", value: ({ all }) => all.count },
@@ -52,6 +58,31 @@ function Intervals({ figures }) {
     time("post.max", "max_ms", 100),
   ];
   return html`<${Table} label=${t("statistics.intervals")} csv="waiting-times" columns=${columns} rows=${figures} empty=${noFigures()} />`;
+}
+
+const dayColumn = (dayOf) => ({
+  title: `${t("statistics.day")} (${zoneName()})`,
+  value: dayOf,
+  cell: (row) =>
+    html`<a class="record-link" href=${crossingsHref({ from: dayOf(row), to: dayOf(row) })}>${date(dayOf(row))}</a>`,
+  total: t("table.total"),
+});
+
+/** The trucks that each post admitted, by day. */
+function Admitted({ traffic }) {
+  const columns = [
+    dayColumn(({ day }) => day),
+    { title: t("movement.route"), value: wayOf },
+    { title: t("post.count"), type: "number", value: ({ trucks }) => trucks, total: decimal(traffic.trucks) },
+    {
+      title: t("statistics.in_tonnes", { what: t("statistics.mass") }),
+      type: "number",
+      value: ({ mass_g }) => mass_g / 1e6,
+      cell: ({ mass_g }) => number(mass_g / 1e6, 1),
+      total: number(traffic.mass_g / 1e6, 1),
+    },
+  ];
+  return html`<${Table} label=${t("statistics.admitted")} csv="admitted" columns=${columns} rows=${traffic.by_post.toReversed()} pageSize=${14} empty=${noFigures()} />`;
 }
 
 function Days({ figures }) {
@@ -65,13 +96,7 @@ function Days({ figures }) {
   const mass = (title, keep) =>
     column(t("statistics.in_tonnes", { what: title }), keep, ({ mass_g }) => mass_g / 1e6, 1);
   const columns = [
-    {
-      title: t("statistics.day"),
-      value: ([day]) => day,
-      cell: ([day]) =>
-        html`<a class="record-link" href=${withQuery(href("trips"), { from: day, to: day })}>${date(day)}</a>`,
-      total: t("table.total"),
-    },
+    dayColumn(([day]) => day),
     column(
       t("post.count"),
       () => true,
@@ -90,57 +115,55 @@ export function Statistics({ query }) {
   const period = periodOf(query, DEFAULT_DAYS);
   const dwell = useDwell(period, REFRESH_MS);
   const traffic = useTraffic(period, REFRESH_MS);
-  const posts = postsOf(dwell.data ?? []);
-  const post = posts.includes(query.post) ? query.post : posts[0];
-  const wait = useMedianWait(period, post, REFRESH_MS);
-  const mass_g = traffic.data && sum(traffic.data, (each) => each.mass_g);
-  const choosePost = html`
-    <select name="post" aria-label=${t("nav.post")} value=${post} onChange=${({ target }) => setQuery({ post: target.value })}>
-      ${posts.map((each) => html`<option value=${each}>${postName(each)}</option>`)}
-    </select>
-  `;
+  const wait = useWait(period, REFRESH_MS).data;
+  const totals = traffic.data;
+  const address = crossingsHref(period);
   return html`
-    <${Page} title=${t("statistics.title")} subtitle=${t("statistics.about")}>
-      <div class="filters"><${PeriodPicker} period=${period} />${posts.length > 1 && choosePost}</div>
+    <${Page} title=${t("statistics.title")} subtitle=${t("statistics.about")} actions=${html`<${PostPicker} />`}>
+      <div class="filters"><${PeriodPicker} period=${period} /></div>
       <div class="stats">
-        <${Stat} icon="truck" label=${t("statistics.crossed")} note=${rangeOf(period)} value=${traffic.data ? decimal(sum(traffic.data, ({ trucks }) => trucks)) : "—"} />
-        <${Stat} icon="package" label=${t("statistics.mass")} note=${t("overview.both_ways")} value=${traffic.data ? tonnes(mass_g) : "—"} />
-        <${Stat} icon="chart-column" label=${t("figures.tonnes")} note=${t("statistics.average")} value=${traffic.data ? tonnes(mass_g / dayCount(period)) : "—"} />
-        <${Stat} icon="clock" label=${t("figures.wait")} ...${wait} />
+        <${Stat} icon="truck" label=${t("statistics.crossed")} href=${address} note=${rangeOf(period)} value=${totals ? decimal(totals.trucks) : "—"} />
+        <${Stat} icon="package" label=${t("statistics.mass")} href=${address} note=${t("overview.both_ways")} value=${totals ? tonnes(totals.mass_g) : "—"} />
+        <${Stat} icon="chart-column" label=${t("figures.tonnes")} href=${address} note=${totals && t("statistics.average", { days: totals.days })}
+          value=${totals?.days ? tonnes(totals.mass_g / totals.days) : "—"} />
+        <${WaitStat} wait=${wait} period=${period} label=${t("figures.wait")} note=${rangeOf(period)} />
       </div>
       <div class="grid">
         <${Card} title=${t("figures.wait")}>
-          <${Loaded} result=${dwell}>${(figures) => html`<${WaitChart} figures=${figures} post=${post} period=${period} />`}<//>
+          <${Loaded} result=${dwell}>${(figures) => html`<${WaitChart} figures=${figures} baseline=${wait?.baseline} period=${period} />`}<//>
         <//>
         <${Card} title=${t("figures.tonnes")}>
-          <${Loaded} result=${traffic}>${(figures) => html`<${TrafficChart} figures=${figures} period=${period} />`}<//>
+          <${Loaded} result=${traffic}>${({ figures }) => html`<${TrafficChart} figures=${figures} period=${period} />`}<//>
         <//>
       </div>
       <${Card} id="intervals" title=${t("statistics.intervals")} flush>
-        <${Loaded} result=${dwell}>${(figures) => html`<${Intervals} figures=${figures.filter((figure) => figure.post === post)} />`}<//>
+        <${Loaded} result=${dwell}>${(figures) => html`<${Intervals} figures=${figures} />`}<//>
       <//>
       <${Card} id="days" title=${t("statistics.days")} flush>
-        <${Loaded} result=${traffic}>${(figures) => html`<${Days} figures=${figures} />`}<//>
+        <${Loaded} result=${traffic}>${({ figures }) => html`<${Days} figures=${figures} />`}<//>
+      <//>
+      <${Card} id="admitted" title=${t("statistics.admitted")} flush>
+        <${Loaded} result=${traffic}>${(found) => html`<${Admitted} traffic=${found} />`}<//>
       <//>
     <//>
   `;
 }
 
 export function Passages({ params }) {
-  const [interval = "", side = "", post = "", from, to, utc_offset_min, size] = params;
+  const [interval = "", side = "", post = "", from, to, utc_offset_min, size] = params.map((each) =>
+    each === "all" ? "" : each,
+  );
   const skip = Number(params[7]) || 0;
-  const path = withQuery("v1/statistics/dwell/passages", {
-    interval,
-    side,
-    post,
-    from,
-    to,
-    utc_offset_min,
-    size,
-    skip,
-    limit: PASSAGES_PAGE,
-  });
-  const result = useData(path, { load: () => get(path) });
+  const filter = { interval, side, post, from, to, utc_offset_min, size, limit: PASSAGES_PAGE };
+  const pathOf = (first) => withQuery("v1/statistics/dwell/passages", { ...filter, skip: first });
+  const result = useData(pathOf(skip));
+  const ranked = (passages, first) => passages.map((each, at) => ({ ...each, rank: first + at + 1 }));
+  const loadAll = async () => {
+    const rows = [];
+    for (let first = 0; first < result.data.count; first += PASSAGES_PAGE)
+      rows.push(...ranked((await get(pathOf(first))).passages, first));
+    return rows;
+  };
   const columns = [
     {
       title: t("movement"),
@@ -164,23 +187,23 @@ export function Passages({ params }) {
   const startingAt = (first, label) =>
     html`<${Button} small href=${href("passages", ...params.slice(0, 7), first)}>${label}<//>`;
   const list = ({ count, passages, ...report }) => {
-    const rows = passages.map((each, at) => ({ ...each, rank: skip + at + 1 }));
+    const rows = ranked(passages, skip);
     return html`
       <div class="actions spread">
         <p class="muted">${t("passages.intro", { n: count, days: rangeOf(report) })}</p>
         ${skip > 0 && startingAt(0, t("statistics.from_longest"))}
       </div>
       <${Card} flush>
-        <${Table} label=${t("passages.open")} csv="passages" columns=${columns} rows=${rows} empty=${noFigures()}
+        <${Table} label=${t("passages.open")} csv="passages" loadAll=${loadAll} columns=${columns} rows=${rows} empty=${noFigures()}
           more=${skip + rows.length < count && startingAt(skip + rows.length, t("list.next"))} />
       <//>
     `;
   };
-  const title = [word("interval", interval), side && t(`figures.side.${side}`), post && postName(post)]
+  const title = [word("interval", interval), post && side && t(`figures.side.${side}`), post && postName(post)]
     .filter(Boolean)
     .join(" · ");
   return html`
-    <${Page} title=${title} back=${{ href: withQuery(href("post"), { from, to, post }), label: t("statistics.title") }}>
+    <${Page} title=${title} back=${{ href: withQuery(href("post"), { from, to }), label: t("statistics.title") }}>
       <${Loaded} result=${result}>${list}<//>
     <//>
   `;

@@ -1,21 +1,25 @@
-// Search by any identifier, or a part of one, however it is spelled. The gateway does the matching.
+// Search by any identifier or open name, or a part of one, however it is spelled. The gateway does the matching.
 
 import { useData } from "../../core/data.js";
 import { get, query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
+import { ledgerText } from "../../core/reasons.js";
 import { Button, Card, Empty, html, Loaded, Page, RecordLink, Status, stateName, Table } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
 
 const STEP = 50;
+const FIRMS = ["declarant", "carrier"];
+const MAX_FIRMS = 5;
 
 /** A page can be short or empty although more follow, if the user may see few of the records. */
-async function lookUp(text, wanted) {
+async function lookUp(question, wanted) {
   const found = new Map();
   let cursor;
   do {
-    const page = await get(query("v1/lookup", { q: text, cursor })).catch((error) => {
+    const page = await get(query("v1/lookup", { ...question, cursor })).catch((error) => {
       // Text that cannot be an identifier matches nothing; other refusals are shown.
       if (error.status === 400 || error.status === 404) return { found: [] };
       throw error;
@@ -26,6 +30,28 @@ async function lookUp(text, wanted) {
   return { rows: [...found.values()], hasMore: Boolean(cursor) };
 }
 
+/** A firm's name is often sealed in its declarations, so those are found by the firm that the name finds. */
+async function search(text, wanted) {
+  const found = await lookUp({ q: text }, wanted);
+  const firms = found.rows.filter(({ contract, category }) => contract === "registry" && FIRMS.includes(category));
+  const ofFirms = await Promise.all(
+    firms.slice(0, MAX_FIRMS).map(({ subject }) => lookUp({ participant: subject }, wanted)),
+  );
+  const all = [found, ...ofFirms];
+  const rows = [
+    ...Map.groupBy(
+      all.flatMap((each) => each.rows),
+      ({ key }) => key,
+    ).values(),
+  ].map(([first]) => first);
+  return { rows, hasMore: all.some(({ hasMore }) => hasMore) };
+}
+
+const matchOf = ({ found_by: { kind, identifier } }) => {
+  if (kind === "participant") return participantName(identifier);
+  return kind === "vehicle" ? vehicleName(identifier) : identifier;
+};
+
 const typeOf = ({ contract, category }) =>
   contract === "document" ? kindTitle(category) : word("search.type", contract);
 
@@ -34,8 +60,8 @@ const columns = () => [
     title: t("field.id"),
     value: ({ subject }) => subject,
     cell: ({ contract, subject, title }) =>
-      html`<${RecordLink} contract=${contract} subject=${subject}>${contract === "governance" || contract === "document" ? title || subject : subject}<//>
-        ${contract === "registry" && html`<div class="small muted">${title}</div>`}`,
+      html`<${RecordLink} contract=${contract} subject=${subject}>${ledgerText(title) || title || subject}<//>
+        ${contract === "registry" && title && html`<div class="small muted">${subject}</div>`}`,
   },
   { title: t("field.kind"), value: typeOf },
   {
@@ -44,22 +70,23 @@ const columns = () => [
     cell: ({ contract, state }) => (state ? html`<${Status} of=${contract} state=${state} />` : "—"),
   },
   { title: t("movement.vehicle"), value: ({ vehicle }) => vehicleName(vehicle) },
-  { title: t("search.matched"), value: ({ found_by }) => found_by.identifier },
+  { title: t("search.matched"), value: matchOf },
   { title: t("record.changed"), type: "time", value: ({ since_ms }) => since_ms },
 ];
 
 function Search({ params: [text = ""] }) {
   const [wanted, setWanted] = useState(STEP);
   useKinds();
-  const result = useData(`search/${wanted}/${text}`, { load: () => lookUp(text, wanted) });
+  const result = useData(`search/${wanted}/${text}`, { load: () => search(text, wanted) });
   const table = ({ rows, hasMore }) => html`
     <${Card} flush>
       <${Table} label=${t("search")} csv="search" columns=${columns()} rows=${rows} rowKey=${({ key }) => key}
+        loadAll=${async () => (await lookUp(text, Number.POSITIVE_INFINITY)).rows}
         more=${hasMore && html`<${Button} small onClick=${() => setWanted(wanted + STEP)}>${t("record.load_more")}<//>`}
         empty=${html`<${Empty} icon="search" title=${t("search.none", { text })}>${t("search.advice")}<//>`} />
     <//>
   `;
-  return html`<${Page} title=${t("search.results", { text })}><${Loaded} result=${result}>${table}<//><//>`;
+  return html`<${Page} title=${t("search.results", { text })}><${Loaded} result=${result}>${table}<//><p class="small muted">${t("search.sealed")}</p><//>`;
 }
 
 export const screens = { search: Search };

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from contextlib import ExitStack
 from typing import Annotated, Any
@@ -15,6 +14,7 @@ from fastapi.responses import Response
 
 from comity.api.attachments.kinds import DOCUMENT, KIND_OF_MEDIA_TYPE, PHOTO, kind_of
 from comity.api.gateway._models.examples import EXAMPLE_ID, EXAMPLE_UCR
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.files.models import (
     AttachmentResult,
     AttachmentsAbout,
@@ -264,7 +264,7 @@ async def list_deletions(
 ) -> Response:
     if not caller.sees_all:
         raise Problem("not_found")
-    page = await asyncio.to_thread(gateway.attaching.store.deletions, after, _DELETIONS_A_PAGE)
+    page = await in_storage_thread(gateway.attaching.store.deletions, after, _DELETIONS_A_PAGE)
     return json_response({"deletions": [{"number": n, "sha256": digest.hex()} for n, digest in page]}, 200, NO_STORE)
 
 

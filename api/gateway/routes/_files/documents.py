@@ -134,19 +134,29 @@ def served_media_type(document: Document) -> str:
 @router.get(
     "/v1/declarations/{ucr:path}/content",
     operation_id="openContent",
-    summary="The present content of a declaration, with its sealed fields opened",
+    summary="The content of a declaration, with its sealed fields opened",
     description=(
         'In the form of a payload, with all goods items; bytes are `{"hex": …}`. Sealed fields are checked against '
-        "their commitments. They are opened for the same callers as documents, and each opening is logged first."
+        "their commitments. They are opened for the same callers as documents, and each opening is logged first. "
+        "It is the present content, unless `statement` names an earlier one or a requested amendment."
     ),
     response_model=OpenedContent,
     responses={
         200: example({"subject": EXAMPLE_UCR, "version": 1, "statement": EXAMPLE_ID, "content": _CONTENT_EXAMPLE}),
-        **_OPENING_PROBLEMS,
+        **problems("bad_request", "bad_identifier", *AUTHENTICATION, *PROBLEMS),
     },
 )
-async def open_content(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    opened = await gateway.opener.declaration(caller, validate_identifier(parse_ucr, ucr), purpose="read")
+async def open_content(
+    ucr: UcrInPath,
+    gateway: GatewayDep,
+    caller: CallerDep,
+    statement: Annotated[
+        str | None,
+        Query(pattern="^[0-9a-f]{64}$", description="The id of the statement that has the content."),
+    ] = None,
+) -> Response:
+    subject, stated_in = validate_identifier(parse_ucr, ucr), bytes.fromhex(statement) if statement else None
+    opened = await gateway.opener.declaration(caller, subject, purpose="read", stated_in=stated_in)
     head = {"subject": opened.record.ucr, "version": opened.record.version, "statement": opened.statement.hex()}
     return json_response({**head, "content": _json_value(opened.content)}, 200, NO_STORE)
 

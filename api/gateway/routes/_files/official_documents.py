@@ -54,6 +54,7 @@ from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.kinds import DEFAULT_KINDS, document_kinds
 from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.official_documents.views import coverage_view
+from comity.contracts.queries._figures.write_offs import WriteOff, declaration_write_offs, write_offs
 from comity.contracts.registry.record import load_authority
 
 MAX_CHECK_BYTES = 1024 * 1024
@@ -179,7 +180,7 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
         return _matcher(working)(working, direction, time_ms, tolerance_permille=tolerance).cover_goods(goods)
 
     async with gateway.work.documents.slot(caller):
-        return json_response(coverage_view(await evaluate(gateway, cover), time_ms), 200, NO_STORE)
+        return json_response(_documents_view(await evaluate(gateway, cover), [], time_ms), 200, NO_STORE)
 
 
 @router.get(
@@ -197,11 +198,32 @@ async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller:
     await check_sees_declaration(gateway, caller, ucr)
     time_ms = _now_ms(gateway)
 
-    def cover(working: WorkingSet, parameters: Parameters) -> list[Coverage]:
+    def cover(working: WorkingSet, parameters: Parameters) -> dict[str, Any]:
         record = _found(load_declaration(working, ucr))
-        return declaration_coverage(working, parameters, time_ms, record, kind=_matcher(working))
+        found = declaration_coverage(working, parameters, time_ms, record, kind=_matcher(working))
+        return _documents_view(found, declaration_write_offs(working, record), time_ms)
 
-    return json_response(coverage_view(await evaluate(gateway, cover), time_ms), 200, NO_STORE)
+    return json_response(await evaluate(gateway, cover), 200, NO_STORE)
+
+
+def _documents_view(found: list[Coverage], taken: list[WriteOff], time_ms: int) -> dict[str, Any]:
+    view = coverage_view(found, time_ms)
+    for coverage, kind in zip(found, view["kinds"], strict=True):
+        for document, shown in zip(coverage.documents, kind["documents"], strict=True):
+            shown["number"] = document.number
+    written_off = [
+        {
+            "id": document.subject,
+            "number": document.number,
+            "kind": document.kind,
+            "unit": document.unit,
+            "status": document.status(time_ms),
+            "mrn": mrn,
+            "amount": amount,
+        }
+        for document, mrn, _, amount in taken
+    ]
+    return view | {"written_off": written_off}
 
 
 @router.get(
@@ -219,19 +241,20 @@ async def get_movement_documents(mrn: MrnInPath, gateway: GatewayDep, caller: Ca
     await check_sees_movement(gateway, caller, mrn)
     time_ms = _now_ms(gateway)
 
-    def cover(working: WorkingSet, parameters: Parameters) -> tuple[str, list[Coverage]]:
+    def cover(working: WorkingSet, parameters: Parameters) -> tuple[str, list[Coverage], list[WriteOff]]:
         record = _found(load_movement(working, mrn))
-        return record.plan.carrier, required_documents(working, parameters, time_ms, record)
+        return record.plan.carrier, required_documents(working, parameters, time_ms, record), write_offs(working, [mrn])
 
-    carrier, found = await evaluate(gateway, cover)
-    shown = [each for each in found if await _may_see_coverage(gateway, caller, each, carrier)]
-    view = coverage_view(shown, time_ms) | {"complete": not any(each.shortfalls for each in found)}
+    carrier, found, taken = await evaluate(gateway, cover)
+    shown = [each for each in found if await _may_see_documents(gateway, caller, each.ucr, carrier)]
+    taken = [each for each in taken if await _may_see_documents(gateway, caller, each.ucr, carrier)]
+    view = _documents_view(shown, taken, time_ms) | {"complete": not any(each.shortfalls for each in found)}
     return json_response(view, 200, NO_STORE)
 
 
-async def _may_see_coverage(gateway: Gateway, caller: Principal, coverage: Coverage, carrier: str) -> bool:
-    if coverage.ucr:
-        return await gateway.access.may_see_declaration(caller, coverage.ucr)
+async def _may_see_documents(gateway: Gateway, caller: Principal, ucr: str, carrier: str) -> bool:
+    if ucr:
+        return await gateway.access.may_see_declaration(caller, ucr)
     return caller.sees_all or caller.id == carrier
 
 

@@ -1,4 +1,4 @@
-"""Seals a declaration and its documents for a declarant who works in a browser.
+"""Seals a declaration and its documents for a declarant or an officer who works in a browser.
 
 The gateway sees the open data for the time of the request, and stores only the sealed files. It signs nothing. A
 declarant who does not want to show the data to the gateway seals with `comity import` instead.
@@ -19,7 +19,7 @@ from comity.api._messages import message_json, message_of
 from comity.api._payload_json import payload_from_json
 from comity.api.attachments import kinds
 from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, media_type_of, seal_document
-from comity.api.attachments.sealing import seal_content
+from comity.api.attachments.sealing import seal_content, unseal_content
 from comity.api.formats._form_check import declaration_problems
 from comity.api.formats.report import Problem as FormProblem
 from comity.api.formats.wco.importer import as_json
@@ -39,7 +39,7 @@ from comity.api.gateway.routes.common import (
     validate_identifier,
 )
 from comity.api.problems import Problem
-from comity.contracts.declaration.goods_list import fold_if_large
+from comity.contracts.declaration.goods_list import fold_if_large, unfold
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.kernel.identifiers import parse_ucr
 from comity.contracts.kernel.schema import PayloadError
@@ -57,7 +57,9 @@ router = APIRouter(tags=["attachments"])
 class SealingRequest(Model):
     """An open declaration with all its goods items. Bytes are `{"hex": …}`."""
 
-    kind: Literal["declaration.lodge", "declaration.request_amendment"]
+    kind: Literal[
+        "declaration.lodge", "declaration.request_amendment", "declaration.correct", "declaration.control_result"
+    ]
     subject: str = Field(max_length=128)
     payload: dict[str, Any]
     check_only: bool = False
@@ -75,6 +77,7 @@ class SealedDraft(Model):
     problems: list[DraftProblem]
     sealed: list[str]
     payload: dict[str, Any] | None = None
+    opened: dict[str, Any] | None = Field(None, description="The content of `payload`, as officers will open it.")
 
 
 class SealedFile(Model):
@@ -163,8 +166,9 @@ async def post_document(
     operation_id="sealDeclaration",
     summary="Check an open declaration, seal its commercial fields, and return the payload to sign",
     description=(
-        "For declarants. `problems` has the invalid fields. If there is none, the gateway stores the envelope and any "
-        "goods list. With `check_only` it stores nothing; with `leave_open` it seals nothing."
+        "For declarants, and for officers who correct a declaration. `problems` has the invalid fields. If there is "
+        "none, the gateway stores the envelope and any goods list. "
+        "With `check_only` it stores nothing; with `leave_open` it seals nothing."
     ),
     response_model=SealedDraft,
     openapi_extra={
@@ -183,17 +187,18 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
         draft = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
         found = await queue.run(caller, declaration_problems, draft.kind, draft.subject, draft.payload)
         names = [] if found or draft.leave_open else list(default_sealed_fields(draft.payload["content"]))
-        payload = None
+        payload = opened = None
         if not found and not draft.check_only:
             keys = await _envelope_keys(gateway) if names else {}
             try:
-                payload, files = await queue.run(caller, _seal, draft, names, keys)
+                payload, opened, files = await queue.run(caller, _seal, draft, names, keys)
             except (PayloadError, LedgerError) as error:
                 found, files = [FormProblem(message_of(error))], []
             for kind, data in files:
                 await _store(gateway, caller, kind, data)
     shown = [{"field": each.field, "message": each.message} | message_json(each.message) for each in found]
-    return json_response({"problems": shown, "sealed": names, "payload": as_json(payload)}, 200, NO_STORE)
+    answer = {"problems": shown, "sealed": names, "payload": as_json(payload), "opened": as_json(opened)}
+    return json_response(answer, 200, NO_STORE)
 
 
 def _parse_draft(body: bytes) -> SealingRequest:
@@ -201,6 +206,8 @@ def _parse_draft(body: bytes) -> SealingRequest:
         _check_value_count(body)
         draft = SealingRequest.model_validate_json(body)
         draft.payload = {name: payload_from_json(value, name) for name, value in draft.payload.items()}
+        if "content" not in draft.payload and draft.kind == "declaration.control_result":
+            raise ValueError("payload.content: expected the corrected content, got none")
     except ValidationError as error:
         first = error.errors()[0]
         raise Problem("bad_request", f"{'.'.join(map(str, first['loc']))}: {first['msg']}".lower()) from error
@@ -211,8 +218,8 @@ def _parse_draft(body: bytes) -> SealingRequest:
 
 def _seal(
     draft: SealingRequest, names: list[str], keys: dict[str, bytes]
-) -> tuple[dict[str, Any], list[tuple[kinds.AttachmentKind, bytes]]]:
-    """Return the payload to sign and the files that it refers to."""
+) -> tuple[dict[str, Any], dict[str, Any], list[tuple[kinds.AttachmentKind, bytes]]]:
+    """Return the payload to sign, its content opened again, and the files that it refers to."""
     files = []
     if names:
         sealed = seal_content(draft.subject, draft.payload["content"], names, keys)
@@ -220,8 +227,11 @@ def _seal(
         files.append((kinds.ENVELOPE, sealed.envelope.encode()))
     else:
         content, goods = fold_if_large(draft.subject, draft.payload["content"], secrets.token_bytes)
-    if goods is not None:
-        files.append((kinds.GOODS, goods.encode()))
+    listed = None if goods is None else goods.encode()
+    if listed is not None:
+        files.append((kinds.GOODS, listed))
     payload = draft.payload | {"content": content}
     validate_signable(draft.kind, draft.subject, payload)
-    return payload, files
+    if names:
+        return payload, unseal_content(draft.subject, content, sealed.openings, listed), files
+    return payload, unfold(draft.subject, content, listed), files

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from typing import Annotated, Any, Literal
 
@@ -10,12 +11,13 @@ from fastapi.responses import Response
 from pydantic import Field
 
 from comity.api._messages import Message, located, message_json
-from comity.api.formats._enrolment_list import MAX_LIST_BYTES, ListedParticipant, read_enrolment_list
+from comity.api.formats._enrolment_list import MAX_LIST_BYTES, ListedParticipant, read_enrolment_list, settle_expiries
 from comity.api.formats.errors import FormatError
 from comity.api.formats.wco.importer import as_json
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._models.examples import EXAMPLE_ID
 from comity.api.gateway._models.records import CodedMessage, Model
+from comity.api.gateway._queries import fetch_corridor
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -39,6 +41,7 @@ class EnrolmentRow(Model):
     row: int
     id: str
     status: Literal["new", "enrolled", "faulty"]
+    privileged: bool = Field(False, description="It has a role of customs or of an auditor: confirm it separately.")
     kid: str | None = None
     payload: dict[str, Any]
     problems: dict[str, str]
@@ -100,10 +103,13 @@ async def post_enrolment_list(
             listed = await gateway.work.imports.run(caller, read_enrolment_list, data, (role,))
         except FormatError as error:
             raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
+    own_key = participant_key(caller.id)
+    country = decode_participant((await gateway.pool.records([own_key]))[own_key]).country
+    utc_offset_min = (await fetch_corridor(gateway.pool)).utc_offset_min(country) or 0
+    settle_expiries(listed, utc_offset_min, time.time_ns() // 1_000_000)
     sound = [each for each in listed if not each.problems]
     keys = [key for each in sound for key in (participant_key(each.id), key_index_key(each.kid))]
-    records = await gateway.pool.records([participant_key(caller.id), *keys])
-    country = decode_participant(records[participant_key(caller.id)]).country
+    records = await gateway.pool.records(keys) if keys else {}
     return json_response({"rows": [_row(each, records, caller, country) for each in listed]}, 200, NO_STORE)
 
 
@@ -122,6 +128,7 @@ def _row(listed: ListedParticipant, records: Mapping[str, bytes], caller: Princi
         "row": listed.row,
         "id": listed.id,
         "status": "faulty" if found else "enrolled" if is_enrolled else "new",
+        "privileged": listed.is_privileged,
         "kid": listed.kid.hex() or None,
         "payload": as_json(listed.payload),
         "problems": found,

@@ -6,7 +6,6 @@ A request enrols nobody. A registrar checks the key with the person, and then si
 
 from __future__ import annotations
 
-import asyncio
 from contextlib import suppress
 from typing import Annotated, Any
 
@@ -15,6 +14,7 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from comity.api.gateway._models.records import EnrolmentRequests, Hex32
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -95,7 +95,7 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
         raise Problem("bad_request", f"roles: expected some of {', '.join(ROLES)}")
     address = request.client.host if request.client else ""
     roles = tuple(dict.fromkeys(requested.roles))
-    await asyncio.to_thread(gateway.asking.ask, requested.participant, key, roles, requested.description, address)
+    await in_storage_thread(gateway.asking.ask, requested.participant, key, roles, requested.description, address)
     return json_response({"thumbprint": key.kid.hex()}, 200, NO_STORE)
 
 
@@ -118,14 +118,14 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
 async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Response:
     if REGISTRAR not in caller.roles or caller.authority != gateway.config.authority:
         raise Problem("not_found")
-    waiting = await asyncio.to_thread(gateway.asking.waiting)
+    waiting = await in_storage_thread(gateway.asking.waiting)
     enrolled = await gateway.pool.records([f"registry/{each.participant}" for each in waiting])
     requested: list[dict[str, Any]] = []
     for each in waiting:
         raw = enrolled.get(f"registry/{each.participant}")
         if raw is not None and read_record("registry", raw)[1].key(each.key.kid) is not None:
             with suppress(Problem):  # if the disk is full, the request stays hidden until it expires
-                await asyncio.to_thread(gateway.asking.settle, each.key.kid)
+                await in_storage_thread(gateway.asking.settle, each.key.kid)
             continue
         requested.append(
             {

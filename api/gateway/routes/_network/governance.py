@@ -11,8 +11,9 @@ from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
 from comity.api.gateway._models.examples import EXAMPLE_ID
-from comity.api.gateway._models.network import GovernanceDocument, ParametersDocument
+from comity.api.gateway._models.network import CorridorDocument, GovernanceDocument, ParametersDocument
 from comity.api.gateway._models.records import RecordDocument
+from comity.api.gateway._queries import fetch_corridor
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes.common import (
     LINEARIZABLE,
@@ -24,6 +25,7 @@ from comity.api.gateway.routes.common import (
     problems,
 )
 from comity.api.problems import Problem
+from comity.contracts._corridors.in_force import corridor_view, pilot_corridor
 from comity.contracts.governance.authority_keys import AuthorityKeys, read_authority_keys
 from comity.contracts.governance.payloads import parse_proposal_id
 from comity.contracts.governance.record import OPEN_LIST, ROOT, SCHEDULE, decode_proposal, pairs, proposal_key
@@ -109,6 +111,18 @@ _EXAMPLE_GOVERNANCE: dict[str, Any] = {
 async def get_parameters(gateway: GatewayDep, consistency: Consistency = "local") -> Response:
     records, size = await _records(gateway, governed_settings.parameter_keys(), consistency)
     return json_response({"size": size, "parameters": governed_settings.parameters_view(records)}, 200, NO_STORE)
+
+
+@router.get(
+    "/v1/corridor",
+    operation_id="getCorridor",
+    summary="The corridor in force: time zones, languages, posts and routes",
+    description="For everybody. `routes` has each route once for each direction, as the fields of a plan.",
+    response_model=CorridorDocument,
+    responses={200: example(corridor_view(pilot_corridor())), **problems("validators_unreachable")},
+)
+async def get_corridor(gateway: GatewayDep) -> Response:
+    return json_response(corridor_view(await fetch_corridor(gateway.pool)), 200, NO_STORE)
 
 
 @router.get(

@@ -6,6 +6,7 @@ The page calls the same API as any program, with a token signed by the user's ke
 
 from __future__ import annotations
 
+import json
 from html import escape
 from typing import Annotated, Any
 
@@ -28,6 +29,7 @@ HEADERS = {
     "Permissions-Policy": "camera=(), geolocation=(), microphone=()",
     "Cache-Control": "no-cache",
 }
+_COUNTRY_NAMES = "country-names.js"
 _DOCS_POLICY = (
     "default-src 'none'; style-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
@@ -67,7 +69,10 @@ async def get_console(
         raise Problem("not_found")
     tile_origin = gateway.config.map.tile_origin
     policy = CONTENT_SECURITY_POLICY.replace("img-src 'self'", f"img-src 'self' {tile_origin}".rstrip())
-    return page_response(request, pages_of("console"), name, {**HEADERS, "Content-Security-Policy": policy})
+    pages = pages_of("console")
+    if name == _COUNTRY_NAMES and gateway.config.country_names:
+        pages = {name: f"export const COUNTRY_NAMES = {json.dumps(gateway.config.country_names)};\n".encode()}
+    return page_response(request, pages, name, {**HEADERS, "Content-Security-Policy": policy})
 
 
 @router.get("/docs", include_in_schema=False)

@@ -8,17 +8,20 @@ from __future__ import annotations
 import io
 import zipfile
 from collections.abc import AsyncIterator
-from typing import Any
+from typing import Annotated, Any
 
-from fastapi import APIRouter
+from fastapi import APIRouter, Query
 from fastapi.responses import Response, StreamingResponse
 
 from comity.api.gateway._access.access import Principal
+from comity.api.gateway._queries import fetch_corridor
 from comity.api.gateway._records.periods import PeriodDep
-from comity.api.gateway._records.trips import planned_within, view_of
+from comity.api.gateway._records.trips import board_row, planned_within, view_of
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes._downloads import download_headers
-from comity.api.gateway.routes._proofs.certificates import _certificate
+from comity.api.gateway.routes._proofs._bundle_index import BundledTrip, index_csv
+from comity.api.gateway.routes._proofs.certificates import Language, _certificate, _render_pdf
+from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity.api.problems import Problem
 from comity.contracts.proofs.certificate import SUFFIX
@@ -29,6 +32,8 @@ from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import parse_policy
 
 MAX_BUNDLED_CERTIFICATES = 1_000
+# Each takes about a second to print.
+MAX_BUNDLED_PDFS = 200
 # A browser holds a download in memory until it is complete.
 MAX_ARCHIVE_ENTRIES = 1_000_000
 ZIP = "application/zip"
@@ -85,30 +90,63 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
         "`missing.txt` in the file says why."
     ),
     response_class=Response,
-    responses={200: _ZIP_RESPONSE, **_PROBLEMS, **problems("validators_unreachable", "index_incomplete")},
+    responses={
+        200: _ZIP_RESPONSE,
+        **_PROBLEMS,
+        **problems("not_printed", "validators_unreachable", "index_incomplete"),
+    },
 )
-async def get_certificates(gateway: GatewayDep, caller: CallerDep, period: PeriodDep) -> Response:
-    mrns: list[str] = []
+async def get_certificates(
+    gateway: GatewayDep,
+    caller: CallerDep,
+    period: PeriodDep,
+    post: PostDep,
+    index: Annotated[bool, Query(description="Whether to add `index.csv`, with a row for each trip.")] = False,
+    pdf: Annotated[
+        bool, Query(description=f"Whether to add each as a PDF too, for at most {MAX_BUNDLED_PDFS} trips.")
+    ] = False,
+    language: Annotated[Language, Query(description="Language of the index and the PDFs.")] = "en",
+    second: Annotated[Language | None, Query(description="A second language of the PDFs.")] = None,
+) -> Response:
+    if pdf and gateway.config.policy is None:
+        raise Problem("not_printed")
+    limit = MAX_BUNDLED_PDFS if pdf else MAX_BUNDLED_CERTIFICATES
+    trips: list[BundledTrip] = []
     async for listed in planned_within(gateway, caller, period):
-        view = view_of(listed.value)
-        if len(mrns) == MAX_BUNDLED_CERTIFICATES:
-            raise Problem("too_many", f"expected at most {MAX_BUNDLED_CERTIFICATES} trips: choose a shorter period")
-        mrns.append(view["mrn"])
-    return _zip_response(gateway, caller, "certificates.zip", _certificates(gateway, caller, mrns))
+        if post and not board_row(listed).passes(post):
+            continue
+        if len(trips) == limit:
+            raise Problem("too_many", f"expected at most {limit} trips: choose a shorter period")
+        trips.append(BundledTrip.of(view_of(listed.value)))
+    corridor = await fetch_corridor(gateway.pool) if index else None
+
+    async def files() -> Files:
+        for trip in trips:
+            async for name, data in _files_of(gateway, caller, trip, (language, second) if pdf else None):
+                trip.files.append(name)
+                yield name, data
+        if missing := [f"{trip.mrn}: {trip.problem}\n" for trip in trips if trip.problem]:
+            yield "missing.txt", "".join(missing).encode()
+        if corridor is not None:
+            yield "index.csv", index_csv(trips, corridor, language)
+
+    return _zip_response(gateway, caller, "certificates.zip", files())
 
 
-async def _certificates(gateway: Gateway, caller: Principal, mrns: list[str]) -> Files:
-    missing = []
-    for mrn in mrns:
-        try:
+async def _files_of(
+    gateway: Gateway, caller: Principal, trip: BundledTrip, pdf_languages: tuple[str, str | None] | None
+) -> Files:
+    """Yield a trip's certificate and its PDF. If one cannot be made, note why in the trip."""
+    try:
+        async with gateway.work.documents.slot(caller):
+            certificate = await _certificate(gateway, caller, trip.mrn, declarations=True)
+        yield f"{trip.mrn}{SUFFIX}", certificate
+        if pdf_languages is not None:
             async with gateway.work.documents.slot(caller):
-                certificate = await _certificate(gateway, caller, mrn, declarations=True)
-        except Problem as problem:
-            missing.append(f"{mrn}: {problem.detail or problem.code}\n")
-        else:
-            yield f"{mrn}{SUFFIX}", certificate
-    if missing:
-        yield "missing.txt", "".join(missing).encode()
+                printed = await _render_pdf(gateway, certificate, *pdf_languages)
+            yield f"{trip.mrn}.pdf", printed
+    except Problem as problem:
+        trip.problem = problem.detail or problem.code
 
 
 @router.get(

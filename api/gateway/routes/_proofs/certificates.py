@@ -23,6 +23,7 @@ from comity.api.certificates.builder import (
     without_lists_of_others,
 )
 from comity.api.gateway._access.access import Principal
+from comity.api.gateway._queries import fetch_corridor
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes._final_movement import final_movement, lagging_problem
 from comity.api.gateway.routes._records.formats import preferred_media_type
@@ -297,8 +298,9 @@ async def _render_pdf(gateway: Gateway, raw: bytes, language: str, second: str |
     try:
         policy = await asyncio.to_thread(gateway.config.policy.read_bytes)
         policy = await _present_policy(gateway, policy, raw)
+        corridor = await fetch_corridor(gateway.pool)
         async with _PRINTING:
-            return await asyncio.to_thread(certificate_pdf, policy, raw, (), language, second or "")
+            return await asyncio.to_thread(certificate_pdf, policy, raw, (), language, second or "", corridor)
     except OSError as error:
         raise Problem("not_printed", f"policy: {error.strerror or error}") from error
     except Untrue as error:

@@ -14,9 +14,11 @@ from comity.api.gateway._models.examples import EXAMPLE_ID, EXAMPLE_MRN
 from comity.api.gateway._models.records import RecordPage, RecordView, StateCounts, WorkCounts
 from comity.api.gateway._records.lists import BATCH_MAX_RECORDS, listed_records, viewers_of
 from comity.api.gateway._records.summaries import Found, describe, visible_to
+from comity.api.gateway._records.trips import count_at_post
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import COUNT_LIMIT
 from comity.api.gateway.routes._records.work import _DESCRIBED, ContractInPath, Cursor, _AllowedActions, _work_facets
+from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -32,6 +34,7 @@ from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.queries import lists
+from comity.contracts.queries._figures.posts import AT_POSTS
 from comity.contracts.queries._timelines import FIRST_TIMELINE_VERSION
 from comity.contracts.queries.work import LISTINGS
 from comity.contracts.reference.json_schema import as_json, payload_schemas
@@ -141,9 +144,12 @@ async def list_records(
     response_model=WorkCounts,
     responses={200: example({"work": {"escort": 3, "governance": 1}, "counted_to": COUNT_LIMIT}), **_PROBLEMS},
 )
-async def count_work(gateway: GatewayDep, caller: CallerDep) -> Response:
-    queries = (gateway.pool.listed(lists.WORK, _work_facets(caller, name), count_to=COUNT_LIMIT) for name in LISTINGS)
-    counts = [reply.count for reply in await asyncio.gather(*queries)]
+async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
+    queries = (
+        count_at_post(gateway, lists.WORK, _work_facets(caller, name), post if name in AT_POSTS else "", COUNT_LIMIT)
+        for name in LISTINGS
+    )
+    counts = await asyncio.gather(*queries)
     return json_response({"work": dict(zip(LISTINGS, counts, strict=True)), "counted_to": COUNT_LIMIT}, 200, NO_STORE)
 
 

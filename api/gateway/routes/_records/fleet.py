@@ -14,11 +14,12 @@ from fastapi.responses import Response
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._models.examples import EXAMPLE_MRN, EXAMPLE_UCR
 from comity.api.gateway._models.records import Model
-from comity.api.gateway._records.lists import BATCH_MAX_RECORDS, viewers_of
+from comity.api.gateway._records.lists import BATCH_MAX_RECORDS, SCAN_MAX_RECORDS, viewers_of
 from comity.api.gateway._records.periods import PeriodDep
 from comity.api.gateway._records.trips import BoardRow, Trip, board_row, planned_within
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import UNDER_WAY
+from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -123,7 +124,7 @@ _PASS = {
     "rows": ["1111111010…"],
 }
 _PLACE = {"code": "CNBKT", "name": "Baketu", "latitude_udeg": 46_697_000, "longitude_udeg": 82_815_000}
-_LIST_PROBLEMS = ("bad_request", *AUTHENTICATION, "validators_unreachable", "index_incomplete")
+_LIST_PROBLEMS = ("bad_request", "bad_identifier", *AUTHENTICATION, "validators_unreachable", "index_incomplete")
 
 
 @router.get(
@@ -163,19 +164,19 @@ async def get_map(gateway: GatewayDep) -> Response:
         **problems(*_LIST_PROBLEMS),
     },
 )
-async def get_fleet(gateway: GatewayDep, caller: CallerDep) -> Response:
-    key = ("fleet", ALL if caller.sees_all else caller)
-    content = await gateway.reports.get(key, FLEET_TTL_S, lambda: _fleet(gateway, caller))
+async def get_fleet(gateway: GatewayDep, caller: CallerDep, post: PostDep) -> Response:
+    key = ("fleet", ALL if caller.sees_all else caller, post)
+    content = await gateway.reports.get(key, FLEET_TTL_S, lambda: _fleet(gateway, caller, post))
     return Response(content, 200, NO_STORE, media_type="application/json")
 
 
-async def _fleet(gateway: Gateway, caller: Principal) -> bytes:
+async def _fleet(gateway: Gateway, caller: Principal, post: str) -> bytes:
     facets = (await viewers_of(gateway, caller), UNDER_WAY if caller.sees_all else (OPEN,))
     rows: list[BoardRow] = []
     position, more = b"", True
     while more and len(rows) < MAX_FLEET_TRIPS:
         reply = await gateway.pool.listed(MOVEMENTS, facets, after=position, limit=BATCH_MAX_RECORDS)
-        rows += await _visible(gateway, caller, reply.records)
+        rows += (row for row in await _visible(gateway, caller, reply.records) if row.passes(post))
         more = reply.more and bool(reply.records)
         position = reply.records[-1].position if more else b""
     trips = sorted((row.trip for row in rows), key=lambda trip: (trip["trouble"] is None, trip["since_ms"]))
@@ -210,20 +211,22 @@ async def list_trips(
     gateway: GatewayDep,
     caller: CallerDep,
     period: PeriodDep,
+    post: PostDep,
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
     limit = page_size(gateway, limit)
-    filters = f"{gateway.config.origin}\n{caller.id}\ntrips\n{period.from_ms}\n{period.until_ms}"
+    filters = f"{gateway.config.origin}\n{caller.id}\ntrips\n{period.from_ms}\n{period.until_ms}{post}"
     after = position_of(cursor, filters, gateway.cursors).encode("latin-1")
     trips: list[dict[str, Any]] = []
-    following = None
+    scanned, following = 0, None
     async for listed in planned_within(gateway, caller, period, after):
-        if len(trips) == limit:
+        if len(trips) == limit or scanned == SCAN_MAX_RECORDS:
             following = after.decode("latin-1")
             break
-        trips.append(board_row(listed).trip)
-        after = listed.position
+        if (row := board_row(listed)).passes(post):
+            trips.append(row.trip)
+        scanned, after = scanned + 1, listed.position
     return list_response("trips", trips, following, filters, gateway.cursors)
 
 

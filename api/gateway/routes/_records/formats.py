@@ -19,8 +19,9 @@ from fastapi.responses import Response
 
 from comity.api._messages import Message, located
 from comity.api.attachments.kinds import GOODS
-from comity.api.formats import exporting
+from comity.api.formats import exporting, registry
 from comity.api.formats._already_lodged import Candidate, derived_subjects, fingerprints, is_same_declaration
+from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._questions import with_answers
 from comity.api.formats.epcis import document as epcis
 from comity.api.formats.errors import FormatError
@@ -30,10 +31,12 @@ from comity.api.formats.wco import notifications as wco
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
-from comity.api.gateway._models.records import GoodsItems, ImportReport, NationalDraft
+from comity.api.gateway._models.records import FormatList, GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files import opening
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.routes._final_movement import final_movement
+from comity.api.gateway.routes._records import onward_request as _onward
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -287,8 +290,8 @@ async def get_goods_items(
             for item in declaration_view(record)["content"]["goods"]
         ]
     else:
-        data = await asyncio.to_thread(gateway.attaching.store.get, listed.sha256)
-        if data is None and not await asyncio.to_thread(gateway.attaching.store.is_deleted, listed.sha256):
+        data = await in_storage_thread(gateway.attaching.store.get, listed.sha256)
+        if data is None and not await in_storage_thread(gateway.attaching.store.is_deleted, listed.sha256):
             raise await gateway.attaching.not_copied(listed.sha256, GOODS, ucr)
         if data is None:
             raise Problem("not_found", f"goods list {listed.sha256.hex()} was deleted at this gateway")
@@ -334,6 +337,34 @@ async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: s
     return json_response(head | draft.as_dict(), 200, NO_STORE)
 
 
+def _format_entries() -> list[dict[str, Any]]:
+    return [
+        {
+            "name": each.name,
+            "title": str(each.title),
+            "short_name": each.short_name or each.name,
+            "countries": list(each.countries),
+            "drafts": each.write is not None,
+            "versions": list(each.versions),
+            "receipts": each.receipts is not None,
+            "numbers": [{"country": n.country, "form": n.kind.form, "example": n.example} for n in each.numbers],
+        }
+        for each in registry.formats().values()
+    ]
+
+
+@router.get(
+    "/v1/formats",
+    operation_id="listFormats",
+    summary="The national formats, with their countries and number forms",
+    description="For everybody.",
+    response_model=FormatList,
+    responses={200: example({"formats": _format_entries()[:1]})},
+)
+async def _list_formats() -> Response:
+    return json_response({"formats": _format_entries()}, 200, NO_STORE)
+
+
 @router.post(
     "/v1/import",
     operation_id="importDeclaration",
@@ -348,11 +379,13 @@ async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: s
     openapi_extra={
         "requestBody": {
             "required": True,
-            "description": "EAEU R.055, China's DecMessage, WCO Data Model 3.6 XML, or a goods list.",
+            "description": "EAEU R.055 or R.048, DecMessage, WCO Data Model 3.6 XML, a goods list, or a "
+            "crossing certificate.",
             "content": {
                 XML: {"schema": {"type": "string"}, "example": "<md:MetaData>…</md:MetaData>"},
                 _CSV: {"schema": {"type": "string"}, "example": "HS code,Description\n100199,wheat\n"},
                 _XLSX: {"schema": {"type": "string", "format": "binary"}},
+                _onward.MEDIA_TYPE: {"schema": _onward.OnwardRequest.model_json_schema()},
             },
         }
     },
@@ -392,7 +425,7 @@ async def post_import(
     ] = None,
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
-    if media_type not in _IMPORT_MEDIA_TYPES:
+    if media_type not in (*_IMPORT_MEDIA_TYPES, _onward.MEDIA_TYPE):
         raise Problem("unsupported_media_type", f"expected {', '.join(_IMPORT_MEDIA_TYPES)}, got {media_type[:80]!r}")
     if not all("=" in each for each in answers or ()):
         raise Problem("bad_request", "answer: expected KEY=VALUE")
@@ -408,6 +441,10 @@ async def post_import(
         raw = await read_body(request, IMPORT_MAX_BYTES)
         if not raw:
             raise Problem("empty_body")
+        policies = await gateway.citations.policies()
+        previous = PreviousLeg(policies)
+        if media_type == _onward.MEDIA_TYPE:
+            raw, previous = await gateway.work.imports.run(caller, _onward.parse_onward_request, raw, policies)
         status = gateway.pool.best_status()
         options = ImportOptions(
             home=home,
@@ -415,7 +452,7 @@ async def post_import(
             carrier=carrier,
             ucr=ucr,
             overrides=dict(each.split("=", 1) for each in overrides or ()),
-            read=read,
+            read=replace(read, previous=previous),
             authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
             contract_version=await _contract_version(gateway),
             ucr_secret=hmac.digest(gateway.notices.cursor_key, f"comity.ucr.secret.v1 {caller.id}".encode(), "sha256"),

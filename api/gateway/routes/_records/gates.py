@@ -5,7 +5,6 @@ Alerts do not affect the ledger.
 
 from __future__ import annotations
 
-import asyncio
 from typing import Annotated
 
 from fastapi import APIRouter, Path, Request
@@ -17,6 +16,7 @@ from comity.api.gateway._access.access import Principal
 from comity.api.gateway._models.examples import EXAMPLE_MRN
 from comity.api.gateway._models.records import Model
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.files._storage.threads import in_storage_thread
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -136,7 +136,7 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
         raise Problem("bad_request", f"{where}: {first['msg']}".lower()) from error
     if is_truck and (not need.device or need.why == "barrier"):
         raise Problem("not_found")
-    await asyncio.to_thread(gateway.attended.tell, caller.id, lane, need.model_dump(), is_truck=is_truck)
+    await in_storage_thread(gateway.attended.tell, caller.id, lane, need.model_dump(), is_truck=is_truck)
     return json_response({"told": True}, 200, NO_STORE)
 
 
@@ -149,7 +149,7 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
     responses={200: example({"told": True}), **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded")},
 )
 async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await asyncio.to_thread(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
+    await in_storage_thread(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
     return json_response({"told": True}, 200, NO_STORE)
 
 
@@ -170,4 +170,4 @@ async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -
 async def list_gates(gateway: GatewayDep, caller: CallerDep) -> Response:
     if {OFFICER, SYSTEM}.isdisjoint(caller.roles) or caller.authority != gateway.config.authority:
         raise Problem("not_found")
-    return json_response({"gates": await asyncio.to_thread(gateway.attended.rows)}, 200, NO_STORE)
+    return json_response({"gates": await in_storage_thread(gateway.attended.rows)}, 200, NO_STORE)

@@ -88,7 +88,8 @@ async def get_lookup(
         str,
         _identifier_query(
             "Any of the identifiers below, or the id of any record. If nothing matches exactly, it is searched as a "
-            "part (three characters or more) of an identifier, a participant's description or a title. Case, spaces, "
+            "part (three characters or more) of an identifier, a participant's description, a title, or a "
+            "declaration's parties, document numbers and goods, unless they are sealed. Case, spaces, "
             "punctuation and look-alike letters are ignored."
         ),
     ] = "",

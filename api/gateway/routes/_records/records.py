@@ -31,6 +31,7 @@ from comity.api.gateway.routes._records.formats import (
     movement_epcis,
     preferred_media_type,
 )
+from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     LINEARIZABLE,
@@ -56,6 +57,7 @@ from comity.api.gateway.routes.subjects import (
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
 from comity.contracts.escort.record import Movement, movement_authors
+from comity.contracts.queries._figures.posts import concerns_post
 from comity.contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
 from comity.contracts.registry.record import Participant
 
@@ -160,7 +162,7 @@ async def get_movement(
     response_model=MovementPage,
     responses={
         200: example({"movements": [_EXAMPLE_MOVEMENT["record"]], "next": "M6hTTl1L5hplc2NvcnQv"}),
-        **problems("bad_request", "bad_cursor", *AUTHENTICATION, "validators_unreachable"),
+        **problems("bad_request", "bad_identifier", "bad_cursor", *AUTHENTICATION, "validators_unreachable"),
     },
 )
 async def list_movements(
@@ -178,25 +180,27 @@ async def list_movements(
     ] = None,
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
+    post: PostDep = "",
 ) -> Response:
     limit = page_size(gateway, limit)
     wanted_states = tuple(filter(None, state or ()))
     if due_within_s is not None:
         if wanted_states or carrier:
             raise Problem("bad_request", "due_within_s: cannot be combined with state or carrier")
-        filters = "\n".join((gateway.config.origin, caller.id, DUE, str(due_within_s)))
-        page = await _due(gateway, caller, due_within_s, position_of(cursor, filters, gateway.cursors), limit)
+        filters = "\n".join((gateway.config.origin, caller.id, DUE, f"{due_within_s}{post}"))
+        page = await _due(gateway, caller, due_within_s, position_of(cursor, filters, gateway.cursors), limit, post)
         return list_response("movements", page.views, page.next, filters, gateway.cursors)
     filters = "\n".join(
         (gateway.config.origin, caller.id, ",".join(wanted_states), carrier, *(("under way",) if under_way else ()))
     )
+    filters += post and f"\n{post}"
     after = position_of(cursor, filters, gateway.cursors)
     viewers = (carrier,) if carrier and caller.sees_all else await viewers_of(gateway, caller)
     states = wanted_states or (UNDER_WAY if under_way else ())
     asked = states if viewers == (ALL,) else tuple(dict.fromkeys(map(phase_of, states)))
 
     def wanted(movement: Movement) -> bool:
-        if under_way and phase_of(movement.state) != OPEN:
+        if (under_way and phase_of(movement.state) != OPEN) or not concerns_post(movement, post):
             return False
         return (not wanted_states or movement.state in wanted_states) and (
             not carrier or movement.plan.carrier == carrier
@@ -234,7 +238,7 @@ async def _still_visible_views(
     return [view for _, movement, view in found if movement.plan.mrn not in hidden]
 
 
-async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, limit: int) -> ListedPage:
+async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, limit: int, post: str) -> ListedPage:
     """Return a page of the movements whose deadline is within `within_s`. There are usually none, so start small."""
     until_s = time.time() + within_s
     views: list[dict[str, Any]] = []
@@ -248,7 +252,7 @@ async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, l
             if len(views) == limit:
                 return ListedPage(views, at.decode("latin-1"))
             at = position
-            if movement is not None:
+            if movement is not None and concerns_post(movement, post):
                 views.append(kind.view(movement))
         more = reply.more and len(due) == len(read)
         scanned += len(read)

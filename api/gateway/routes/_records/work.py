@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from functools import partial
 from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Path, Query
@@ -24,9 +25,11 @@ from comity.api.gateway._models.records import (
 )
 from comity.api.gateway._records.lists import listed_page, listed_records, viewers_of
 from comity.api.gateway._records.summaries import describe, visible_to
+from comity.api.gateway._records.trips import count_at_post
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.counts import COUNT_LIMIT
+from comity.api.gateway.counts import CACHE_TTL_S, COUNT_LIMIT
 from comity.api.gateway.routes._records.contracts import MAX_CONTRACT_CHARS
+from comity.api.gateway.routes._reports.filters import FIGURE_REQUEST, FlowDep, PostDep
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -42,8 +45,10 @@ from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity.contracts.execute import contract_key
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.queries._figures.posts import concerns_post
+from comity.contracts.queries._figures.trade import BILATERAL
 from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
-from comity.contracts.queries.lists import DECLARATIONS, RECOGNISED, TRADE, WORK
+from comity.contracts.queries.lists import _IMPORTED, _SHARES, ALL, DECLARATIONS, MOVEMENTS, RECOGNISED, TRADE, WORK
 from comity.contracts.queries.trade import MONTH
 from comity.contracts.queries.work import LISTINGS
 from comity.ledger.cbor import decode
@@ -91,7 +96,9 @@ _DESCRIBED = {
     "record": _MOVEMENT,
 }
 _WORK = {**_DESCRIBED, "possible": [_POSSIBLE]}
-_LISTED = problems("bad_request", "bad_cursor", *AUTHENTICATION, "validators_unreachable", "index_incomplete")
+_LISTED = problems(
+    "bad_request", "bad_identifier", "bad_cursor", *AUTHENTICATION, "validators_unreachable", "index_incomplete"
+)
 ContractInPath = Annotated[
     str, Path(max_length=MAX_CONTRACT_CHARS, description=f"One of {', '.join(CONTRACT_NAMES)}.", examples=["escort"])
 ]
@@ -126,7 +133,7 @@ async def list_declarations(
         Query(
             pattern=MONTH,
             description="For customs and auditors: only those that `/v1/statistics/trade` counts in this month. Cannot "
-            "be combined with `status` or `recognition`.",
+            "be combined with `status` or `recognition`; `post` and `transit` need it.",
         ),
     ] = None,
     heading: Annotated[str, Query(max_length=8, description="With `month`: only what counts under this heading.")] = "",
@@ -139,19 +146,28 @@ async def list_declarations(
     cursor: Cursor = None,
     limit: Limit = None,
     declarant: Annotated[str, Query(max_length=64, description="Only those that this participant lodged.")] = "",
+    post: PostDep = "",
+    flow: FlowDep = BILATERAL,
+    imported: Annotated[
+        bool, Query(description="With `month`: also those that only the importer has put under the heading.")
+    ] = False,
 ) -> Response:
     limit = page_size(gateway, limit)
     if month is None and (heading or recognised is not None):
         raise Problem("bad_request", "heading and recognised: allowed only together with month")
+    if month is None and (post or flow != BILATERAL or imported):
+        raise Problem("bad_request", "post, transit and imported: allowed only together with month")
     if month is not None and (status or recognition or not caller.sees_all):
         raise Problem(
             "bad_request", "month: only for customs and auditors, and not together with status or recognition"
         )
     if month is not None:
-        name = TRADE
-        known = None if recognised is None else RECOGNISED if recognised else ""
         facets: list[tuple[str, ...]] = [(month,), *((each,) if each else () for each in (heading, home, partner))]
-        facets.append(() if known is None else (known,))
+        states = (RECOGNISED, "") if recognised is None else (RECOGNISED if recognised else "",)
+        facets.append((*states, _IMPORTED) if imported else states)
+        name = TRADE  # validators of earlier releases have this list too
+        if post or flow != BILATERAL or imported:
+            name, facets = _SHARES, [(post,), (flow,), *facets]
     else:
         name = DECLARATIONS
         facets = [(declarant,) if declarant and caller.sees_all else await viewers_of(gateway, caller)]
@@ -178,7 +194,8 @@ async def list_declarations(
         "The records for which the caller must take the next step, by its authority and roles. An officer "
         "gets trucks and documents that wait; a terminal gets what it must weigh or read. `possible` lists "
         "what the caller may sign about each record now. Urgent records come first, then those with "
-        "`priority`, such as a trusted trader's, then those that have waited longest."
+        "`priority`, such as a trusted trader's, then those that have waited longest. `post` leaves out the trucks and "
+        "requests of other posts."
     ),
     response_model=WorkPage,
     responses={200: example({"work": [_WORK], "next": "M6hTTl1L5hplc2NvcnQv"}), **_LISTED},
@@ -191,13 +208,16 @@ async def get_work(
     ] = None,
     cursor: Cursor = None,
     limit: Limit = None,
+    post: PostDep = "",
 ) -> Response:
     limit = page_size(gateway, limit)
     if contract is not None and contract not in LISTINGS:
         raise Problem("bad_request", f"contract: expected one of {', '.join(LISTINGS)}, got {contract!r}")
-    filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", str(contract), *sorted(caller.roles)))
+    filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", f"{contract}{post}", *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
-    page = await listed_records(gateway, WORK, _work_facets(caller, contract), after, limit)
+    page = await listed_records(
+        gateway, WORK, _work_facets(caller, contract), after, limit, partial(concerns_post, post=post)
+    )
     found = await visible_to(gateway, caller, page.found)
     actions = await _AllowedActions.of(gateway, caller)
     work = await describe(gateway, caller, found)
@@ -284,18 +304,31 @@ async def get_possible(
     description=(
         "For customs of either authority and auditors. Counts unfinished movements by state, and "
         f"declarations that await the home authority's decision by status. Counting stops at {COUNT_LIMIT}. "
-        "The counts are cached for two seconds."
+        "The counts are cached for two seconds. With `post`, the movements are those of that post; these "
+        "declarations have no post yet."
     ),
     response_model=CountsDocument,
     responses={
         200: example(_COUNTS),
-        **problems(*AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"),
+        **problems(
+            "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
+        ),
     },
+    dependencies=[FIGURE_REQUEST],
 )
-async def get_counts(gateway: GatewayDep, caller: CallerDep) -> Response:
+async def get_counts(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
     if not caller.sees_all:
         raise Problem("not_found")
-    return json_response(await gateway.counts.now(), 200, NO_STORE)
+    counts = await gateway.counts.now()
+
+    async def at_post() -> dict[str, int]:
+        return {
+            state: await count_at_post(gateway, MOVEMENTS, ((ALL,), (state,)), post, COUNT_LIMIT)
+            for state in counts["movements"]
+        }
+
+    movements = await gateway.reports.get(("now", post), CACHE_TTL_S, at_post) if post else counts["movements"]
+    return json_response({**counts, "movements": movements}, 200, NO_STORE)
 
 
 class _AllowedActions:

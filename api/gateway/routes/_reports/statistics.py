@@ -7,13 +7,17 @@ Guarantees: for the same log size, both authorities' gateways return the same by
 from __future__ import annotations
 
 import datetime
+from operator import attrgetter
 from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Depends, Query
 from fastapi.responses import Response
 
 from comity.api.gateway._models.examples import EXAMPLE_MRN
-from comity.api.gateway._models.records import DwellTimes, PassageTimes, TradeFigure, TradeStatistics
+from comity.api.gateway._models.records import DwellTimes, Model, PassageTimes, TradeStatistics
+from comity.api.gateway._records.totals import trade_totals
+from comity.api.gateway.routes._reports.filters import FIGURE_REQUEST, FlowDep, PostDep
+from comity.api.gateway.routes._reports.filters import MAX_PLACE_CHARS as MAX_PLACE_CHARS
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -26,13 +30,29 @@ from comity.api.gateway.routes.common import (
 from comity.api.gateway.routes.paging import Limit, page_size
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
-from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.queries import dwell, trade
+from comity.contracts.queries._figures.trade import BILATERAL
 from comity.contracts.queries.trade import MAX_MONTHS, MONTH
 
-router = APIRouter(tags=["statistics"])
+router = APIRouter(tags=["statistics"], dependencies=[FIGURE_REQUEST])
 
-MAX_PLACE_CHARS = 64
+
+class _Baseline(Model):
+    p50_ms: int
+    source: str
+
+
+class _BorderTime(Model):
+    """`p50_ms` is null if no truck was measured. `side` and `skip` select the median among the passages."""
+
+    size: int
+    count: int
+    p50_ms: int | None = None
+    side: str | None = None
+    skip: int
+    baseline: _Baseline | None = None
+
+
 _EXAMPLE_TRADE = {
     "origin": "comity.example/bakhty-baketu",
     "size": 4712,
@@ -92,9 +112,7 @@ _DWELL_PROBLEMS = problems(
 
 
 def _within(
-    post: Annotated[
-        str, Query(max_length=MAX_PLACE_CHARS, description="Only this post: `CNBKT`, or `KZ/BAKHTY` for a local one.")
-    ] = "",
+    post: PostDep,
     first: Annotated[
         datetime.date | None,
         Query(alias="from", description="First day. If you give no days: the week up to the last block."),
@@ -116,13 +134,9 @@ def _within(
     ] = None,
 ) -> wire.DwellQuery:
     """Build the dwell time query from the parameters that both dwell time operations share."""
-    try:
-        code = dwell.parse_post(post) if post else ""
-    except IdentifierError as error:
-        raise Problem("bad_identifier", f"post: {error}") from error
     first_day, last_day = _days(first, to)
     return wire.DwellQuery(
-        post=code, first_day=first_day, last_day=last_day, size=size or 0, utc_offset_min=utc_offset_min
+        post=post, first_day=first_day, last_day=last_day, size=size or 0, utc_offset_min=utc_offset_min
     )
 
 
@@ -232,6 +246,41 @@ async def get_passages(
     return json_response(shown, 200, NO_STORE)
 
 
+@router.get(
+    "/v1/statistics/wait",
+    operation_id="getBorderTime",
+    summary="The median time at the border, of both directions together",
+    description=(
+        "For customs and auditors. The median of the interval `border`, with each truck counted once. `baseline` is "
+        "null unless the operator has set one for this post."
+    ),
+    response_model=_BorderTime,
+    responses={
+        200: example({"size": 4712, "count": 812, "p50_ms": 184_000, "side": None, "skip": 406, "baseline": None}),
+        **_DWELL_PROBLEMS,
+    },
+)
+async def _get_border_time(gateway: GatewayDep, within: WithinDep) -> Response:
+    side = dwell._border_side(within.post)
+    query = wire.PassagesQuery(within=within, side=side, interval="border", limit=1)
+    reply = await gateway.pool.passages(query)
+    # The passages come longest first. The same size and days give the same list again.
+    query.skip = reply.count // 2
+    if query.skip:
+        query.within.MergeFrom(wire.DwellQuery(size=reply.size, first_day=reply.first_day, last_day=reply.last_day))
+        reply = await gateway.pool.passages(query)
+    baseline = gateway.config.baselines.get(within.post)
+    shown = {
+        "size": reply.size,
+        "count": reply.count,
+        "p50_ms": reply.passages[0].took_ms if reply.passages else None,
+        "side": side or None,
+        "skip": query.skip,
+        "baseline": baseline and {"p50_ms": baseline[0], "source": baseline[1]},
+    }
+    return json_response(shown, 200, NO_STORE)
+
+
 def _days(first: datetime.date | None, last: datetime.date | None) -> tuple[int, int]:
     """Return the first and last day as day numbers, or (0, 0) for the week up to the last block."""
     if (first is None) != (last is None):
@@ -250,7 +299,8 @@ def _days(first: datetime.date | None, last: datetime.date | None) -> tuple[int,
     summary="What was declared, and how much of it the other side has recognised",
     description=(
         "For customs of either authority and auditors. By month of lodging, heading of the Harmonized System, and "
-        "direction: net masses in grams. These are sums over the present records, so two gateways give the "
+        "direction: net masses in grams, without transit (docs/figures.md). These are sums over the "
+        "present records, so two gateways give the "
         "same bytes for the same `size`, and so does `comity trade` with an archive. If the two columns differ, "
         "`/v1/declarations` lists the declarations."
     ),
@@ -267,6 +317,8 @@ async def get_trade(
         str | None, Query(alias="from", pattern=MONTH, description="First month, `2026-01`; this year if not given.")
     ] = None,
     to: Annotated[str | None, Query(pattern=MONTH, description=f"Last month, of at most {MAX_MONTHS}.")] = None,
+    post: PostDep = "",
+    flow: FlowDep = BILATERAL,
 ) -> Response:
     if not caller.sees_all:
         raise Problem("not_found")
@@ -277,7 +329,11 @@ async def get_trade(
     months = trade.months_between(begins, ends)
     if not 1 <= months <= MAX_MONTHS:
         raise Problem("bad_request", f"months: expected 1 to {MAX_MONTHS}, got {months}")
-    reply = await gateway.pool.trade(begins, ends)
-    names = tuple(TradeFigure.model_fields)
-    figures = ({name: getattr(each, name) for name in names} for each in reply.figures)
-    return json_response(trade.document(gateway.config.origin, reply.size, begins, ends, figures), 200, NO_STORE)
+    if post or flow != BILATERAL:
+        lines, size = await trade_totals(gateway, post, flow, begins, ends)
+        rows = [(*each[1:5], *each.sums[:4]) for each in lines if each.sums.declarations]
+    else:  # validators of earlier releases answer this too
+        reply = await gateway.pool.trade(begins, ends)
+        rows, size = [attrgetter(*trade.TradeTotal._fields)(each) for each in reply.figures], reply.size
+    figures = (trade.TradeTotal._make(row)._asdict() for row in rows)
+    return json_response(trade.document(gateway.config.origin, size, begins, ends, figures, post, flow), 200, NO_STORE)

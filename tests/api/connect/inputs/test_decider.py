@@ -27,7 +27,7 @@ class Desk:
         config = SimpleNamespace(inputs=[SimpleNamespace(name="in")], patience_s=60, dead_letters=folder)
         self.decider = Decider(config, SimpleNamespace(client=self), self.inbox, self, lambda index: None)
 
-    def plan(self, source, name, body, digest):
+    def plan(self, source, message, body):
         name, subject, *earlier = body.decode().split()
         intent = Intent("declaration.amend", subject, name.encode())
         self.records.get(intent.key)

@@ -3,7 +3,6 @@
 import json
 from contextlib import closing
 from dataclasses import dataclass
-from hashlib import sha256
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,6 +14,7 @@ from comity.api.connect._followers.follower import Batch
 from comity.api.connect._followers.records import Records
 from comity.api.connect._inputs.documents import Export, read_documents
 from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._inputs.planning import Planner
 from comity.api.connect._inputs.timing import is_early
 from comity.api.connect._links import DeclarationLink, Links
@@ -78,7 +78,7 @@ class Window:
             batch = Batch(self.store, "me")
             batch.changes.update(self.ledger.state.records)
             batch.commit(lambda events: None)
-            intent = self.planner.plan(SOURCE, documents, sha256(bytes([self.messages])).digest()).next
+            intent = self.planner.plan(SOURCE, documents[0], Identity((bytes([self.messages]),))).next
             if intent is None:
                 return self.record
             who = today.DECLARANT if intent.imported else today.PARTNER if "import" in intent.kind else today.SYSTEM
@@ -128,8 +128,10 @@ def test_a_release_of_the_first_version_does_not_release_the_second(window, name
 
 def test_an_answer_to_an_amendment_that_was_not_taken_does_not_accept_the_pending_one(window):
     window.file("second", "B")
-    with pytest.raises(BadMessageError):
+    with pytest.raises(BadMessageError, match="amendment_pending"):
         window.file("third", "C")
+    with pytest.raises(BadMessageError, match="several amendments"):
+        window.decide("accept_amendment")
     with pytest.raises(NotYetError, match="has not been requested"):
         window.decide("accept_amendment", "C")
     assert window.record.version == 1

@@ -39,11 +39,13 @@ def test_nothing_waits_for_an_ended_declaration_to_be_reopened(last, ending, pay
     assert {judged(ledger, event, *STEPS[event]) for event in ORDER} == {"late"}
 
 
-def test_a_decision_on_a_version_waits_only_for_the_amendment_that_is_pending():
-    ledger, answer = today.to("accept"), c.decision(2, number=c.make_cn_number(1))
-    assert judged(ledger, "recognise", today.PARTNER, answer) == "late"
+def test_a_decision_waits_for_a_later_version_but_not_for_an_earlier_one():
+    ledger, number = today.to("accept"), c.make_cn_number(1)
+    assert judged(ledger, "recognise", today.PARTNER, c.decision(2, number=number)) == "early"
     ledger.takes(today.DECLARANT, "request_amendment", {"content": c.content(consignee="Other"), "reason": "x"})
-    assert judged(ledger, "recognise", today.PARTNER, answer) == "early"
+    assert judged(ledger, "accept_amendment", today.OFFICER, {"version": 2}) == "late"
+    ledger.takes(today.OFFICER, "accept_amendment")
+    assert judged(ledger, "recognise", today.PARTNER, c.decision(1, number=number)) == "late"
 
 
 def test_the_release_of_an_import_waits_for_its_number():

@@ -1,24 +1,27 @@
 """Delivery keeps each record's order, and gives a folder each message once, wherever it is interrupted."""
 
 import itertools
+import sqlite3
 import subprocess
 import threading
 import time
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
+from email.utils import formatdate
 
 import pytest
 
 from comity.api.client.errors import UntrueAnswer, error_of
 from comity.api.connect._config import Folder, Listener, Output, Webhook
 from comity.api.connect._dead_letters import DeadLetters
-from comity.api.connect._errors import BadMessageError, NotTakenError, NotYetError
+from comity.api.connect._errors import BadMessageError, GoneError, NotTakenError, NotYetError, RefusedError
 from comity.api.connect._followers.events import RecordEvent
 from comity.api.connect._message import Message
 from comity.api.connect._outputs.delivery import Delivery
-from comity.api.connect._outputs.outbox import Outbox
-from comity.api.connect._store import Store
+from comity.api.connect._outputs.outbox import Fate, Outbox
+from comity.api.connect._store import _FORMAT_1, FILE_NAME, Store
 from comity.api.connect._transports.folders import FolderWriter
-from comity.api.connect._transports.webhooks import WebhookListener, WebhookSender
+from comity.api.connect._transports.webhook_listener import WebhookListener
+from comity.api.connect._transports.webhooks import WebhookSender
 from comity.api.connect._workers import Worker
 from tests.api.connect.receiver_support import SECRET, receiver
 from tests.api.connect.world_support import free_port, until
@@ -38,6 +41,9 @@ class PlainRenderer:
         if event.cause in self.faults:
             raise self.faults[event.cause]
         return self.unopened(event)
+
+    def forget(self):
+        pass
 
     def unopened(self, event):
         return Message({"id": event.id, "subject": "塔城 1%"}, event.cause, "text/plain", event.cause.encode())
@@ -75,10 +81,15 @@ def queue(store, *names):
         Outbox(store, "out").put(RecordEvent("declaration.lodge", name[0], name, index, 0))
 
 
-def delivery(store, target, renderer=None):
+def delivery(store, target, renderer=None, **settings):
     dead = DeadLetters(store.path.parent / "dead")
     return Delivery(
-        Output("out", Folder(store.path), frozenset()), store, renderer or PlainRenderer(), target, dead, 3 * DAY_S
+        Output("out", Folder(store.path), frozenset(), **settings),
+        store,
+        renderer or PlainRenderer(),
+        target,
+        dead,
+        3 * DAY_S,
     )
 
 
@@ -121,6 +132,21 @@ def test_a_folder_gets_each_message_once_wherever_the_connector_dies(tmp_path):
         assert sorted(consumed) == sorted(names), fatal
         assert list(folder.glob(".*")) == []
     assert fatal > 30
+
+
+def test_the_queue_of_release_0_3_0_is_delivered(tmp_path):
+    queued, sent, dead = (RecordEvent("declaration.lodge", name[0], name, 0, 0) for name in ("a1", "b1", "c1"))
+    with closing(sqlite3.connect(tmp_path / FILE_NAME)) as database, database:
+        database.executescript(_FORMAT_1 + "PRAGMA user_version = 1;")
+        row = (queued.id, queued.key, queued.encode())
+        database.execute("INSERT INTO outbox VALUES (1, 'out', ?, ?, 0, 0, 2, '', 'answered 503', ?)", row)
+        database.executemany("INSERT INTO delivered VALUES ('out', ?, ?)", [(sent.id, False), (dead.id, True)])
+    with closing(Store(tmp_path, upgrade=False)) as checked:
+        assert checked.value("PRAGMA user_version") == 1
+    with closing(Store(tmp_path, durable=False)) as store:
+        delivery(store, sender := ListSender()).step()
+        fates = [Outbox(store, "out").fate(each) for each in (queued, sent, dead)]
+    assert (sender.taken, fates) == (["a1"], [Fate.DELIVERED, Fate.DELIVERED, Fate.DEAD])
 
 
 def test_a_record_that_waits_keeps_its_order_and_holds_no_other_up(store, clock):
@@ -181,7 +207,7 @@ def test_webhooks_over_tls_need_the_receivers_ca(tmp_path):
     port, taken = free_port(), []
     settings = Listener("127.0.0.1", port, (SECRET,), tmp_path / "certificate", tmp_path / "key")
     message, url = PlainRenderer().unopened(RecordEvent("escort.plan", "a", "a1", 0, 0)), f"https://127.0.0.1:{port}/"
-    with closing(WebhookListener(settings, lambda *each: taken.append(each))) as listener:
+    with closing(WebhookListener(settings, lambda *each: taken.append(each[:2]))) as listener:
         listener.start()
         with closing(WebhookSender(Webhook(url, (SECRET,)))) as sender, pytest.raises(ConnectionError, match="VERIFY"):
             sender.send(message)
@@ -190,21 +216,153 @@ def test_webhooks_over_tls_need_the_receivers_ca(tmp_path):
     assert taken == [(message.id, b"a1")]
 
 
-def test_only_a_status_about_the_message_itself_gives_it_up():
+def test_only_2xx_is_delivered():
     port, message = free_port(), PlainRenderer().unopened(RecordEvent("escort.plan", "a", "a1", 0, 0))
-    expected = {200: None, 409: None, 400: BadMessageError, 422: BadMessageError}
-    expected |= dict.fromkeys((301, 307, 401, 404, 410, 429, 500, 503), NotTakenError)
-    statuses = iter(expected)
+    expected = {200: None, 202: None, 400: RefusedError, 422: RefusedError, 410: GoneError}
+    expected |= dict.fromkeys((301, 307, 401, 404, 409, 429, 500, 503), NotTakenError)
+    statuses = iter([*expected, 409])
     # The receiver knows only the second secret, as while a secret is being replaced.
-    webhook = Webhook(f"http://127.0.0.1:{port}/", ("whsec_" + "A" * 32, SECRET))
-    with receiver(port, lambda _: next(statuses)) as taken, closing(WebhookSender(webhook)) as sender:
-        for error in expected.values():
-            if error is None:
-                sender.send(message)
-            else:
-                with pytest.raises(error):
+    url, secrets = f"http://127.0.0.1:{port}/", ("whsec_" + "A" * 32, SECRET)
+    with receiver(port, lambda _: next(statuses)) as taken:
+        with closing(WebhookSender(Webhook(url, secrets))) as sender:
+            for error in expected.values():
+                if error is None:
                     sender.send(message)
+                else:
+                    with pytest.raises(NotTakenError) as raised:
+                        sender.send(message)
+                    assert raised.type is error
+        with closing(WebhookSender(Webhook(url, secrets, delivered_on_409=True))) as sender:
+            sender.send(message)
     assert taken[0][0]["ce-subject"] == "%E5%A1%94%E5%9F%8E%201%25"
+
+
+@contextmanager
+def webhook_output(answer):
+    """Yield a sender, and the names that its receiver was sent and has taken."""
+    port, tried, taken = free_port(), [], []
+
+    def status_of(body):
+        tried.append(body.decode())
+        return answer(body.decode())
+
+    with (
+        receiver(port, status_of, keep=lambda each: taken.append(each[1].decode())),
+        closing(WebhookSender(Webhook(f"http://127.0.0.1:{port}/", (SECRET,)))) as sender,
+    ):
+        yield sender, tried, taken
+
+
+def steps(running, clock, count, seconds=301):
+    """Return, for each step, whether the output was failing."""
+    failing = []
+    for _ in range(count):
+        try:
+            running.step()
+        except NotTakenError:
+            failing.append(True)
+        else:
+            failing.append(False)
+        clock[0] += seconds
+    return failing
+
+
+@pytest.mark.parametrize("answer", [b"", b"no HTTP at all\r\n\r\n"])
+def test_a_record_on_which_the_receiver_breaks_off_holds_no_other_up(store, answer):
+    queue(store, "a1", "b1", "c1", "b2")
+    with webhook_output(lambda name: answer if name == "b1" else 204) as (sender, _, taken):
+        delivery(store, sender).step()
+    assert taken == ["a1", "c1"]
+    assert "gave no answer" in store.value("SELECT reason FROM outbox WHERE record = 'declaration/b' ORDER BY seq")
+
+
+@pytest.mark.parametrize("as_date", [False, True])
+def test_retry_after_pauses_the_output_across_a_restart(store, clock, as_date):
+    answers = [(429, {"retry-after": formatdate(clock[0] + 3600, usegmt=True) if as_date else "3600"})]
+    queue(store, "a1", "b1", "c1")
+    with webhook_output(lambda _: answers.pop() if answers else 204) as (sender, tried, taken):
+        assert steps(delivery(store, sender), clock, 2, 1000) == [True, True]
+        Outbox(store, "out").retry_now()
+        restarted = delivery(store, sender)
+        assert (steps(restarted, clock, 2, 1000), tried) == ([True, True], ["a1"])
+        assert (steps(restarted, clock, 1), taken) == ([False], ["a1", "b1", "c1"])
+
+
+@pytest.mark.parametrize("answer", [(409, {"retry-after": "3600"}), (503, {"retry-after": "soon"})])
+def test_a_retry_after_that_is_about_one_message_or_unreadable_pauses_no_other(store, answer):
+    queue(store, "a1", "b1")
+    with webhook_output(lambda name: answer if name == "a1" else 204) as (sender, _, taken):
+        delivery(store, sender).step()
+    assert taken == ["b1"]
+
+
+def test_410_pauses_the_output_and_does_not_block_it_for_ever(store, clock):
+    queue(store, "a1", "b1")
+    with webhook_output(lambda name: 410 if name == "a1" else 204) as (sender, tried, taken):
+        running = delivery(store, sender)
+        assert (steps(running, clock, 4, 900), tried) == ([True] * 4, ["a1"])
+        clock[0] += 0.1
+        running.step()
+    assert (taken, dead_letters(store)) == (["b1"], [])
+
+
+def test_a_receiver_that_refuses_everything_for_a_week_misses_nothing(store, clock):
+    sender, names = ListSender(), [f"{record}{place}" for place in range(2) for record in "abcdef"]
+    queue(store, "z1")
+    running = delivery(store, sender)
+    running.step()
+    sender.failure = lambda _: RefusedError("400")
+    queue(store, *names)
+    assert steps(running, clock, 8, DAY_S) == [True] * 8
+    sender.failure = lambda _: None
+    running.step()
+    assert (sender.taken[1:], dead_letters(store)) == (names, [])
+
+
+def test_a_refusal_is_believed_when_it_is_repeated_while_others_are_taken(store, clock):
+    sender = ListSender()
+    sender.failure = lambda name: RefusedError("422") if name[0] != "z" and name[1] == "1" else None
+    queue(store, "a1", "a2")
+    assert steps(delivery(store, sender), clock, 3) == [True] * 3
+    queue(store, "z1")
+    assert steps(delivery(store, sender), clock, 2)[-1] is False
+    assert (sender.taken, dead_letters(store)) == (["z1", "a2"], ["a1"])
+    # One message that was taken does not vouch for a long run of refusals.
+    queue(store, "b1", "c1", "d1", "e1", "f1", "z2")
+    steps(delivery(store, sender), clock, 5)
+    assert dead_letters(store) == ["a1", "b1", "c1", "d1"]
+
+
+@pytest.mark.parametrize(("trusts_refusals", "days"), [(False, 5), (True, 1)])
+def test_a_lone_refusal_is_a_dead_letter_when_patience_ends_or_by_a_setting(store, clock, trusts_refusals, days):
+    sender = ListSender()
+    sender.failure = lambda _: RefusedError("422")
+    queue(store, "a1")
+    running = delivery(store, sender, trusts_refusals=trusts_refusals)
+    assert steps(running, clock, days, DAY_S) == [True] * (days - 1) + [False]
+    assert dead_letters(store) == ["a1"]
+
+
+def test_an_output_is_failing_between_its_attempts_too(store, clock):
+    sender = ListSender()
+    sender.failure = lambda _: NotTakenError("503")
+    queue(store, "a1")
+    running = delivery(store, sender)
+    assert steps(running, clock, 3, seconds=0) == [True] * 3
+    sender.failure = lambda _: None
+    assert steps(running, clock, 3) == [True, False, False]
+
+
+@pytest.mark.parametrize("obstacle", ["a1", ".a1.part"])
+def test_a_file_that_cannot_be_written_holds_up_only_its_record(store, clock, tmp_path, obstacle):
+    (tmp_path / "out" / obstacle).mkdir(parents=True)
+    queue(store, "a1", "a2", "b1")
+    running = delivery(store, FolderWriter(Folder(tmp_path / "out")))
+    assert steps(running, clock, 2) == [False, True]
+    (tmp_path / "out" / obstacle).rmdir()
+    assert [path.name for path in (tmp_path / "out").iterdir()] == ["b1"]
+    running.step()
+    assert sorted(path.name for path in (tmp_path / "out").iterdir()) == ["a1", "a2", "b1"]
 
 
 @pytest.mark.parametrize("kind", [BadMessageError, NotTakenError, KeyError])

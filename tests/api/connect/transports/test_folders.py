@@ -1,13 +1,22 @@
 """A watched folder gives up only complete files, and loses none."""
 
+import errno
 import os
+import time
+from contextlib import closing
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from comity.api.connect._config import Folder
 from comity.api.connect._dead_letters import DeadLetters, plain_file_name
 from comity.api.connect._inputs.documents import is_incomplete
-from comity.api.connect._transports.folders import FolderReader
+from comity.api.connect._inputs.inbox import Inbox
+from comity.api.connect._status import read_status
+from comity.api.connect._store import Store
+from comity.api.connect._transports import folder_reader
+from comity.api.connect._transports.folder_reader import FolderReader
 from comity.api.formats.interface import MAX_FILE_BYTES
 
 XML = '<?xml version="1.0" encoding="{}"?>\n<DEC_RESULT><NOTE>放行</NOTE></DEC_RESULT>'
@@ -22,11 +31,15 @@ class Watched:
     def __init__(self, tmp_path):
         self.path, self.dead = tmp_path / "in", tmp_path / "dead"
         self.path.mkdir()
-        self.now_s, self.taken = 0.0, []
+        self.now_s, self.taken, self.left = 0.0, [], []
         self.restart(lambda *message: self.taken.append(message))
 
     def restart(self, accept):
-        self.reader = FolderReader("system", Folder(self.path), accept, DeadLetters(self.dead), lambda: self.now_s)
+        def report(files):
+            self.left = files
+
+        folder, dead = Folder(self.path), DeadLetters(self.dead)
+        self.reader = FolderReader("system", folder, accept, dead, lambda: self.now_s, report)
 
     def after(self, seconds):
         self.reader.step()
@@ -73,6 +86,47 @@ def test_temporary_names_links_and_folders_are_left_alone(watched, tmp_path):
     os.mkfifo(watched.path / "pipe.xml")
     assert watched.after(1000) == []
     assert len(list(watched.path.iterdir())) == 8
+    assert {(each.name, each.since_s) for each in watched.left} == {
+        (name, None) for name in ("link.xml", "folder.xml", "pipe.xml")
+    }
+
+
+@pytest.mark.parametrize("operation", ["rename", "unlink"])
+def test_a_file_that_cannot_be_taken_is_named_once_and_stops_no_other(watched, monkeypatch, caplog, operation):
+    original = getattr(Path, operation)
+
+    def refusing(path, *arguments):
+        if path.name.endswith("a.xml"):
+            raise OSError(errno.EBUSY, "Device or resource busy")
+        return original(path, *arguments)
+
+    for name in ("a.xml", "b.xml", "c.xml"):
+        (watched.path / name).write_bytes(MESSAGES[0])
+    with monkeypatch.context() as patched:
+        patched.setattr(Path, operation, refusing)
+        assert {"b.xml", "c.xml"} <= {name for name, _ in watched.after(2)}
+        for _ in range(3):
+            watched.after(60)
+        assert not watched.reader.is_settling
+        assert not watched.reader.step()
+    assert caplog.text.count("a.xml cannot be taken: Device or resource busy") == len(watched.left) == 1
+    assert "a.xml" in dict(watched.after(60))
+    assert (watched.left, list(watched.path.iterdir())) == ([], [])
+
+
+def test_a_malformed_file_counts_as_waiting_and_its_time_runs_through_restarts(watched, monkeypatch, tmp_path):
+    (watched.path / "comma.json").write_bytes(b'{"code": "R",}')
+    os.utime(watched.path / "comma.json", (0, 0))  # as a copy that keeps its original's time
+    assert watched.after(2) == []
+    with closing(Store(tmp_path / "data", durable=False)) as store:
+        Inbox(store).note_left_files("system", watched.left)
+        inputs = [SimpleNamespace(name="system")]
+        config = SimpleNamespace(tables=None, outputs=(), inputs=inputs, dead_letters=watched.dead)
+        (status,) = read_status(config, store)["channels"]
+    assert (status["waiting"], status["held_up"][0]["what"]) == (1, "comma.json")
+    monkeypatch.setattr(folder_reader, "time", SimpleNamespace(time=lambda: time.time() + 601))
+    watched.restart(lambda *message: watched.taken.append(message))
+    assert watched.after(2) == [("comma.json", b'{"code": "R",}')]
 
 
 def test_a_file_survives_a_failure_to_store_it_and_a_new_file_of_its_name(watched):

@@ -219,3 +219,13 @@ def test_documents_are_imported_on_the_light_install_and_only_schemas_need_an_ex
     with_schemas = run_light("import", document, *SIDES, "--xsd", document.parent)
     assert with_schemas.returncode == EXIT_UNAVAILABLE
     assert "comity[wco]" in with_schemas.stderr
+
+
+def test_a_run_that_signed_nothing_does_not_block_the_next(tmp_path):
+    example = Path(__file__).parents[4] / "docs" / "examples" / "soy-r055.xml"
+    arguments = ["import", str(example), "--out", str(tmp_path), "--ucr", "RU-1"]
+    assert run(*arguments).exit_code == 1
+    arguments += ["--home", "ru-fts", "--partner", "cn-gacc"]
+    assert run(*arguments).exit_code == 0
+    (tmp_path / "soy-r055.payload.json").write_text("edited")
+    assert "already exists" in run(*arguments).output

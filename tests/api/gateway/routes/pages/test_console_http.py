@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from dataclasses import replace
 from urllib.parse import urljoin
@@ -59,6 +60,14 @@ async def test_the_root_path_redirects_a_browser_to_the_console(running: Running
     assert "<strong>Send.</strong>" in described.text
     assert not re.search(r"`|\*\*", described.text)
     assert not re.search(r'(?:src|href)="?https?://', described.text)
+
+
+async def test_the_console_gets_the_authoritys_own_names_of_countries(running: Running) -> None:
+    assert "COUNTRY_NAMES = {};" in (await running.http.get("/console/country-names.js")).text
+    names = {"zh": {"HK": '中国香港"; alert(1)'}}
+    running.gateway.config = replace(running.gateway.config, country_names=names)
+    script = (await running.http.get("/console/country-names.js")).text
+    assert json.loads(script.removeprefix("export const COUNTRY_NAMES =").rstrip(";\n")) == names
 
 
 async def test_an_operator_can_disable_the_console(running: Running) -> None:

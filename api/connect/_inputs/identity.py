@@ -1,0 +1,142 @@
+"""Tells a repeat from a new message, by the identity that its sender gave it.
+
+The first of these identifies a document: a national file's own numbers, the `id` of a decision, the id of its
+CloudEvent, the `webhook-id` or AMQP `message_id`, and only then its content, however that is encoded. The `cti` of its
+statements follows from the identity, so the ledger takes each once. An id that comes with other content is a conflict.
+"""
+
+from __future__ import annotations
+
+import codecs
+import json
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from hashlib import sha256
+from typing import Any
+
+from comity.api.connect._config import Input
+from comity.api.connect._errors import BadMessageError
+from comity.api.connect._followers.records import Intent
+from comity.api.connect._inputs.documents import Decision, Document, Export, canonical_form, references_in
+from comity.api.connect._inputs.inbox import DONE, Inbox, InboxMessage, SenderIds
+from comity.api.formats.errors import FormatError
+from comity.api.inbound.inputs import DeclarationFile, ReceiptFile
+
+
+def _hash(*parts: Any) -> bytes:
+    return sha256(json.dumps(parts, sort_keys=True, default=repr).encode()).digest()
+
+
+@dataclass(frozen=True, slots=True)
+class Identity:
+    """Of one document. It signs with the first of `seeds`, and a statement with any of them counts as its own.
+
+    `content` is a hash of what the document says, and `label` names its id in a reason.
+    """
+
+    seeds: tuple[bytes, ...]
+    content: bytes = b""
+    label: str = ""
+
+    def intent(self, kind: str, subject: str, step: str = "", payload: Mapping[str, Any] | None = None) -> Intent:
+        """`step` tells the statements of one document apart."""
+        first, *others = (seed + step.encode() for seed in self.seeds)
+        return Intent(kind, subject, first, payload or {}, other_seeds=tuple(others))
+
+
+class Identifier:
+    """Raises BadMessageError for a conflict. `input_names` are those of all inputs."""
+
+    def __init__(self, inbox: Inbox, input_names: Collection[str]) -> None:
+        self._inbox = inbox
+        self._input_names = input_names
+
+    def identify(
+        self, source: Input, message: InboxMessage, body: bytes, documents: Sequence[Document]
+    ) -> list[Identity] | None:
+        """Return the identity of each document, or None for the repeat of a message that is done."""
+        ids = message.ids if source.has_unique_ids else message.ids._replace(transport="")
+        found = [_identity(each, ids, body) for each in documents]
+        whole = _hash([(each.seeds, each.content) for each in found])
+        labels = [each.label for each in found if each.label] if source.has_unique_ids else []
+        if source.has_unique_ids:
+            labels += [f"the {name} id {value!r}" for name, value in ids._asdict().items() if value]
+        contents = {_hash("id", source.name, label): label for label in labels}
+        claims = self._inbox.claim(message, dict.fromkeys((whole, *contents), whole))
+        for key, label in contents.items():
+            if claims[key].content != whole:
+                raise _conflict(label, claims[key].name)
+        # Also one that signed nothing: its steps might apply to the record as it is now.
+        if claims[whole].status == DONE:
+            return None
+        digests = self._earlier_digests(message, ids, body)
+        return [
+            self._with_earlier_seeds(identity, document, place, message, digests)
+            for place, (identity, document) in enumerate(zip(found, documents, strict=True))
+        ]
+
+    def claim_statements(self, message: InboxMessage, identity: Identity, ctis: Collection[bytes]) -> None:
+        """Inputs have ids of their own, but two contents under one id must not share a statement."""
+        if identity.label:
+            for claim in self._inbox.claim(message, dict.fromkeys(ctis, identity.content)).values():
+                if claim.content != identity.content:
+                    raise _conflict(identity.label, claim.name)
+
+    def _earlier_digests(self, message: InboxMessage, ids: SenderIds, body: bytes) -> list[bytes]:
+        """Return the hashes under which release 0.3.0, which went by the bytes, may have decided this message."""
+        bare = body.removeprefix(codecs.BOM_UTF8).replace(b"\r\n", b"\n")
+        forms = (mark + text for text in (bare, bare.replace(b"\n", b"\r\n")) for mark in (b"", codecs.BOM_UTF8))
+        digests = [sha256(each).digest() for each in dict.fromkeys((body, *forms))]
+        if not ids.transport:
+            return digests
+        # It kept the transport's id as the message's name.
+        digests = [each for each in digests if not self._inbox.had_other_id(message.input, each, ids.transport)]
+        return [*digests, *self._inbox.digests_named(message.input, ids.transport)]
+
+    def _with_earlier_seeds(
+        self, identity: Identity, document: Document, place: int, message: InboxMessage, digests: Sequence[bytes]
+    ) -> Identity:
+        texts = [digest + str(place).encode() for digest in digests]
+        if isinstance(document, Decision) and document.id:
+            names = dict.fromkeys((message.input, *self._input_names))
+            texts = [f"{name}\n{document.id}".encode(errors="replace") for name in names] + texts
+        earlier = tuple(sha256(each).digest() for each in texts)
+        # The statement of a message that waited through the upgrade may still be on its way to the log.
+        return replace(
+            identity, seeds=earlier + identity.seeds if message.is_from_format_1 else identity.seeds + earlier
+        )
+
+
+def _conflict(label: str, earlier_name: str) -> BadMessageError:
+    return BadMessageError(
+        f"conflict: {label:.200} came before with other content, in {earlier_name}: give a new message a new id"
+    )
+
+
+def _identity(document: Document, ids: SenderIds, body: bytes) -> Identity:
+    if isinstance(document, ReceiptFile):
+        receipt = document.receipt
+        about = receipt.number or sorted(receipt.references)
+        return Identity((_hash("receipt", about, receipt.code, receipt.time_ms),))
+    own_id = document.id if isinstance(document, Decision) else ""
+    given = own_id or ids.event or ids.transport
+    # A system may keep a declaration's reference through its amendments. The file's content has the reference.
+    if not given or (not isinstance(document, Decision) and _has_reference(document)):
+        return Identity((_hash("content", sha256(canonical_form(body)).hexdigest()),))
+    if isinstance(document, Decision):
+        # XML has a number as text.
+        values = {name: str(value) if type(value) is int else value for name, value in document.values.items()}
+        content = _hash(document.kind, document.code, document.subject, document.reference, values)
+    else:
+        content = sha256(canonical_form(body)).digest()
+    origin = "message" if own_id else "event" if ids.event else "transport"
+    return Identity((_hash("id", given),), content, f"the {origin} id {given!r}")
+
+
+def _has_reference(document: Export | DeclarationFile) -> bool:
+    if isinstance(document, DeclarationFile):
+        return bool(document.references or document.number)
+    with suppress(FormatError):  # planning reports it
+        return bool(references_in(document.file))
+    return False

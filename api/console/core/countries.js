@@ -1,0 +1,49 @@
+// Countries and territories. The authority's own names come first, then the catalogue's, then the browser's.
+
+import { COUNTRY_NAMES } from "../country-names.js";
+import { authorities } from "./gateway.js";
+import { hasWord, language, t } from "./i18n.js";
+
+// Codes that browsers know, but that name no country or territory, or a former one.
+const UNLISTED = /^(AN|BU|CS|DD|DY|EU|EZ|FX|HV|NH|QO|RH|SU|TP|UK|UN|VD|X[AB]|YD|YU|ZR|ZZ)$/;
+const LETTERS = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
+
+/** @type {Map<string, Intl.DisplayNames>} */
+const browserNames = new Map();
+/** @type {Map<string, { value: string, label: string }[]>} */
+const lists = new Map();
+
+/** @param {string} code */
+function browserName(code) {
+  const names =
+    browserNames.get(language.value) ??
+    new Intl.DisplayNames([language.value, "en"], { type: "region", fallback: "none" });
+  browserNames.set(language.value, names);
+  return names.of(code);
+}
+
+/** @param {string} code ISO 3166 */
+export function countryName(code) {
+  if (!/^[A-Z]{2}$/.test(code)) return code;
+  const own = COUNTRY_NAMES[language.value]?.[code];
+  return own ?? (hasWord(`country.${code}`) ? t(`country.${code}`) : (browserName(code) ?? code));
+}
+
+/** The options of a `SelectField`: the corridor's countries, then all others by name. */
+export function countryOptions() {
+  const near = authorities().map(({ country }) => country);
+  const key = [language.value, ...near].join();
+  const known = lists.get(key);
+  if (known) return known;
+  /** @param {string} value */
+  const option = (value) => ({ value, label: countryName(value) });
+  /** @param {string} code */
+  const isListed = (code) => COUNTRY_NAMES[language.value]?.[code] || (!UNLISTED.test(code) && browserName(code));
+  const others = LETTERS.flatMap((one) => LETTERS.map((other) => one + other))
+    .filter((code) => !near.includes(code) && isListed(code))
+    .map(option)
+    .sort((one, other) => one.label.localeCompare(other.label, language.value));
+  const options = [...near.map(option), ...others];
+  lists.set(key, options);
+  return options;
+}

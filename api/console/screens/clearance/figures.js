@@ -1,0 +1,89 @@
+// The sums of a declaration's content, and what in them deserves a second look.
+
+import { decimal, mass, money } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { html, Notice } from "../../ui/index.js";
+import { matchItems } from "./differences.js";
+
+// A value per kilogram that moves by this share or more between two versions is flagged.
+const SHARP_CHANGE = 0.2;
+const LISTED_CONCERNS = 8;
+
+/** Add up a figure of the items. A form may hold text that is not a number yet, which counts as nothing. */
+export const sumOf = (goods, figure) =>
+  goods.reduce((sum, item) => sum + (typeof figure(item) === "number" ? figure(item) : 0), 0);
+
+/** The items' values together, one sum for each currency. */
+export function valueSums(goods) {
+  const priced = goods.filter(({ value }) => typeof value?.amount === "number");
+  return [...new Set(priced.map(({ value }) => value.currency))].map((currency) => ({
+    amount: sumOf(priced, ({ value }) => value.currency === currency && value.amount),
+    currency,
+  }));
+}
+
+export const sumsText = (sums) => sums.map(money).join(" + ");
+
+/** Say that the items do not add up to the invoice. Items without any values contradict nothing. */
+export function invoiceConcern({ value, goods }) {
+  const sums = valueSums(goods);
+  if (typeof value?.amount !== "number" || !sums.length) return "";
+  const isEqual = sums.length === 1 && money(sums[0]) === money(value);
+  return isEqual ? "" : t("concern.invoice", { sum: sumsText(sums), total: money(value) });
+}
+
+function massConcerns({ goods, gross_mass_g: gross_g, net_mass_g: stated_g }) {
+  const above = (net_g, limit_g) =>
+    limit_g > 0 && net_g > limit_g && t("concern.net", { net: mass(net_g), gross: mass(limit_g) });
+  const net_g = sumOf(goods, (item) => item.mass_g);
+  // Items are rounded to grams one by one.
+  const isOff = stated_g && goods.every((item) => item.mass_g) && Math.abs(net_g - stated_g) > goods.length;
+  return [
+    above(Math.max(net_g, stated_g ?? 0), gross_g),
+    isOff && t("concern.net_sum", { sum: mass(net_g), total: mass(stated_g) }),
+    ...goods.map((item, at) => ofItem(at, above(item.mass_g, item.gross_mass_g))),
+  ];
+}
+
+const ofItem = (at, text) => text && t("concern.item", { n: at + 1, text });
+
+/** Compare two `{ value, mass_g, gross_mass_g }` by a mass that both state. */
+function priceConcern(before, after) {
+  const basis = ["mass_g", "gross_mass_g"].find((name) => before[name] && after[name]);
+  if (!basis || !before.value || !after.value) return "";
+  const [old, now] = [before, after].map((each) => (each.value.amount * 1000) / each[basis]);
+  const perKg = (amount, { value }) => money({ amount: Math.round(amount), currency: value.currency });
+  const figures = { old: perKg(old, before), now: perKg(now, after) };
+  if (before.value.currency !== after.value.currency) return t("concern.currency", figures);
+  if (old === now || Math.abs(now - old) < old * SHARP_CHANGE - 1e-9) return "";
+  const change = old ? `${now > old ? "+" : "−"}${decimal(Math.round((Math.abs(now - old) / old) * 100))}%` : "+";
+  return t("concern.price", { ...figures, change });
+}
+
+function priceConcerns(before, after) {
+  const found = matchItems(before.goods, after.goods)
+    .map((from, at) => from >= 0 && ofItem(at, priceConcern(before.goods[from], after.goods[at])))
+    .filter(Boolean);
+  return found.length ? found : [priceConcern(before, after)];
+}
+
+/** Return a sentence for each thing that deserves a look. `before` is the content that this one replaces. */
+export const concernsOf = (content, before) =>
+  [invoiceConcern(content), ...massConcerns(content), ...(before ? priceConcerns(before, content) : [])].filter(
+    Boolean,
+  );
+
+export function Concerns({ content, before }) {
+  const found = concernsOf(content, before);
+  const more = found.length - LISTED_CONCERNS;
+  const list = (texts) => html`<ul class="concerns">${texts.map((text) => html`<li>${text}</li>`)}</ul>`;
+  return (
+    found.length > 0 &&
+    html`
+      <${Notice} tone="warning" title=${t("concern.title")}>
+        ${list(found.slice(0, LISTED_CONCERNS))}
+        ${more > 0 && html`<details><summary>${t("concern.more", { n: more })}</summary>${list(found.slice(LISTED_CONCERNS))}</details>`}
+      <//>
+    `
+  );
+}

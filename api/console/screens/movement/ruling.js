@@ -1,0 +1,119 @@
+// The form of a joint ruling. It takes effect when both sides sign the very same terms, so the other side's are taken
+// over, not retyped.
+
+import { MINUTE_MS, mass } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { authorityName } from "../../core/terms.js";
+import {
+  CheckboxesField,
+  CheckboxField,
+  html,
+  MassField,
+  MomentField,
+  Notice,
+  Payload,
+  RadioField,
+  useCheck,
+  valueName,
+} from "../../ui/index.js";
+import { datedReports, spelledTerms, termsOf } from "./describe.js";
+
+const theirRuling = ({ record, caller }) =>
+  record.proposed_rulings.find(({ event, authority }) => event === "rule" && authority !== caller.authority);
+const isCountersigning = (context) => Boolean(theirRuling(context)) && context.form.get("#terms") !== "own";
+const theirTerms = (context) => termsOf(theirRuling(context), context.view.history);
+
+const lotsOf = (record) => record.lots.filter(({ place }) => place !== "taken_off");
+// By UCR, which has no dots, so that a draft survives a change of the declarations.
+const shareName = (ucr) => `#shares.ucr-${ucr}`;
+
+/** The ledger takes masses by declaration only for goods that are abroad. */
+function mayDivide({ form, schema, record }) {
+  const result = form.get("result");
+  const isAbroad =
+    ["handed_over", "delivered"].includes(result) ||
+    (result === "lost" && record.custody.authority === record.destination);
+  return Boolean(schema.properties.shares) && isAbroad && lotsOf(record).length > 0;
+}
+
+const isDivided = (context) => mayDivide(context) && Boolean(context.form.get("#divided"));
+
+/** The ledger takes a declaration that is left out as missing, so the officer says so with a zero, never with a blank. */
+const sharesOf = ({ form, record }) =>
+  lotsOf(record)
+    .map(({ ucr }) => ({ ucr, mass_g: form.get(shareName(ucr)) }))
+    .filter(({ mass_g }) => mass_g > 0);
+
+function Shares(context) {
+  const { form, record } = context;
+  const isAllZero = () => lotsOf(record).every(({ ucr }) => form.get(shareName(ucr)) === 0);
+  const share = ({ ucr, mass_g }, at) => html`
+    <${MassField} key=${ucr} form=${form} name=${shareName(ucr)} label=${ucr} hint=${t("ruling.share.hint", { mass: mass(mass_g) })}
+      check=${() => at === 0 && isAllZero() && t("ruling.shares.none")} />
+  `;
+  return lotsOf(record).map(share);
+}
+
+const hasRemovals = ({ schema, record }) =>
+  "removed" in schema.properties &&
+  record.amendments.some(({ changes }) => changes.some(({ field }) => field === "removed_g"));
+
+/** A form leaves out an empty list, but here it says that nothing was removed. */
+async function withEmptyRemovals(payload, context) {
+  const isEmpty = isCountersigning(context)
+    ? theirTerms(context).removed?.length === 0
+    : context.form.get("#none_removed");
+  return isEmpty ? { removed: [], ...payload } : payload;
+}
+
+function OwnTerms(context) {
+  const { form, schema, record } = context;
+  const results = schema.properties.result.enum.map((value) => ({ value, label: valueName("result", value) }));
+  const reports = schema.properties.denies ? datedReports(record) : [];
+  const total = html`<${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} min=${1} optional />`;
+  return html`
+    <${RadioField} form=${form} name="result" label=${t("ruling.result")} options=${results} />
+    <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
+      check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
+    ${mayDivide(context) && html`<${CheckboxField} form=${form} name="#divided" label=${t("ruling.divided")} />`}
+    ${isDivided(context) ? html`<${Shares} ...${context} />` : total}
+    ${hasRemovals(context) && html`<${CheckboxField} form=${form} name="#none_removed" label=${t("ruling.none_removed")} />`}
+    ${reports.length > 0 && html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${reports} optional />`}
+    ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
+  `;
+}
+
+/** Without its list, the same terms would be another ruling. */
+function ListCheck(context) {
+  const isMissing = () => isCountersigning(context) && "list_sha256" in theirTerms(context);
+  useCheck(context.form, "#list", () => isMissing() && t("ruling.list_unavailable"));
+  return null;
+}
+
+function Terms(context) {
+  const { form, record } = context;
+  const theirs = theirRuling(context);
+  const stances = ["theirs", "own"].map((value) => ({ value, label: t(`ruling.${value}`) }));
+  if (!theirs) return html`<${Notice}>${t("ruling.about")}<//><${OwnTerms} ...${context} />`;
+  return html`
+    <${Notice} title=${t("ruling.proposed", { name: authorityName(theirs.authority) })}>
+      <${Payload} value=${spelledTerms(theirTerms(context), record)} />
+    <//>
+    <${ListCheck} ...${context} />
+    <${RadioField} form=${form} name="#terms" label=${t("field.decision")} options=${stances} />
+    ${form.get("#terms") === "own" && html`<${OwnTerms} ...${context} />`}
+  `;
+}
+
+/** @type {import("../records/profiles.js").FormDesign} */
+export const RULING = {
+  fields: { result: Terms, reason: {} },
+  omit: ["happened_ms", "goods_g", "denies", "shares", "lift_breaches"],
+  fixed(context) {
+    if (isCountersigning(context)) return theirTerms(context);
+    return isDivided(context) ? { shares: sharesOf(context) } : {};
+  },
+  review: (payload, { record }) => spelledTerms(payload, record),
+  complete: withEmptyRemovals,
+  isComplete: isCountersigning,
+};

@@ -1,0 +1,63 @@
+// Fields whose values are ids on the ledger, and that people choose by name.
+
+import { corridor } from "../../core/corridor.js";
+import { useData } from "../../core/data.js";
+import { getAll } from "../../core/gateway.js";
+import { PARTICIPANT_ID } from "../../core/parse.js";
+import { ledgerText } from "../../core/reasons.js";
+import { session } from "../../core/session.js";
+import { postName } from "../../core/terms.js";
+import { CheckboxesField, html, SelectField, TextField } from "../../ui/index.js";
+import { kindTitle, useKinds } from "../certificates/kinds.js";
+
+// A longer list is no help in choosing, so the id is typed instead.
+const MAX_CHOICES = 1_000;
+
+/** The roles that a field's participant may have, by the field's name. */
+export const ROLES_OF_FIELD = {
+  carrier: ["carrier"],
+  receiver: ["carrier", "declarant"],
+  declarant: ["declarant"],
+  holders: ["declarant", "carrier"],
+  successor: ["declarant", "carrier"],
+};
+
+/** The options, and the present value if it is none of them: what is signed must be on screen. */
+const including = (options, value, label = value) =>
+  !value || options.some((each) => each.value === value) ? options : [{ value, label }, ...options];
+
+/** A firm with one of some `roles`. Only customs may list participants, so others type the id. */
+export function FirmField({ roles, ...props }) {
+  const mayList = session.value.caller?.seesAll;
+  const ofRole = (role) => getAll("v1/participants", "participants", { role }, MAX_CHOICES + 1);
+  const load = async () => (await Promise.all(roles.map(ofRole))).flat();
+  const { data = [], error } = useData(mayList ? `firms/${roles}` : null, { load });
+  if (!mayList || (error && !data.length) || data.length > MAX_CHOICES)
+    return html`<${TextField} ...${props} pattern=${PARTICIPANT_ID} />`;
+  const option = ({ id, description }) => ({
+    value: id,
+    label: description ? `${ledgerText(description) || description} (${id})` : id,
+  });
+  const options = [...new Map(data.map((each) => [each.id, option(each)])).values()];
+  options.sort((one, other) => one.label.localeCompare(other.label));
+  return html`<${SelectField} ...${props} options=${including(options, props.form.get(props.name))} />`;
+}
+
+/** One of the corridor's posts. If the position of one is unknown, the place is typed. */
+export function PostField({ pattern, ...props }) {
+  const fits = (place) => new RegExp(pattern, "u").test(place);
+  const places = corridor.value.posts.map(({ code, place }) => (fits(code) ? code : place));
+  if (!places.length || !places.every(fits))
+    return html`<${TextField} ...${props} pattern=${pattern} suggestions=${places} />`;
+  const chosen = props.form.get(props.name);
+  const options = places.map((value) => ({ value, label: postName(value) }));
+  return html`<${SelectField} ...${props} hint=${undefined} options=${including(options, chosen, postName(chosen ?? ""))} />`;
+}
+
+/** The kinds of document that an agency issues and recognises. */
+export function KindsField(props) {
+  const chosen = props.form.get(props.name) ?? [];
+  const kinds = useKinds().filter(({ name, issued_by }) => issued_by !== "nobody" || chosen.includes(name));
+  const options = kinds.map(({ name }) => ({ value: name, label: kindTitle(name) }));
+  return html`<${CheckboxesField} ...${props} options=${options} />`;
+}

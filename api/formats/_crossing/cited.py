@@ -1,0 +1,70 @@
+"""Finds the goods that a crossing certificate proves, and makes the document that cites them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from comity.api._messages import Message, message_of
+from comity.api.formats._previous_leg import PreviousLeg
+from comity.api.formats.errors import FormatError
+from comity.api.formats.model import Document
+from comity.api.formats.report import Report
+from comity.contracts.declaration._citations import CITATION_KIND, Citation
+from comity.contracts.declaration.record import Declaration
+from comity.contracts.escort.record import decode_movement
+from comity.contracts.proofs._journey.legs import FAILS, Leg, by_ledger, check_leg, declaration_records, leg_of
+from comity.contracts.proofs.certificate import parse_certificate
+from comity.ledger.errors import LedgerError
+
+
+@dataclass(frozen=True, slots=True)
+class CitedGoods:
+    leg: Leg
+    record: Declaration
+
+    @property
+    def mass_g(self) -> int:
+        return self.leg.transport.crossed_g[self.record.ucr]
+
+    @property
+    def document(self) -> Document:
+        number = Citation(self.leg.transport.mrn, self.record.ucr, b"").number
+        return Document(kind=CITATION_KIND, number=number, name=self.leg.ledger, sha256=self.leg.sha256)
+
+
+def cited_goods(raw: bytes, previous: PreviousLeg, report: Report) -> CitedGoods:
+    """Verify the certificate if its ledger's trust file is given, and otherwise warn. Raises FormatError."""
+    checked = check_leg(raw, by_ledger(previous.policies))
+    if checked.verdict == FAILS:
+        raise FormatError("malformed", Message("import.certificate_fails", why=message_of(checked.detail)))
+    leg, records = _read(raw)
+    if checked.leg is None:
+        report.warn(Message("import.certificate_not_checked", ledger=f"{leg.ledger:.128}"))
+    crossed = {ucr: records.get(ucr) for ucr in leg.transport.crossed_g}
+    if not crossed:
+        raise FormatError("malformed", Message("import.not_crossed", mrn=leg.transport.mrn))
+    shown = {ucr: record for ucr, record in crossed.items() if record is not None}
+    if not shown:
+        raise FormatError("malformed", Message("import.no_declaration_shown"))
+    ucr = previous.ucr or (next(iter(shown)) if len(shown) == 1 else "")
+    if ucr not in shown:
+        raise FormatError("bad_option", Message("import.choose_declaration", choices=_some(shown)))
+    return CitedGoods(leg, shown[ucr])
+
+
+def _read(raw: bytes) -> tuple[Leg, dict[str, Declaration | None]]:
+    certificate = parse_certificate(raw)
+    if certificate.states is None or certificate.record is None:
+        raise FormatError("unsupported_version", Message("import.certificate_too_old"))
+    try:
+        record = decode_movement(certificate.record[0])
+        return leg_of(raw, certificate, record), declaration_records(certificate, record)
+    # Without a trust file these records are anybody's bytes, and their decoders expect the ledger's own.
+    except Exception as error:
+        why = message_of(error if isinstance(error, LedgerError) else "its records cannot be read")
+        raise FormatError("malformed", Message("import.certificate_fails", why=why)) from error
+
+
+def _some(ucrs: Iterable[str]) -> str:
+    return f"{', '.join(sorted(ucrs)):.400}"

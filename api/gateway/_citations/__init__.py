@@ -1,0 +1,1 @@
+"""Checks what onward declarations cite on other ledgers."""

@@ -1,0 +1,155 @@
+"""Compares onward declarations and their trucks with the legs that they cite.
+
+Nothing is stored: a result follows from the ledger's records and the cited certificates, whenever it is asked for. An
+officer answers a result with a note that has its digest, so the answer lapses when something else is found.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from hashlib import sha256
+
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
+from comity.api.gateway._citations.certificates import CitedCertificates, CitedLeg
+from comity.api.gateway.cache._reports import ReportCache
+from comity.api.gateway.config import GatewayConfig
+from comity.api.gateway.files.opening import SealedDataOpener
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.contracts.declaration._citations import MAX_CITATIONS, Citation, noted_citation, recorded_citations
+from comity.contracts.declaration.record import Declaration, decode_declaration
+from comity.contracts.escort.record import HELD, LOADED, SEALED, decode_movement, movement_key
+from comity.contracts.kernel.notes import Note
+from comity.contracts.proofs._journey.comparison import Arrival, Difference, compare
+from comity.contracts.proofs._journey.legs import Transport, declared_goods, transport_of
+from comity.contracts.queries.lists import _CITATIONS, ALL, MOVEMENTS, OPEN
+from comity.ledger.cbor import encode
+
+_PAGE_RECORDS = 200
+_OTHERS_SHOWN = 10
+_OTHERS_TTL_S = 300.0
+_Citing = Callable[[Citation], Awaitable[Sequence[str]]]
+
+
+@dataclass(frozen=True, slots=True)
+class CitationResult:
+    record: Declaration
+    cited: tuple[CitedLeg, ...]
+    transports: tuple[Transport, ...] = ()
+    differences: tuple[Difference, ...] = ()
+
+    @property
+    def result(self) -> str:
+        if any(each.is_invalid for each in self.cited):
+            return "invalid"
+        if not all(each.is_harmless for each in self.differences):
+            return "differs"
+        if not self.cited or any(each.leg is None for each in self.cited):
+            return "not_checked" if self.cited else "none"
+        return "agrees" if self.transports and all(each.is_sealed for each in self.transports) else "agrees_so_far"
+
+    @property
+    def digest(self) -> bytes:
+        cited = [(each.citation.number, each.citation.sha256, each.reason) for each in self.cited]
+        found = [tuple(each) for each in self.differences if not each.is_harmless]
+        return sha256(encode(("comity.citations.v1", self.record.ucr, cited, found))).digest()
+
+    def answer_of(self, authority: str) -> Note | None:
+        digest = self.digest
+        return next((each for each in self.record.notes if (each.authority, each.sha256) == (authority, digest)), None)
+
+
+class CitationChecker:
+    def __init__(self, config: GatewayConfig, pool: ValidatorPool, opener: SealedDataOpener) -> None:
+        self._config = config
+        self._pool = pool
+        self._certificates = CitedCertificates(config, opener)
+        self._others = ReportCache()
+
+    async def policies(self) -> tuple[bytes, ...]:
+        """Return the trust files of the other ledgers."""
+        await self._certificates.reload()
+        return self._certificates.policies
+
+    async def check(self, record: Declaration) -> CitationResult:
+        """Return the result for one declaration, from the present state."""
+        await self._certificates.reload()
+        return await self._check(record, await self._transports([record]), self._citing)
+
+    async def waiting(self) -> list[CitationResult]:
+        """Return the open declarations that need an officer, oldest first. Without trust files there are none."""
+        if not self._config.other_ledgers:
+            return []
+        await self._certificates.reload()
+        records = [decode_declaration(raw) for raw in await self._listed(_CITATIONS, (OPEN,))]
+        transports = await self._transports(records)
+        open_ucrs: dict[str, list[str]] = {}
+        for record in records:
+            for citation in recorded_citations(record):
+                open_ucrs.setdefault(citation.key, []).append(record.ucr)
+
+        def citing(citation: Citation) -> Awaitable[Sequence[str]]:
+            # A declaration is open before it is cleared, so a new one changes the key.
+            key = (citation.key, *open_ucrs[citation.key])
+            return self._others.get(key, _OTHERS_TTL_S, partial(self._citing, citation))
+
+        results = [await self._check(record, transports, citing) for record in records]
+        return sorted(filter(self._needs_officer, results), key=lambda each: each.record.lodged_ms)
+
+    def _needs_officer(self, found: CitationResult) -> bool:
+        if found.result in ("agrees", "agrees_so_far") or found.answer_of(self._config.authority):
+            return False
+        # The other side's copy follows by itself, and the home side has the file already.
+        return found.result != "not_checked" or any(each.reason not in ("", "not_copied") for each in found.cited)
+
+    async def _check(
+        self, record: Declaration, known: Mapping[str, Sequence[Transport]], citing: _Citing
+    ) -> CitationResult:
+        citations = recorded_citations(record)
+        cited = [await self._certificates.verify(record, each) for each in citations[:MAX_CITATIONS]]
+        if not cited:
+            noted = filter(None, (noted_citation(each._asdict()) for each in record.notes))
+            return CitationResult(record, tuple(CitedLeg(each, reason="noted") for each in noted))
+        transports = tuple(known.get(record.ucr, ()))
+        others = [tuple(ucr for ucr in await citing(each.citation) if ucr != record.ucr) for each in cited]
+        arrivals = [
+            Arrival(each.leg, each.citation.ucr, ucrs) for each, ucrs in zip(cited, others, strict=True) if each.leg
+        ]
+        is_complete = len(arrivals) == len(cited)
+        differences = compare(arrivals, declared_goods(record), transports) if is_complete else []
+        return CitationResult(record, tuple(cited), transports, tuple(differences))
+
+    async def _citing(self, citation: Citation) -> Sequence[str]:
+        reply = await self._pool.listed(_CITATIONS, [(citation.key,)], limit=_OTHERS_SHOWN + 1)
+        return [each.key.partition("/")[2] for each in reply.records]
+
+    async def _listed(self, name: str, *facets: Sequence[str]) -> list[bytes]:
+        raws: list[bytes] = []
+        after, more = b"", True
+        while more:
+            reply = await self._pool.listed(name, facets, after=after, limit=_PAGE_RECORDS)
+            raws += (each.value for each in reply.records)
+            after, more = reply.records[-1].position if reply.records else b"", reply.more and bool(reply.records)
+        return raws
+
+    async def _transports(self, records: Sequence[Declaration]) -> dict[str, list[Transport]]:
+        """Return the movements of each declaration. Its record names them only from their start."""
+        if not any(map(recorded_citations, records)):
+            return {}
+        raws = await self._listed(MOVEMENTS, (ALL,), (LOADED, SEALED, HELD))
+        counts = filter(None, (each.consignment for each in records))
+        keys = sorted({movement_key(mrn) for each in counts for mrn, _ in (*each.under_way, *each.gone)})
+        for start in range(0, len(keys), RECORDS_PER_QUERY):
+            raws += (await self._pool.records(keys[start : start + RECORDS_PER_QUERY])).values()
+        return await asyncio.to_thread(_by_declaration, raws)
+
+
+def _by_declaration(raws: Sequence[bytes]) -> dict[str, list[Transport]]:
+    transports = {each.mrn: each for each in (transport_of(decode_movement(raw)) for raw in raws)}
+    found: dict[str, list[Transport]] = {}
+    for _, transport in sorted(transports.items()):
+        for ucr in transport.masses_g:
+            found.setdefault(ucr, []).append(transport)
+    return found

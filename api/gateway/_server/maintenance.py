@@ -1,0 +1,77 @@
+"""A gateway's periodic work on its stored state. Each task runs until it is cancelled."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from functools import partial
+
+import structlog
+
+from comity.api.gateway.core import Gateway
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+from comity.api.gateway.files._storage.leases import run_with_lease
+from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files.store import AttachmentStore
+from comity.api.problems import Problem
+
+_RETRY_S = 1.0
+_SETTLE_INTERVAL_S = 60.0
+
+log = structlog.get_logger("comity.api.gateway")
+
+
+async def load_cursor_key(gateway: Gateway, *, retry: bool = True) -> None:
+    """Read the shared key. A gateway that starts during an outage serves everything but lists until it has it."""
+    while gateway.attaching.kept is not None and gateway.attaching.kept.shared is not None:
+        with suppress(StorageUnavailable):
+            return await in_storage_thread(gateway.notices.load_cursor_key)
+        if not retry:
+            return None
+        await asyncio.sleep(_RETRY_S)
+    return None
+
+
+async def maintain_attachments(gateway: Gateway, interval_s: float) -> None:
+    """Delete expired attachments and repair the index, at one of the gateways that share them."""
+    store = gateway.attaching.kept
+    if store is not None:
+        await run_with_lease(store.shared, "maintenance", partial(_maintain, gateway, store, interval_s))
+
+
+async def _maintain(gateway: Gateway, store: AttachmentStore, interval_s: float) -> None:
+    async with asyncio.TaskGroup() as tasks:
+        tasks.create_task(_expire(gateway, interval_s))
+        tasks.create_task(_repair(store))
+
+
+async def _expire(gateway: Gateway, interval_s: float) -> None:
+    while True:
+        await gateway.pool.finality.beyond(0)  # a final checkpoint provides the agreed time
+        try:
+            await gateway.attaching.sweep()
+        except (OSError, Problem) as error:
+            log.error("attachments_not_swept", error=str(error))
+        await asyncio.sleep(interval_s)
+
+
+async def _repair(store: AttachmentStore) -> None:
+    while True:
+        await asyncio.sleep(_SETTLE_INTERVAL_S)
+        try:
+            await asyncio.to_thread(store.settle_interrupted)
+            if await in_storage_thread(store.is_reconciliation_due):
+                steps = store.reconcile()
+                while await asyncio.to_thread(next, steps, None) is not None:  # in steps, so that it can be cancelled
+                    pass
+        except OSError as error:
+            log.error("attachments_not_repaired", error=str(error))
+
+
+async def sweep_notices(gateway: Gateway, interval_s: float) -> None:
+    """Delete expired enrolment requests and gate alerts."""
+    while True:
+        for notices in (gateway.asking, gateway.attended):
+            with suppress(Problem, StorageUnavailable):  # already logged
+                await in_storage_thread(notices.sweep)
+        await asyncio.sleep(interval_s)

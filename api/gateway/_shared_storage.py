@@ -1,0 +1,29 @@
+"""The settings of the database and the bucket that an authority's gateways share."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from pathlib import Path
+
+
+@dataclass(frozen=True, slots=True)
+class BucketSettings:
+    """An S3 bucket. `prefix` is empty or ends with a slash. `ca_certificate` replaces the system's trusted roots."""
+
+    endpoint: str
+    name: str
+    access_key: str
+    secret_key: str = field(repr=False)
+    region: str = "us-east-1"
+    prefix: str = ""
+    ca_certificate: Path | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class SharedStorage:
+    """`database` is a libpq connection string. `owner` names the authority and its ledger."""
+
+    database: str = field(repr=False)
+    bucket: BucketSettings
+    owner: str
+    schema: str = "comity_gateway"

@@ -1,0 +1,148 @@
+"""A `Database` in one schema of PostgreSQL, which all gateways of an authority share.
+
+It connects when it is first used, so a gateway starts during an outage. It keeps no state in a session, so it also
+works behind a pooler in transaction mode.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import secrets
+import threading
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from typing import Any
+
+import psycopg
+import psycopg.sql
+from psycopg.conninfo import conninfo_to_dict
+
+from comity.api.gateway.files._storage.breaker import CircuitBreaker
+from comity.api.gateway.files._storage.interfaces import DATABASE, Rows, Transaction
+from comity.api.gateway.files._storage.postgres_schema import LAYOUT, SCHEMA
+from comity.api.gateway.files._storage.settings import IDENTITY, get_setting, set_default
+
+# A dead peer is noticed within these times, unless the address sets others.
+_CONNECTION_DEFAULTS = {
+    "application_name": "comity gateway",
+    "connect_timeout": 3,
+    "keepalives_idle": 5,
+    "keepalives_interval": 2,
+    "tcp_user_timeout": 10_000,
+}
+# The idle limit frees the locks of a gateway that hangs. It exceeds the longest upload to the bucket.
+_BEGIN = """
+SELECT set_config('search_path', %s, true), set_config('statement_timeout', '50s', true),
+    set_config('idle_in_transaction_session_timeout', '120s', true),
+    CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END
+"""
+
+
+class _PostgresTransaction:
+    def __init__(self, connection: psycopg.Connection[Any]) -> None:
+        self._connection = connection
+
+    def execute(self, sql: str, parameters: Sequence[Any] = (), /) -> Rows:
+        return self._connection.execute(sql.replace("?", "%s").encode(), _storable(parameters) or None)
+
+    def executemany(self, sql: str, rows: Iterable[Sequence[Any]], /) -> None:
+        self._connection.cursor().executemany(sql.replace("?", "%s").encode(), map(_storable, rows))
+
+
+def _storable(parameters: Sequence[Any]) -> list[Any]:
+    """PostgreSQL has no NUL in text, and does not take a boolean for an integer."""
+    return [
+        each.replace("\0", "\ufffd") if isinstance(each, str) else int(each) if isinstance(each, bool) else each
+        for each in parameters
+    ]
+
+
+class PostgresDatabase:
+    """`owner` names the ledger and the authority. A schema that another owner has used is refused."""
+
+    def __init__(self, address: str, schema: str, owner: str) -> None:
+        self._options: dict[str, Any] = _CONNECTION_DEFAULTS | conninfo_to_dict(address)
+        self._schema = schema
+        self._owner = owner
+        self._breaker = CircuitBreaker(DATABASE)
+        self._connections: dict[int, psycopg.Connection[Any]] = {}  # by thread
+        self._in_transaction: set[int] = set()
+        self._is_prepared = False
+
+    def close(self) -> None:
+        for thread in set(self._connections) - self._in_transaction:
+            self._disconnect(thread)
+
+    def _disconnect(self, thread: int) -> None:
+        if (connection := self._connections.pop(thread, None)) is not None:
+            connection.close()
+
+    @contextmanager
+    def transaction(self, lock: str = "") -> Iterator[Transaction]:
+        thread = threading.get_ident()
+        if thread in self._in_transaction:
+            yield self._locked(self._connections[thread], lock)
+            return
+        self._breaker.check()
+        self._in_transaction.add(thread)
+        try:
+            connection = self._begin(thread)
+            if not self._is_prepared:
+                self._prepare(connection)
+                connection = self._begin(thread)
+            yield self._locked(connection, lock)
+            if connection.info.transaction_status != psycopg.pq.TransactionStatus.INTRANS:
+                raise self._breaker.report("the transaction was aborted")  # COMMIT would silently roll back
+            connection.commit()
+            self._breaker.reset()
+        except BaseException as error:
+            self._roll_back(thread)
+            if isinstance(error, psycopg.OperationalError):
+                raise self._breaker.trip(str(error)) from error
+            if isinstance(error, psycopg.Error):
+                raise self._breaker.report(error.diag.message_primary or str(error)) from error
+            raise
+        finally:
+            self._in_transaction.discard(thread)
+
+    def _begin(self, thread: int) -> psycopg.Connection[Any]:
+        if (connection := self._connections.get(thread)) is not None:
+            with suppress(psycopg.OperationalError):  # the server may have restarted since the last transaction
+                connection.execute(_BEGIN, [self._schema])
+                return connection
+            self._disconnect(thread)
+        connection = self._connections[thread] = psycopg.connect(prepare_threshold=None, **self._options)
+        # A statement after a lock must see what the lock's last holder wrote.
+        connection.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
+        connection.execute(_BEGIN, [self._schema])
+        return connection
+
+    def _roll_back(self, thread: int) -> None:
+        try:
+            if thread in self._connections:
+                self._connections[thread].rollback()
+        except psycopg.Error:
+            self._disconnect(thread)
+
+    def _locked(self, connection: psycopg.Connection[Any], lock: str) -> Transaction:
+        if lock:
+            key = int.from_bytes(hashlib.sha256(f"{self._schema}/{lock}".encode()).digest()[:8], signed=True)
+            connection.execute("SELECT pg_advisory_xact_lock(%s)", [key])
+        return _PostgresTransaction(connection)
+
+    def _prepare(self, connection: psycopg.Connection[Any]) -> None:
+        """Create the tables if they are missing, and check whose they are."""
+        db = self._locked(connection, "schema")
+        if db.execute("SELECT to_regclass('settings')").fetchone()[0] is None:
+            if db.execute("SELECT current_schema()").fetchone()[0] is None:
+                connection.execute(psycopg.sql.SQL("CREATE SCHEMA {}").format(psycopg.sql.Identifier(self._schema)))
+            connection.execute(SCHEMA.encode())
+            for name, value in (("layout", LAYOUT), ("owner", self._owner), (IDENTITY, secrets.token_hex(16))):
+                set_default(db, name, value)
+        owner, layout = get_setting(db, "owner"), get_setting(db, "layout")
+        if owner != self._owner:
+            raise self._breaker.trip(f"schema {self._schema} belongs to {owner}, not to {self._owner}: name another")
+        if layout != LAYOUT:
+            raise self._breaker.trip(f"schema {self._schema} has layout {layout}: upgrade this gateway")
+        connection.commit()
+        self._is_prepared = True

@@ -1,0 +1,26 @@
+"""The table `settings`: single values about the stored state itself."""
+
+from __future__ import annotations
+
+from comity.api.gateway.files._storage.interfaces import Transaction
+
+TABLE = "CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT NOT NULL);"
+# A random text that the shared database and its bucket both have, and whether the bucket has been given it.
+IDENTITY, BUCKET_PAIRED = "identity", "bucket_paired"
+# When the index was last compared with all stored files. Without it, the index may lack files.
+RECONCILED_S = "reconciled_s"
+
+
+def get_setting(db: Transaction, name: str) -> str | None:
+    row = db.execute("SELECT value FROM settings WHERE name = ?", (name,)).fetchone()
+    return None if row is None else str(row[0])
+
+
+def set_setting(db: Transaction, name: str, value: str) -> None:
+    db.execute(
+        "INSERT INTO settings VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value", (name, value)
+    )
+
+
+def set_default(db: Transaction, name: str, value: str) -> None:
+    db.execute("INSERT INTO settings VALUES (?, ?) ON CONFLICT DO NOTHING", (name, value))

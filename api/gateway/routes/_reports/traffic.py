@@ -1,0 +1,213 @@
+"""Figures of trucks: crossings and tonnes by day and post, the crossings behind them, and foreign vehicles."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+from fastapi import APIRouter, Query
+from fastapi.responses import Response
+from pydantic import Field
+
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
+from comity.api.gateway._models.examples import EXAMPLE_MRN
+from comity.api.gateway._models.records import Model
+from comity.api.gateway._records.lists import SCAN_MAX_RECORDS
+from comity.api.gateway._records.periods import Period, records_within
+from comity.api.gateway._records.totals import first_crossing_ms, known_routes, read_totals
+from comity.api.gateway.core import Gateway
+from comity.api.gateway.routes._reports.filters import FIGURE_REQUEST, Days, DaysDep, PostDep, all_posts, today
+from comity.api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, example, json_response, problems
+from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
+from comity.contracts.escort.record import decode_movement
+from comity.contracts.queries import dwell
+from comity.contracts.queries._figures import crossings, totals
+from comity.contracts.queries._figures.crossings import Route, Traffic, VehicleEntry
+from comity.contracts.queries.lists import CROSSINGS
+from comity.contracts.registry.record import authority_key, decode_authority, decode_participant, participant_key
+
+router = APIRouter(tags=["statistics"], dependencies=[FIGURE_REQUEST])
+
+
+class TrafficFigure(Model):
+    day: str
+    departure: str
+    trucks: int
+    mass_g: int
+
+
+class PostTraffic(TrafficFigure):
+    exit_post: str
+    entry_post: str
+
+
+class TrafficDocument(Model):
+    figures: list[TrafficFigure]
+    by_post: list[PostTraffic]
+    trucks: int
+    mass_g: int
+    days: int = Field(description="For averages: the days of the period from the first crossing ever until today.")
+
+
+class CrossingRow(Model):
+    mrn: str
+    exit_post: str
+    entry_post: str
+    departure: str
+    crossed_ms: int
+    vehicle: str
+    mass_g: int
+
+
+class CrossingPage(Model):
+    crossings: list[CrossingRow]
+    next: str | None = None
+
+
+class ForeignVehicle(Model):
+    vehicle: str
+    since_ms: int
+    mrn: str
+    host: str = Field(description="The authority in whose country it is.")
+    exit_post: str
+    entry_post: str
+    carrier: str
+
+
+class ForeignVehicles(Model):
+    vehicles: list[ForeignVehicle]
+
+
+class PostList(Model):
+    posts: list[str]
+
+
+_POSTS = {"exit_post": "KZ/BAKHTY", "entry_post": "CNBKT"}
+_SUMS = {"trucks": 412, "mass_g": 13_596_000_000}
+_DAY = {"day": "2026-11-22", "departure": "kz-kgd", **_SUMS}
+_TRUCK = {"mrn": EXAMPLE_MRN, **_POSTS, "vehicle": "KZ/777ABC18"}
+_CROSSING = {**_TRUCK, "departure": "kz-kgd", "crossed_ms": 1_795_312_800_123, "mass_g": 27_800_000}
+_VEHICLE = {**_TRUCK, "since_ms": 1_795_312_800_123, "host": "cn-gacc", "carrier": "kz/zhetysu-trans"}
+PROBLEMS = ("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete")
+
+
+@router.get(
+    "/v1/statistics/posts",
+    operation_id="getFigurePosts",
+    summary="The posts for which figures can be had",
+    description="For customs and auditors. Those that are agreed now, and those that movements have used.",
+    response_model=PostList,
+    responses={200: example({"posts": sorted(_POSTS.values())}), **problems(*PROBLEMS)},
+)
+async def get_posts(gateway: GatewayDep) -> Response:
+    return json_response({"posts": await all_posts(gateway)}, 200, NO_STORE)
+
+
+@router.get(
+    "/v1/statistics/traffic",
+    operation_id="getTraffic",
+    summary="How many trucks crossed on each day, and the mass of their goods",
+    description=(
+        "For customs and auditors. A truck counts on the day of its handover, with the gross mass of the goods that "
+        "crossed (docs/figures.md). `by_post` has the trucks admitted at each post. Days without traffic are left out."
+    ),
+    response_model=TrafficDocument,
+    responses={
+        200: example({"figures": [_DAY], "by_post": [_DAY | _POSTS], **_SUMS, "days": 1}),
+        **problems(*PROBLEMS),
+    },
+)
+async def get_traffic(gateway: GatewayDep, days: DaysDep, post: PostDep) -> Response:
+    routes = [each for each in await known_routes(gateway) if each.passes(post)]
+    offset_min = days.utc_offset_min
+    report = crossings.traffic_report(await _traffic(gateway, routes, days), days.first, days.last, post, offset_min)
+    firsts_ms = [await first_crossing_ms(gateway, route) for route in routes]
+    began = min((dwell.day_of(each, offset_min) for each in firsts_ms if each is not None), default=None)
+    report["days"] = crossings.days_in_service(began, days.first, min(days.last, today(offset_min)))
+    return json_response(report, 200, NO_STORE)
+
+
+async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> list[Traffic]:
+    step_ms, offset_min = totals.TRAFFIC_STEP_MS, days.utc_offset_min
+    first, last = (totals.time_key(each - each % step_ms) for each in (days.from_ms, days.until_ms - 1))
+    traffic: list[Traffic] = []
+    for route in routes:
+        found, _ = await read_totals(gateway, (totals.TRAFFIC, *route, first), (totals.TRAFFIC, *route, last))
+        traffic += (Traffic(route, int(each.group[-1]), *each.amounts) for each in found)
+    # At an offset that no time zone has, midnight divides a total. Its crossings are then counted one by one.
+    divided = {
+        each.time_ms
+        for each in traffic
+        if dwell.day_of(each.time_ms, offset_min) != dwell.day_of(each.time_ms + step_ms - 1, offset_min)
+    }
+    traffic = [each for each in traffic if each.time_ms not in divided]
+    for time_ms in divided:
+        async for listed in records_within(gateway, CROSSINGS, ((),), Period(time_ms, time_ms + step_ms)):
+            traffic += crossings.traffic_of([decode_movement(listed.value)])
+    return traffic
+
+
+@router.get(
+    "/v1/statistics/traffic/crossings",
+    operation_id="listCrossings",
+    summary="The crossings that the traffic of some days counts, the latest first",
+    description="For customs and auditors. A page may be short or empty although `next` says that there are more.",
+    response_model=CrossingPage,
+    responses={200: example({"crossings": [_CROSSING], "next": None}), **problems(*PROBLEMS, "bad_cursor")},
+)
+async def list_crossings(
+    gateway: GatewayDep,
+    days: DaysDep,
+    post: PostDep,
+    cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
+    limit: Limit = None,
+) -> Response:
+    limit = page_size(gateway, limit)
+    filters = f"{gateway.config.origin}\ncrossings\n{days}\n{post}"
+    after = position_of(cursor, filters, gateway.cursors).encode("latin-1")
+    rows: list[dict[str, Any]] = []
+    scanned, following = 0, None
+    async for listed in records_within(gateway, CROSSINGS, ((),), Period(days.from_ms, days.until_ms), after):
+        if len(rows) == limit or scanned == SCAN_MAX_RECORDS:
+            following = after.decode("latin-1")
+            break
+        scanned, after = scanned + 1, listed.position
+        crossing = crossings.crossing_of(decode_movement(listed.value))
+        if crossing is not None and crossing.route.passes(post):
+            row = crossing._asdict()
+            rows.append(row.pop("route")._asdict() | row)
+    return list_response("crossings", rows, following, filters, gateway.cursors)
+
+
+@router.get(
+    "/v1/statistics/vehicles",
+    operation_id="getForeignVehicles",
+    summary="The foreign vehicles that are in each country, the longest stay first",
+    description=(
+        "For customs and auditors. A vehicle is where its last recorded crossing took it, so one that has left without "
+        "a movement on this ledger is still listed. `post` selects by that crossing."
+    ),
+    response_model=ForeignVehicles,
+    responses={200: example({"vehicles": [_VEHICLE]}), **problems(*PROBLEMS)},
+)
+async def get_foreign_vehicles(gateway: GatewayDep, post: PostDep) -> Response:
+    found, _ = await read_totals(gateway, (totals.VEHICLES,), (totals.VEHICLES,), only_last=True)
+    entries = [totals.vehicle_entry_of(each.group) for each in found]
+    entries = [each for each in entries if post in ("", each.exit_post, each.entry_post)]
+    hosts, carriers = await _countries(gateway, entries)
+    foreign = [each for each in entries if crossings.home_country(each, carriers) != hosts[each.host]]
+    foreign.sort(key=lambda each: each.since_ms)
+    return json_response({"vehicles": [each._asdict() for each in foreign]}, 200, NO_STORE)
+
+
+async def _countries(gateway: Gateway, entries: list[VehicleEntry]) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the country of each host authority, and of each carrier."""
+    keys = sorted({participant_key(each.carrier) for each in entries})
+    enrolled_by = {}
+    for start in range(0, len(keys), RECORDS_PER_QUERY):
+        for raw in (await gateway.pool.records(keys[start : start + RECORDS_PER_QUERY])).values():
+            carrier = decode_participant(raw)
+            enrolled_by[carrier.id] = carrier.authority
+    names = sorted({*enrolled_by.values(), *(each.host for each in entries)})
+    raws = await gateway.pool.records([authority_key(name) for name in names]) if names else {}
+    countries = {name: decode_authority(raws[authority_key(name)]).country for name in names}
+    return countries, {carrier: countries[name] for carrier, name in enrolled_by.items()}

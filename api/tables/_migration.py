@@ -1,0 +1,60 @@
+"""Brings the rows of layout 1 up to date in place, from the ledger's state that the file holds.
+
+A rebuild would lose what came from files that are no longer at hand.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+from comity.api.tables import _movement_rows, _rows
+from comity.api.tables._schema import SOURCE_COLUMNS, TABLES, Row
+from comity.contracts.catalogue import read_record
+from comity.contracts.declaration.record import Declaration
+from comity.ledger import cbor
+
+if TYPE_CHECKING:
+    from comity.api.tables._database import TablesDatabase
+
+_UNUSED_SOURCE = _rows.Source(0, None, 0)
+
+
+def migrate_rows(database: TablesDatabase) -> None:
+    """Call it in a transaction, once the new tables and columns exist. Each row keeps the entry that proves it."""
+    for record, source in _records(database, "movements", "escort"):
+        for table, row in _movement_rows.of_movement(record, _UNUSED_SOURCE):
+            database.write(TABLES[table], [row | source])
+    for record, source in _records(database, "declarations", "declaration"):
+        database.write(TABLES["trade"], (row | source for row in _rows.of_trade(record, _UNUSED_SOURCE)))
+        _migrate_imports(database, record, source)
+        _forget_guessed_origins(database, record)
+
+
+def _records(database: TablesDatabase, table: str, contract: str) -> Iterator[tuple[Any, Row]]:
+    query = f"SELECT {TABLES[table].key[0]}, {', '.join(SOURCE_COLUMNS)} FROM {table}"
+    for subject, *source in database.sql.execute(query).fetchall():
+        record = read_record(contract, database.state(f"{contract}/{subject}") or b"")[1]
+        yield record, dict(zip(SOURCE_COLUMNS, source, strict=True))
+
+
+def _migrate_imports(database: TablesDatabase, record: Declaration, source: Row) -> None:
+    query = f"SELECT number, {', '.join(SOURCE_COLUMNS)} FROM imports WHERE ucr = ?"
+    found = database.sql.execute(query, (record.ucr,))
+    sources = {number: dict(zip(SOURCE_COLUMNS, rest, strict=True)) for number, *rest in found}
+    database.sql.execute("DELETE FROM imports WHERE ucr = ?", (record.ucr,))
+    rows = (_rows.of_import(record, each, _UNUSED_SOURCE) | sources.get(each.number, source) for each in record.imports)
+    database.write(TABLES["imports"], rows)
+
+
+def _forget_guessed_origins(database: TablesDatabase, record: Declaration) -> None:
+    """Layout 1 gave items without an origin the country of dispatch. Keep that only where the content states it."""
+    kept = database.sql.execute("SELECT version, content FROM _contents WHERE ucr = ?", (record.ucr,))
+    contents: dict[int, Any] = {version: cbor.decode(content) for version, content in kept}
+    contents[record.version] = record.content.payload()
+    query = "SELECT version, item FROM goods JOIN versions USING (ucr, version) "
+    query += "WHERE ucr = ? AND goods.origin = versions.origin"
+    for version, item in database.sql.execute(query, (record.ucr,)).fetchall():
+        if not any("origin" in each for each in contents.get(version, {}).get("goods", [])[item - 1 : item]):
+            update = "UPDATE goods SET origin = NULL WHERE ucr = ? AND version = ? AND item = ?"
+            database.sql.execute(update, (record.ucr, version, item))

@@ -1,0 +1,1 @@
+"""Journeys across several ledgers: the file, its legs, the comparison between them, and the checks."""

@@ -1,0 +1,198 @@
+"""What is compared between legs, read from the records of a movement and of its declarations.
+
+A verifier has these records from a certificate, and a gateway from its validators. Statements are never used: the
+maker of a certificate can leave some out.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from hashlib import sha256
+
+from comity.contracts.declaration._citations import Citation, citations_of
+from comity.contracts.declaration.list_summary import listed_codes
+from comity.contracts.declaration.record import Declaration, declaration_key, decode_declaration
+from comity.contracts.escort._account import RETURNED, account_of, crossed_at_ms
+from comity.contracts.escort.changeover import timeline_of
+from comity.contracts.escort.record import INTACT, LOADED, PLANNED, Movement
+from comity.contracts.escort.timeline import DESTROYED, MISSING
+from comity.contracts.proofs._retired_keys import check_against_pin
+from comity.contracts.proofs.certificate import Certificate, parse_certificate
+from comity.contracts.proofs.certificate_check import check_certificate
+from comity.contracts.proofs.verifier_types import Context, Verification
+from comity.ledger.errors import Malformed
+from comity.ledger.tlog.policy import parse_policy
+from comity.ledger.tlog.proof_check import Verdict
+
+_HS_DIGITS = 6
+HOLDS, FAILS, NOT_CHECKED = "holds", "fails", "not_checked"
+# Trust files, by the name of their ledger.
+TrustFiles = Mapping[str, Sequence[bytes]]
+
+
+@dataclass(frozen=True, slots=True)
+class DeclaredGoods:
+    """A declaration. `net_g` has each six-digit code with its net mass, or with 0 if that is not known."""
+
+    ucr: str
+    home_country: str
+    origin: str
+    destination: str
+    gross_mass_g: int
+    net_g: Mapping[str, int]
+    citations: tuple[Citation, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Transport:
+    """A movement. `masses_g` has what is left of each declaration's goods, unless they went back."""
+
+    mrn: str
+    masses_g: Mapping[str, int]
+    is_loaded: bool
+    is_sealed: bool
+    is_weighed: bool
+    vehicle: str
+    trailer: str
+    containers: tuple[str, ...]
+    seals: tuple[str, ...]  # all that it has had
+    intact_seals: tuple[str, ...]
+    started_ms: int | None
+    crossed_ms: int | None
+    crossed_g: Mapping[str, int]
+    irregularities: int  # open findings and breaches
+
+
+@dataclass(frozen=True, slots=True)
+class Leg:
+    """One crossing. `declarations` has None for one whose record is not in the certificate."""
+
+    sha256: bytes
+    ledger: str
+    genesis_sha256: bytes
+    from_country: str
+    to_country: str
+    transport: Transport
+    declarations: Mapping[str, DeclaredGoods | None]
+
+
+@dataclass(frozen=True, slots=True)
+class CheckedLeg:
+    """A certificate and its verdict. `leg` is set only if it holds; `ledger` and `mrn` are otherwise its own claims."""
+
+    sha256: bytes
+    verdict: str
+    detail: str
+    ledger: str = ""
+    mrn: str = ""
+    leg: Leg | None = None
+    not_checked: tuple[str, ...] = ()
+    policy: bytes = b""  # under which its certificate is valid
+
+
+def declared_goods(record: Declaration) -> DeclaredGoods:
+    content = record.content.payload()
+    masses: dict[str, list[int]] = {}
+    for item in content.get("goods", ()):
+        masses.setdefault(item["hs"][:_HS_DIGITS], []).append(item.get("mass_g", 0))
+    for code in listed_codes(content["goods_list"]) if "goods_list" in content else ():
+        masses[code[:_HS_DIGITS]] = [0]
+    return DeclaredGoods(
+        ucr=record.ucr,
+        home_country=record.home_country,
+        origin=content["origin"],
+        destination=content["destination"],
+        gross_mass_g=content["gross_mass_g"],
+        net_g={code: sum(each) if all(each) else 0 for code, each in sorted(masses.items())},
+        citations=citations_of(content),
+    )
+
+
+def transport_of(record: Movement) -> Transport:
+    timeline = timeline_of(record)
+    masses_g: dict[str, int] = {}
+    crossed_g: dict[str, int] = {}
+    for each in account_of(record):
+        if each.status != RETURNED:
+            left_g = 0 if each.status in (DESTROYED, MISSING) else each.mass_g
+            masses_g[each.ucr] = masses_g.get(each.ucr, 0) + left_g
+            if each.crossed and left_g:
+                crossed_g[each.ucr] = crossed_g.get(each.ucr, 0) + left_g
+    starts = (step.happened_ms for step in timeline.steps if step.event == "start" and not step.void)
+    crossed_ms = crossed_at_ms(record.plan, timeline)
+    stated_g = (*(each.goods_g for each in timeline.readings), *(each.goods_g for each in timeline.rulings))
+    return Transport(
+        mrn=record.plan.mrn,
+        masses_g=masses_g,
+        is_loaded=timeline.milestone != PLANNED,
+        is_sealed=timeline.milestone not in (PLANNED, LOADED),
+        is_weighed=any(each is not None for each in stated_g),
+        vehicle=record.vehicle,
+        trailer=timeline.trailer,
+        containers=tuple(sorted(record.plan.containers)),
+        seals=tuple(sorted({seal.id for seal in record.seals})),
+        intact_seals=tuple(sorted({seal.id for seal in record.seals if seal.state == INTACT})),
+        started_ms=next(starts, crossed_ms),
+        crossed_ms=crossed_ms,
+        crossed_g=crossed_g,
+        irregularities=sum(not each.verdict for each in timeline.findings) + len(timeline.breaches),
+    )
+
+
+def declaration_records(certificate: Certificate, record: Movement) -> dict[str, Declaration | None]:
+    """Return the declarations of a movement by UCR, with None for those that the certificate does not show."""
+    states = {key: value for key, value, _ in certificate.states or ()}
+    raws = {ucr: states.get(declaration_key(ucr)) for ucr in sorted(set(record.came_with()))}
+    return {ucr: None if raw is None else decode_declaration(raw) for ucr, raw in raws.items()}
+
+
+def leg_of(raw: bytes, certificate: Certificate, record: Movement) -> Leg:
+    """Read a leg from a certificate and the movement's record in it. Nothing is verified here."""
+    countries = {each.name: each.country for each in certificate.genesis.authorities}
+    transport, records = transport_of(record), declaration_records(certificate, record)
+    return Leg(
+        sha256=sha256(raw).digest(),
+        ledger=certificate.genesis.origin,
+        genesis_sha256=sha256(certificate.raw_entries[0][1]).digest(),
+        from_country=countries[record.plan.departure],
+        to_country=countries.get(record.plan.destination, ""),
+        transport=transport,
+        declarations={ucr: each and declared_goods(each) for ucr, each in records.items() if ucr in transport.masses_g},
+    )
+
+
+def by_ledger(policies: Sequence[bytes]) -> dict[str, list[bytes]]:
+    """Group trust files by the name of their ledger. Raises Malformed if one is invalid."""
+    grouped: dict[str, list[bytes]] = {}
+    for policy in dict.fromkeys(policies):
+        for name in {log.key.name for log in parse_policy(policy).logs}:
+            grouped.setdefault(name, []).append(policy)
+    return grouped
+
+
+def check_leg(raw: bytes, trusted: TrustFiles) -> CheckedLeg:
+    """Verify one certificate under the trust files of its ledger. Never raises for an invalid file.
+
+    Anybody can found a ledger with a given name, so it must hold under every trust file that has this name.
+    """
+    digest = sha256(raw).digest()
+    try:
+        certificate = parse_certificate(raw)
+    except Malformed as error:
+        return CheckedLeg(digest, FAILS, f"certificate: {error}")
+    ledger, mrn = certificate.genesis.origin, certificate.mrn
+    policies = trusted.get(ledger)
+    if not policies:
+        return CheckedLeg(digest, NOT_CHECKED, f"needs the trust file of {ledger}", ledger, mrn)
+    for policy in policies:
+        report = check_certificate(policy, raw)
+        for check in report.checks:
+            if check.verdict is not Verdict.HOLDS:
+                return CheckedLeg(digest, FAILS, f"{check.name}: {check.detail}", ledger, mrn)
+    if certificate.states is None or report.record is None or report.quorum is None:
+        return CheckedLeg(digest, NOT_CHECKED, "needs a movement of escort 4 or later", ledger, mrn, policy=policy)
+    found = Verification("crossing", report.checks, report.not_checked, tree=report.checkpoint, pin=report.quorum.pin)
+    not_checked = check_against_pin(found, Context(policy, 0)).not_checked
+    leg = leg_of(raw, certificate, report.record)
+    return CheckedLeg(digest, HOLDS, report.summary, ledger, mrn, leg, not_checked, policy)

@@ -1,0 +1,135 @@
+"""Crossings, their tonnes by day, and the vehicles that they bring into a country."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import pairwise
+from typing import Any, NamedTuple
+
+from comity.contracts.escort._account import account, crossed_at_ms
+from comity.contracts.escort.changeover import timeline_of
+from comity.contracts.escort.record import Movement
+from comity.contracts.escort.timeline import Timeline
+from comity.contracts.kernel.identifiers import parse_vehicle
+from comity.contracts.queries.dwell import date_text, day_of, post_code
+
+
+class Route(NamedTuple):
+    """A pair of posts in one direction."""
+
+    exit_post: str
+    entry_post: str
+    departure: str
+
+    def passes(self, post: str) -> bool:
+        """Return whether it leaves or enters at a post. An empty one stands for all."""
+        return post in ("", self.exit_post, self.entry_post)
+
+
+class Crossing(NamedTuple):
+    """A movement that the destination side has taken over. `mass_g` is the gross mass of the goods that stay across."""
+
+    mrn: str
+    route: Route
+    crossed_ms: int
+    vehicle: str
+    mass_g: int
+
+
+class Traffic(NamedTuple):
+    """The crossings of one route at or shortly after a time."""
+
+    route: Route
+    time_ms: int
+    trucks: int
+    mass_g: int
+
+
+class VehicleEntry(NamedTuple):
+    """A vehicle's entry into an authority's country, with a handover or with goods that were sent back."""
+
+    vehicle: str
+    since_ms: int
+    mrn: str
+    host: str
+    exit_post: str
+    entry_post: str
+    carrier: str
+
+
+def route_of(record: Movement) -> Route:
+    plan = record.plan
+    return Route(post_code(plan.exit_post), post_code(plan.entry_post), plan.departure)
+
+
+def crossing_of(record: Movement) -> Crossing | None:
+    """Return a movement's crossing, at the time when it happened, or None if it has not crossed."""
+    plan, timeline = record.plan, timeline_of(record)
+    crossed_ms = crossed_at_ms(plan, timeline)
+    if crossed_ms is None:
+        return None
+    mass_g = sum(entry.mass_g for entry in account(plan, timeline) if entry.crossed)
+    return Crossing(plan.mrn, route_of(record), crossed_ms, _vehicle_at(record, timeline, crossed_ms), mass_g)
+
+
+def traffic_of(records: Iterable[Movement]) -> Iterator[Traffic]:
+    for crossing in filter(None, map(crossing_of, records)):
+        yield Traffic(crossing.route, crossing.crossed_ms, 1, crossing.mass_g)
+
+
+def traffic_report(
+    traffic: Iterable[Traffic], first_day: int, last_day: int, post: str = "", utc_offset_min: int = 0
+) -> dict[str, Any]:
+    """Add up the crossings of these days at a post: by day and side of departure, by day and route, and in all."""
+    trucks, mass_g = Counter[tuple[int, Route]](), Counter[tuple[int, Route]]()
+    for each in traffic:
+        day = day_of(each.time_ms, utc_offset_min)
+        if first_day <= day <= last_day and each.route.passes(post):
+            trucks[day, each.route] += each.trucks
+            mass_g[day, each.route] += each.mass_g
+    by_side: dict[tuple[int, str], dict[str, Any]] = {}
+    by_route = []
+    for day, route in sorted(trucks):
+        sums = {"trucks": trucks[day, route], "mass_g": mass_g[day, route]}
+        by_route.append({"day": date_text(day), **route._asdict(), **sums})
+        empty = {"day": date_text(day), "departure": route.departure, "trucks": 0, "mass_g": 0}
+        side = by_side.setdefault((day, route.departure), empty)
+        side.update({name: side[name] + amount for name, amount in sums.items()})
+    return {
+        "figures": [by_side[key] for key in sorted(by_side)],
+        "by_post": by_route,
+        "trucks": trucks.total(),
+        "mass_g": mass_g.total(),
+    }
+
+
+def days_in_service(first_crossing_day: int | None, first_day: int, last_day: int) -> int:
+    """Return the days of a period over which averages are taken: those from the first crossing ever."""
+    return 0 if first_crossing_day is None else max(0, last_day - max(first_day, first_crossing_day) + 1)
+
+
+def vehicle_entries(record: Movement) -> Iterator[VehicleEntry]:
+    """Yield an entry for each time that custody passed to the other authority, if the vehicle is known."""
+    timeline, route = timeline_of(record), route_of(record)
+    for before, period in pairwise(timeline.custody):
+        if period.authority != before.authority and (vehicle := _vehicle_at(record, timeline, period.happened_ms)):
+            posts = route.exit_post, route.entry_post
+            left, entered = posts[::-1] if period.authority == route.departure else posts
+            plan = record.plan
+            yield VehicleEntry(vehicle, period.happened_ms, plan.mrn, period.authority, left, entered, plan.carrier)
+
+
+def home_country(entry: VehicleEntry, carriers_countries: Mapping[str, str]) -> str:
+    """Return the country of a vehicle's plate. One without a plate is at home where its carrier is enrolled."""
+    return parse_vehicle(entry.vehicle).country or carriers_countries[entry.carrier]
+
+
+def _vehicle_at(record: Movement, timeline: Timeline, time_ms: int) -> str:
+    """Return the vehicle that had the goods at a time; empty if a record before version 4 has forgotten it."""
+    for amendment in timeline.amendments:
+        for name, old, _ in amendment.changes:
+            if name == "vehicle" and amendment.happened_ms > time_ms:
+                return str(old)
+    is_forgotten = not timeline.amendments and (record.vehicle_since_ms or 0) > time_ms
+    return "" if is_forgotten else record.vehicle

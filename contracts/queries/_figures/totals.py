@@ -1,0 +1,61 @@
+"""The running totals that validators keep, so that a figure costs the same however long the ledger is.
+
+A record adds amounts to groups. A group is a tuple of texts, whose first names the kind of total.
+
+    kind        rest of the group                                         amounts
+    routes      exit post, entry post, departure                          movements
+    traffic     exit post, entry post, departure, quarter of an hour      trucks, grams
+    vehicles    the fields of a `VehicleEntry`                            1
+    carried     UCR, post                                                 movements
+    trade       post (empty for all), flow, month, heading, home, partner `TradeSums`
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from comity.contracts.escort.record import Movement
+from comity.contracts.queries._figures.crossings import VehicleEntry, crossing_of, route_of, vehicle_entries
+from comity.contracts.queries._figures.posts import carried_through
+from comity.contracts.queries._figures.trade import trade_lines
+
+ROUTES, TRAFFIC, VEHICLES, CARRIED, TRADE = "routes", "traffic", "vehicles", "carried", "trade"
+# The days of every time zone in use begin at a multiple of this.
+TRAFFIC_STEP_MS = 15 * 60_000
+
+
+class Total(NamedTuple):
+    group: tuple[str, ...]
+    amounts: tuple[int, ...]
+
+
+def time_key(time_ms: int) -> str:
+    """Return a time as a text that sorts as the time does."""
+    return f"{time_ms:016}"
+
+
+def vehicle_entry_of(group: Sequence[str]) -> VehicleEntry:
+    _, vehicle, since_ms, *rest = group
+    return VehicleEntry(vehicle, int(since_ms), *rest)
+
+
+def totals_of(record: object, posts: Iterable[str] = ()) -> Iterator[Total]:
+    """Yield what a record adds. For a declaration, `posts` are those that its goods are carried through."""
+    if isinstance(record, Movement):
+        yield from _of_movement(record)
+    for line in trade_lines(record):
+        for post in ("", *posts):
+            yield Total((TRADE, post, line.flow, line.month, line.heading, line.home, line.partner), line.sums)
+
+
+def _of_movement(record: Movement) -> Iterator[Total]:
+    yield Total((ROUTES, *route_of(record)), (1,))
+    for ucr, post in carried_through(record):
+        yield Total((CARRIED, ucr, post), (1,))
+    if (crossing := crossing_of(record)) is None:
+        return
+    step_ms = crossing.crossed_ms - crossing.crossed_ms % TRAFFIC_STEP_MS
+    yield Total((TRAFFIC, *crossing.route, time_key(step_ms)), (1, crossing.mass_g))
+    for vehicle, since_ms, *rest in vehicle_entries(record):
+        yield Total((VEHICLES, vehicle, time_key(since_ms), *map(str, rest)), (1,))

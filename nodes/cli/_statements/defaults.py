@@ -1,0 +1,102 @@
+"""Fills in what the ledger leaves no doubt about, and asks for the rest."""
+
+from __future__ import annotations
+
+import datetime
+import secrets
+from typing import Any
+
+import click
+
+from comity.api.formats.registry import _typed_number
+from comity.contracts.catalogue import contract_of
+from comity.contracts.kernel._corridor import Corridor, Post
+from comity.contracts.kernel.identifiers import iso6346_check_digit
+from comity.nodes.cli._corridor import corridor_in_force, place_of_post
+from comity.nodes.cli.official_documents._session import Session
+
+Payload = dict[str, Any]
+
+_POSTS = ("exit_post", "entry_post")
+# The fields that need no option, by kind of statement or by contract.
+DEFAULTED = {
+    "declaration": ("version", "legal_basis"),
+    "escort.plan": (*_POSTS, "route", "corridor_m", "limit_to_border_s"),
+}
+
+
+def new_mrn(country: str) -> str:
+    """Return a movement reference number: year, country, 48 random bits, the procedure J (transit), check digit."""
+    stem = f"{datetime.datetime.now(datetime.UTC):%y}{country}{secrets.token_hex(6).upper()}J"
+    return f"{stem}{iso6346_check_digit(stem)}"
+
+
+def complete_decision(session: Session, event: str, ucr: str, payload: Payload) -> None:
+    governance = session.client.governance()
+    version = next((each["version"] for each in governance["contracts"] if each["name"] == "declaration"), 1)
+    contract = contract_of("declaration", version) or contract_of("declaration")
+    schema = None if contract is None else contract.schemas.get(event)
+    fields = {each.name for each in schema.fields} if schema else set()
+    if "version" in fields and "version" not in payload:
+        # The present version is never taken unseen: an amendment may have come since the officer read the declaration.
+        present = session.client.declaration(ucr)["record"]["version"]
+        if present != 1:
+            raise click.UsageError(
+                f"{ucr} has been amended: read it with `comity declaration show`, then add --version {present}"
+            )
+        payload["version"] = 1
+    if "legal_basis" in fields and "legal_basis" not in payload:
+        bases = [(each, date["effective"]) for each in governance["legal_basis"] for date in each["dates"]]
+        if len(bases) == 1:
+            basis, date = bases[0]
+            payload["legal_basis"] = {"agreement": basis["agreement"], "article": basis["article"], "effective": date}
+    if "number" in payload:
+        payload["number"] = _typed_number(session.authority()[1], payload["number"])
+
+
+def complete_movement(session: Session, event: str, payload: Payload) -> None:
+    if event != "plan" and not payload.keys() & {*_POSTS, "route"}:
+        return
+    corridor = corridor_in_force(session.client)
+    if event == "plan":
+        _choose_posts(session, corridor, payload)
+    for name in payload.keys() & _POSTS:
+        payload[name] = place_of_post(corridor, payload[name], f"--{name.replace('_', '-')}")
+    route = corridor.plan_fields(*(payload.get(name, "") for name in _POSTS)) or {}
+    if not route and corridor.agreed and payload.keys() >= set(_POSTS):
+        facing = ", ".join(each.code for each in corridor.facing(payload["exit_post"]))
+        raise click.UsageError(f"--entry-post: expected a post that faces the exit post: {facing or 'there is none'}")
+    if event != "plan":
+        route = {"route": route["route"]} if route else {}
+    elif payload.get("empty"):
+        route.pop("limit_to_destination_s", None)  # an empty vehicle's journey ends at the border
+        payload.setdefault("declarations", [])
+    payload.update(route | payload)
+    if event == "plan":
+        payload.setdefault("route", [])
+    if "route" in payload:
+        payload["route"] = [
+            each if "@" in each or "/" not in each else place_of_post(corridor, each, "--route")
+            for each in payload["route"]
+        ]
+
+
+def _choose_posts(session: Session, corridor: Corridor, payload: Payload) -> None:
+    authority, country = session.authority()
+    entry = payload.get("entry_post")
+    if "exit_post" not in payload:
+        own = corridor.facing(entry) if entry else [each for each in corridor.posts if each.country == country]
+        payload["exit_post"] = _only(tuple(own), "--exit-post")
+    if entry is None:
+        payload["entry_post"] = _only(corridor.facing(payload["exit_post"]), "--entry-post")
+    others = [name for name in session.countries() if name != authority]
+    if payload.get("empty") and len(others) == 1:
+        payload.setdefault("partner", others[0])
+
+
+def _only(posts: tuple[Post, ...], option: str) -> str:
+    if not posts:
+        raise click.UsageError(f"{option}: no post fits: `comity governance corridor` lists posts and routes")
+    if len(posts) > 1:
+        raise click.UsageError(f"missing: {option}, one of {', '.join(each.code for each in posts)}")
+    return posts[0].code

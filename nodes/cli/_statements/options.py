@@ -1,0 +1,258 @@
+"""Turns the fields of a payload schema into command-line options, in the units that people use.
+
+Masses are typed in kilograms, time limits as `90min`, moments with their zone, positions in degrees, and a hash as the
+file that it is of. A map is one option, whose values are separated by commas.
+"""
+
+from __future__ import annotations
+
+import csv
+import datetime
+import hashlib
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from decimal import Decimal
+from pathlib import Path
+from typing import Any
+
+import click
+
+from comity.contracts.identify import normalise_identifier
+from comity.contracts.kernel.identifiers import parse_declaration_number, parse_place
+from comity.contracts.kernel.schema import Field, Schema, Type
+from comity.ledger.parsing.codes import hash_digits
+
+_SECONDS = {"s": 1, "min": 60, "h": 3_600, "d": 86_400}
+_match_duration = re.compile(r"([0-9]{1,9}) ?(s|min|h|d)").fullmatch
+# Plurals that do not just end in s, and a field whose name every command has as an option already.
+_OPTION_NAMES = {"quantities": "quantity", "denies": "denies", "ledger": "cited_ledger"}
+# For fields whose schema has no description, and whose name says too little.
+_LABELS = {
+    "corridor_m": "how many metres the vehicle may stray from its route",
+    "limit_to_border_s": "time limit from the start to the border, such as 90min or 2d",
+    "route": "a place on the way, such as CNBKT or KZ/VIA-1@46679000,82758000",
+    "photo_sha256": "a photo",
+    "legal_basis": "the agreement, its article, and the date from which that applies",
+}
+
+
+def _scaled(digits: int, example: str) -> Callable[[str], int]:
+    def read(text: str) -> int:
+        if not re.fullmatch(rf"-?[0-9]{{1,15}}(\.[0-9]{{1,{digits}}})?", text):
+            raise ValueError(f"expected a number such as {example}, without separators, got {text!r:.40}")
+        return int(Decimal(text).scaleb(digits))
+
+    return read
+
+
+def _integer(text: str) -> int:
+    if not re.fullmatch(r"-?[0-9]{1,18}", text):
+        raise ValueError(f"expected a whole number, got {text!r:.40}")
+    return int(text)
+
+
+def _duration_s(text: str) -> int:
+    found = _match_duration(text)
+    if found is None:
+        raise ValueError(f"expected a whole number with s, min, h or d, such as 90min, got {text!r:.40}")
+    return int(found[1]) * _SECONDS[found[2]]
+
+
+def _moment_ms(text: str) -> int:
+    try:
+        moment = datetime.datetime.fromisoformat(text)
+    except ValueError:
+        moment = None
+    if moment is None or moment.tzinfo is None:
+        raise ValueError(f"expected a time with its zone, such as 2026-11-22T14:05+05:00, got {text!r:.40}")
+    return round(moment.timestamp() * 1000)
+
+
+def _digest(text: str) -> bytes:
+    digits = hash_digits(text)
+    if not digits:
+        raise ValueError(f"expected 64 hexadecimal digits, got {text!r:.80}")
+    return bytes.fromhex(digits)
+
+
+def _file_digest(text: str) -> bytes:
+    if hash_digits(text) and not Path(text).exists():
+        return _digest(text)
+    try:
+        with Path(text).open("rb") as file:
+            return hashlib.file_digest(file, "sha256").digest()
+    except OSError as error:
+        raise ValueError(f"{text}: {error.strerror}; expected a file, or its SHA-256") from error
+
+
+def _boolean(text: str) -> bool:
+    if text not in ("yes", "no"):
+        raise ValueError(f"expected yes or no, got {text!r:.40}")
+    return text == "yes"
+
+
+@dataclass(frozen=True, slots=True)
+class _Spelling:
+    """How a value is typed: its name, its placeholder in the help, and its parser, which raises ValueError."""
+
+    name: str
+    metavar: str
+    read: Callable[[str], Any]
+
+
+# By the unit at the end of a field's name: what replaces it, the placeholder, and the parser.
+_UNITS: dict[str, tuple[str, str, Callable[[str], Any]]] = {
+    "_g": ("_kg", "KG", _scaled(3, "33066.5")),
+    "_mm_s": ("_m_s", "NUMBER", _scaled(3, "13.9")),
+    "_s": ("", "DURATION", _duration_s),
+    "_ms": ("", "TIME", _moment_ms),
+    "_udeg": ("", "DEGREES", _scaled(6, "46.672")),
+}
+
+
+def _spelling(name: str, kind: Type) -> _Spelling:
+    described = kind.json_schema
+    if kind.schema is not None:
+        return _map_spelling(name, kind.schema)
+    if described.get("type") == "integer":
+        unit = next((each for each in _UNITS if name.endswith(each)), "")
+        suffix, metavar, read = _UNITS.get(unit, ("", "NUMBER", _integer))
+        return _Spelling(name.removesuffix(unit) + suffix, metavar, read)
+    if described.get("contentEncoding") and name.endswith("sha256"):
+        return _Spelling(name.removesuffix("sha256").rstrip("_") or "file", "FILE", _file_digest)
+    if described.get("contentEncoding"):
+        return _Spelling(name, "HEX", _digest)
+    if described.get("type") == "boolean":
+        return _Spelling(name, "yes|no", _boolean)
+    # The corridor completes a post's code, and the sender's country decides the form of a number.
+    if (parse := kind.parse) is not None and parse not in (parse_place, parse_declaration_number):
+        return _Spelling(name, "ID", lambda text: normalise_identifier(parse, text))
+    return _Spelling(name, "WORD" if "enum" in described else "PLACE" if parse is parse_place else "TEXT", str)
+
+
+def _map_spelling(name: str, schema: Schema) -> _Spelling:
+    """Required members are given in their order, and any member as NAME=VALUE."""
+    members = {(spelled := _spelling(each.name, each.type)).name: (each, spelled) for each in schema.fields}
+    required = [key for key, (each, _) in members.items() if each.required]
+    metavar = ",".join(required).upper() + ("[,...]" if len(required) < len(members) else "")
+
+    def read(text: str) -> dict[str, Any]:
+        values: dict[str, Any] = {}
+        unnamed = iter(required)
+        try:
+            parts = next(csv.reader([text], skipinitialspace=True, strict=True))
+        except csv.Error as error:
+            raise ValueError(f"expected {metavar}: {error}") from error
+        for part in parts:
+            key, equals, value = part.partition("=")
+            if not equals or key not in members:
+                key, value = next(unnamed, ""), part
+            if not key or members[key][0].name in values:
+                raise ValueError(f"expected {metavar}, got also {part!r:.60}; its members are {', '.join(members)}")
+            each, spelled = members[key]
+            values[each.name] = spelled.read(value)
+        if missing := [key for key in required if members[key][0].name not in values]:
+            raise ValueError(f"expected {metavar}, got no {missing[0]}")
+        return values
+
+    return _Spelling(name, metavar, read)
+
+
+class _Value(click.ParamType):
+    name = "value"
+
+    def __init__(self, spelling: _Spelling, kind: Type) -> None:
+        self._spelling, self._kind = spelling, kind
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        try:
+            read = self._spelling.read(value)
+            if self._kind.parse is not parse_place:
+                self._kind.check("", read)
+        except ValueError as error:
+            self.fail(str(error), param, ctx)
+        return read
+
+
+def is_typeable(field: Field) -> bool:
+    """Return whether a field can be an option. Nested content, such as that of a declaration, comes from files."""
+    schema = (field.type.element or field.type).schema
+    return schema is None or not any(each.type.element or each.type.schema for each in schema.fields)
+
+
+def _field_spelling(field: Field) -> _Spelling:
+    name = _OPTION_NAMES.get(field.name, field.name.removesuffix("s") if field.type.element else field.name)
+    return _spelling(name, field.type.element or field.type)
+
+
+def _flag(name: str) -> str:
+    return f"--{name.replace('_', '-')}"
+
+
+def _argument(field: Field) -> str:
+    """Return the name of a field's argument, which must differ from those that every command has."""
+    return f"field_{field.name}"
+
+
+def _may_be_empty(field: Field) -> bool:
+    return field.type.json_schema.get("minItems") == 0
+
+
+def _help(field: Field, *, required: bool) -> str:
+    kind = field.type.element or field.type
+    sentences = [field.meaning or _LABELS.get(field.name) or _field_spelling(field).name.replace("_", " ")]
+    if kind.schema is not None:
+        optional = [_spelling(each.name, each.type) for each in kind.schema.fields if not each.required]
+        sentences += [f"may add {', '.join(f'{each.name}={each.metavar}' for each in optional)}"] if optional else []
+        choices = ((each.name, each.type.json_schema.get("enum")) for each in kind.schema.fields)
+        sentences += [f"{name}: {', '.join(words)}" for name, words in choices if words]
+    elif "enum" in kind.json_schema:
+        sentences.append(f"one of {', '.join(kind.json_schema['enum'])}")
+    sentences += ["repeat for each"] if field.type.element else []
+    sentences += ["required"] if required else []
+    return " ".join(f"{each[0].upper()}{each[1:].replace('`', '').rstrip('.')}." for each in sentences)
+
+
+def options_of(field: Field, *, has_default: bool) -> list[click.Option]:
+    """Return the options of a field. A list that may be empty has a second one that says so."""
+    spelling, text = _field_spelling(field), _help(field, required=field.required and not has_default)
+    flag = _flag(spelling.name)
+    if field.type.json_schema.get("type") == "boolean":
+        return [click.Option([f"{flag}/--no-{flag[2:]}", _argument(field)], default=None, help=text)]
+    value = _Value(spelling, field.type.element or field.type)
+    multiple = field.type.element is not None
+    options = [
+        click.Option([flag, _argument(field)], type=value, metavar=spelling.metavar, multiple=multiple, help=text)
+    ]
+    if _may_be_empty(field):
+        options.append(click.Option([_flag(f"no_{field.name}")], is_flag=True, help="There are none."))
+    return options
+
+
+def payload_of(schema: Schema, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fields that the options state. A list that is left out is not taken to be empty."""
+    payload: dict[str, Any] = {}
+    for field in schema.fields:
+        value, is_empty = given.get(_argument(field)), given.get(f"no_{field.name}")
+        if value and is_empty:
+            raise click.UsageError(f"expected {_alternatives(field)}, got both")
+        if is_empty or (value is not None and value != ()):
+            payload[field.name] = list(value or ()) if field.type.element else value
+    return payload
+
+
+def _alternatives(field: Field) -> str:
+    flag = _flag(_field_spelling(field).name)
+    has_negation = _may_be_empty(field) or field.type.json_schema.get("type") == "boolean"
+    return f"{flag} or {_flag(f'no_{field.name}')}" if has_negation else flag
+
+
+def check_complete(schema: Schema, payload: Mapping[str, Any]) -> None:
+    """Raise UsageError, naming the options, if the payload lacks a field."""
+    missing = [_alternatives(each) for each in schema.fields if each.required and each.name not in payload]
+    if missing:
+        raise click.UsageError(f"missing: {'; '.join(missing)}")
+    if schema.exactly_one and sum(name in payload for name in schema.exactly_one) != 1:
+        flags = (_alternatives(each) for each in schema.fields if each.name in schema.exactly_one)
+        raise click.UsageError(f"expected either {' or '.join(flags)}")

@@ -1,0 +1,77 @@
+"""The command `comity traffic`: counts crossings and tonnes from an archive, with the same results as a gateway."""
+
+from __future__ import annotations
+
+import datetime
+from pathlib import Path
+from typing import Any
+
+import click
+
+from comity.nodes.cli.archives._figure_options import (
+    check_post,
+    days_of,
+    post_option,
+    tonnes,
+    utc_offset_option,
+    zone_name,
+)
+from comity.nodes.cli.offline import DAY, policy_option, read_archive
+
+_LONGEST_PERIOD_DAYS = 366
+
+
+@click.command("traffic")
+@click.argument("directory", metavar="ARCHIVE", type=click.Path(path_type=Path, file_okay=False))
+@policy_option
+@post_option
+@click.option("--from", "first", type=DAY, help="First day. Without --from and --to: the week up to the last block.")
+@click.option("--to", "last", type=DAY, help="Last day.")
+@utc_offset_option
+@click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON, with the figures as a gateway has them.")
+def traffic_command(
+    directory: Path,
+    policy_path: Path,
+    post: str,
+    first: datetime.datetime | None,
+    last: datetime.datetime | None,
+    utc_offset_min: int,
+    size: int | None,
+    as_json: bool,
+) -> None:
+    """Show the trucks admitted and the tonnes that crossed, by day and post, from an archive alone.
+
+    Every entry is hashed and compared with the checkpoint that both authorities cosigned, and every block is
+    re-executed. `comity audit` checks the rest. docs/figures.md defines the figures.
+
+    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
+    """
+    from comity.contracts.queries import dwell
+    from comity.contracts.queries._figures.crossings import traffic_of, traffic_report
+    from comity.contracts.state_from_archive import ArchivedState
+
+    days = days_of(first, last, _LONGEST_PERIOD_DAYS)
+    with ArchivedState() as state:
+        checkpoint = read_archive(directory, policy_path, size, state.read)
+        check_post(post, state)
+        first_day, last_day = days or dwell.default_period(state.last_time_ms, utc_offset_min)
+        report = traffic_report(traffic_of(state.records("escort")), first_day, last_day, post, utc_offset_min)
+    period = {"from": dwell.date_text(first_day), "to": dwell.date_text(last_day), "utc_offset_min": utc_offset_min}
+    shown = {"origin": checkpoint.origin, "size": state.size, **period, "post": post or None, **report}
+    if as_json:
+        click.echo(dwell.encode_report(shown))
+    else:
+        _print(shown)
+
+
+def _print(shown: dict[str, Any]) -> None:
+    days = f"{shown['from']} to {shown['to']} ({zone_name(shown['utc_offset_min'])} days)"
+    click.echo(f"{shown['origin']}, first {shown['size']} entries, {days}")
+    if not shown["trucks"]:
+        click.echo("no truck crossed on these days")
+        return
+    click.echo(f"{'day':<11}{'left at':<21}{'admitted at':<21}{'trucks':>7}{'tonnes':>16}")
+    for each in (*shown["by_post"], {**shown, "day": "all", "exit_post": "", "entry_post": ""}):
+        head = f"{each['day']:<11}{each['exit_post']:<21}{each['entry_post']:<21}"
+        click.echo(f"{head}{each['trucks']:>7}{tonnes(each['mass_g']):>16}")

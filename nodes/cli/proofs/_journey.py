@@ -1,0 +1,70 @@
+"""The commands `comity journey`: join crossing certificates into one journey file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from comity.contracts.proofs._journey.check import in_order_of_travel, link, verification_of
+from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, START, encode_journey, parse_journey
+from comity.contracts.proofs._journey.legs import HOLDS, by_ledger, check_leg
+from comity.ledger.errors import LedgerError
+from comity.nodes.cli.keys import write_new
+from comity.nodes.cli.offline import read_policy, read_small_file, stop
+from comity.nodes.cli.proofs.verify import report
+from comity.nodes.exit_status import EXIT_FAILED
+
+_FILE = click.Path(path_type=Path, dir_okay=False)
+# Private, because a journey shows who was where, and when.
+_FILE_MODE = 0o600
+_policies_option = click.option(
+    "--policy",
+    "policy_paths",
+    required=True,
+    multiple=True,
+    type=_FILE,
+    help="The trust file of a ledger. Repeat for each ledger.",
+)
+
+
+@click.group()
+def journey() -> None:
+    """Join the crossing certificates of a journey into one file."""
+
+
+@journey.command("make")
+@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=_FILE)
+@_policies_option
+@click.option("--out", required=True, type=_FILE, help="File to write the journey to.")
+@click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
+def journey_make(files: tuple[Path, ...], policy_paths: tuple[Path, ...], out: Path, as_json: bool) -> None:
+    """Join crossing certificates and earlier journey files, given in any order, and verify the result.
+
+    Give the very certificates that the onward declarations were made from: they are cited by their hash. The file is
+    written if every leg holds, even if the journey is not finished or has differences.
+
+    Exit status: 0 the journey holds, 1 it does not, 2 usage error, 3 a file is unavailable.
+    """
+    trusted = by_ledger([read_policy(path) for path in policy_paths])
+    try:
+        sources = {raw: file for file in files for raw in _certificates(file)}
+        encode_journey(list(sources))  # refuses too many before any is verified
+    except LedgerError as error:
+        stop(str(error), EXIT_FAILED)
+    legs = {raw: check_leg(raw, trusted) for raw in sources}
+    for raw, leg in legs.items():
+        if leg.verdict != HOLDS:
+            stop(f"{sources[raw]}: {leg.detail}; nothing was written", EXIT_FAILED)
+    ordered = in_order_of_travel(list(legs.values()))
+    by_hash = {leg.sha256: raw for raw, leg in legs.items()}
+    write_new(out, encode_journey([by_hash[leg.sha256] for leg in ordered]), _FILE_MODE)
+    report([(out, verification_of(link(ordered)))], as_json)
+
+
+def _certificates(file: Path) -> tuple[bytes, ...]:
+    raw = read_small_file(file, MAX_JOURNEY_BYTES)
+    try:
+        return parse_journey(raw) if raw.startswith(START) else (raw,)
+    except LedgerError as error:
+        stop(f"{file}: {error}", EXIT_FAILED)

@@ -1,0 +1,73 @@
+"""Reads `[attachments.database]` and `[attachments.bucket]` of `gateway.toml`."""
+
+from __future__ import annotations
+
+import re
+from urllib.parse import parse_qs, quote, urlsplit
+
+from comity.api.gateway._shared_storage import BucketSettings, SharedStorage
+from comity.api.runtime.proxies import is_loopback
+from comity.nodes.config._table import ConfigTable
+from comity.nodes.config._url import read_url
+
+_TLS_MODES = ("require", "verify-ca", "verify-full")
+
+
+def read_shared_storage(attachments: ConfigTable, owner: str) -> SharedStorage | None:
+    """Return None if the gateway stores everything in its folder."""
+    given = [name for name in ("database", "bucket") if name in attachments]
+    if not given:
+        return None
+    if len(given) == 1:
+        raise attachments.fault(given[0], "gateways share both or neither: expected [attachments.database] and .bucket")
+    table = attachments.subtable("database")
+    schema = table.text("schema", "comity_gateway")
+    if not re.fullmatch(r"[a-z][a-z0-9_]{0,62}", schema):
+        raise table.fault("schema", f"expected a name of a-z, 0-9 and _, got {schema!r}")
+    address = _database_address(table)
+    table.end()
+    return SharedStorage(address, _bucket(attachments.subtable("bucket")), owner, schema)
+
+
+def _require_tls(table: ConfigTable, key: str, url: str, has_tls: bool, how: str) -> None:
+    if not (table.flag("plaintext") or has_tls or is_loopback(url)):
+        raise table.fault(key, f"use TLS ({how}), or set plaintext = true on a protected network")
+
+
+def _database_address(table: ConfigTable) -> str:
+    url = table.text("address")
+    try:
+        parts = urlsplit(url)
+        options = parse_qs(parts.query)
+        is_valid = parts.scheme in ("postgresql", "postgres") and bool(parts.hostname) and parts.password is None
+    except ValueError:
+        is_valid = False
+    if not is_valid or "password" in options or parts.fragment:
+        # The URL is not repeated: it may have a password.
+        raise table.fault("address", "expected postgresql://USER@HOST:PORT/NAME, with the password in password_file")
+    _require_tls(table, "address", url, options.get("sslmode", [""])[-1] in _TLS_MODES, "?sslmode=verify-full")
+    files = {"password": table.secret("password_file")} if "password_file" in table else {}
+    files |= {"sslrootcert": str(table.file("ca_certificate"))} if "ca_certificate" in table else {}
+    added = "&".join(f"{name}={quote(value, safe='')}" for name, value in files.items())
+    return f"{url}{'&' if parts.query else '?'}{added}" if added else url
+
+
+def _bucket(table: ConfigTable) -> BucketSettings:
+    endpoint = read_url(table, "endpoint", "https://", "http://")
+    _require_tls(table, "endpoint", endpoint, endpoint.lower().startswith("https:"), "https://")
+    name, prefix = table.text("name"), table.text("prefix") if "prefix" in table else ""
+    if not re.fullmatch(r"[a-z0-9][a-z0-9.-]{1,62}", name):
+        raise table.fault("name", f"expected a bucket's name of a-z, 0-9, dots and hyphens, got {name!r}")
+    if not re.fullmatch(r"([A-Za-z0-9_-]+(/|$))*", prefix):
+        raise table.fault("prefix", f"expected folder names of letters, digits, - and _, got {prefix!r}")
+    settings = BucketSettings(
+        endpoint,
+        name,
+        table.text("access_key"),
+        table.secret("secret_key_file"),
+        table.text("region", "us-east-1"),
+        prefix and f"{prefix.removesuffix('/')}/",
+        table.file("ca_certificate") if "ca_certificate" in table else None,
+    )
+    table.end()
+    return settings

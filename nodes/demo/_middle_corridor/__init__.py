@@ -1,0 +1,1 @@
+"""The scenario `middle-corridor`: two ledgers, and two consignments that cross both."""

@@ -1,0 +1,45 @@
+"""Checks that the corridor of a new network fits its authorities, contracts and other parameters."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from comity.contracts._corridors.in_force import corridor_gaps, corridor_of
+from comity.contracts.kernel.parameters import PARAMETERS, _route_contradiction, genesis_parameters
+from comity.ledger.errors import Misuse
+from comity.ledger.tlog.entry import Genesis
+
+# The first versions that can change a corridor, and that enforce its pairs of posts.
+_NEEDED_VERSIONS = {"governance": 5, "escort": 5}
+
+
+def corridor_refusal(
+    parameters: Mapping[str, int | str], contracts: Mapping[str, int], countries: Sequence[str] = ()
+) -> str | None:
+    """Return why a network cannot be founded with this corridor file. Terms alone name no `countries`."""
+    if "corridor" not in parameters:
+        return None
+    try:
+        genesis_parameters(parameters)
+    except Misuse as error:
+        return str(error)
+    corridor = corridor_of(parameters)
+    if not corridor.agreed:
+        return None
+    for name, version in _NEEDED_VERSIONS.items():
+        if contracts.get(name, 0) < version:
+            return f"a corridor file needs version {version} of the contract {name}"
+    gaps = corridor_gaps(corridor, countries) if countries else []
+    return gaps[0] if gaps else _route_contradiction(lambda name: parameters.get(name, PARAMETERS[name].default))
+
+
+def founding_warnings(genesis: Genesis) -> list[str]:
+    """Return what will not work on a network that earlier releases allowed, and that is therefore still allowed."""
+    gaps = corridor_gaps(corridor_of(genesis.parameters), [each.country for each in genesis.authorities])
+    warnings = [f"{gap}: describe the corridor in a file, and name it with --corridor" for gap in gaps]
+    if len(genesis.authorities) > 2:
+        warnings.append(
+            f"{len(genesis.authorities)} authorities: a declaration has only one partner, yet the outage of any "
+            "authority stops all: found one ledger for each border"
+        )
+    return warnings

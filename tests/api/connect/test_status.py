@@ -1,0 +1,46 @@
+"""The alerts for a connector are valid, and name only metrics that it has."""
+
+import re
+import shutil
+import subprocess
+from contextlib import closing
+
+import pytest
+import yaml
+from prometheus_client import CollectorRegistry, generate_latest
+
+from comity.api.connect._config import ConnectorConfig, Folder, Output
+from comity.api.connect._status import StatusCollector
+from comity.api.connect._store import Store
+from tests.api.connect.world_support import EXAMPLES
+
+ALERTS = EXAMPLES / "connect-alerts.yaml"
+
+
+def test_the_alerts_name_metrics_of_the_connector(tmp_path):
+    output = Output("hook", Folder(tmp_path), frozenset())
+    config = ConnectorConfig(tmp_path, "", tmp_path, "", tmp_path, tmp_path, tmp_path, (output,))
+    registry = CollectorRegistry()
+    with closing(Store(tmp_path, durable=False)) as store:
+        registry.register(StatusCollector(config, store, lambda: {"out/hook": "503"}))
+        served = generate_latest(registry).decode()
+    assert 'comity_connect_failing{part="out/hook"} 1.0' in served
+    named = set(re.findall(r"comity_connect_\w+", ALERTS.read_text()))
+    assert len(named) == 5
+    assert named <= set(re.findall(r"(?m)^comity_connect_\w+", served))
+
+
+@pytest.mark.skipif(shutil.which("promtool") is None, reason="promtool is not installed")
+def test_the_alert_fires_while_nothing_gets_through(tmp_path):
+    firing = 'count(ALERTS{alertname="ComityConnectorFailing", alertstate="firing"})'
+    case = {
+        "interval": "1m",
+        "input_series": [{"series": 'comity_connect_failing{part="out/hook"}', "values": "0 1x7 0x3"}],
+        "promql_expr_test": [
+            {"expr": firing, "eval_time": time, "exp_samples": [{"labels": "{}", "value": 1}] * count}
+            for time, count in (("3m", 0), ("7m", 1), ("11m", 0))
+        ],
+    }
+    (tmp_path / "test.yaml").write_text(yaml.safe_dump({"rule_files": [str(ALERTS)], "tests": [case]}))
+    done = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yaml"], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr

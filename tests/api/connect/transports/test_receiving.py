@@ -1,0 +1,115 @@
+"""Webhooks and queues acknowledge only what is stored."""
+
+import sqlite3
+from contextlib import closing, contextmanager, suppress
+
+import pika
+import pytest
+
+from comity.api.connect._config import Amqp
+from comity.api.connect._dead_letters import DeadLetters
+from comity.api.connect._inputs.inbox import Inbox
+from comity.api.connect._store import Store
+from comity.api.connect._transports.amqp_reader import AmqpReader
+from tests.api.connect import rabbitmq_support
+from tests.api.connect.inputs.office_support import Killed, open_office
+from tests.api.connect.inputs.story_support import play
+from tests.api.connect.world_support import until
+
+# RabbitMQ's default is 20.
+DELIVERY_LIMIT = 3
+
+
+def test_a_webhook_is_taken_at_any_path_unless_it_is_a_batch_or_cannot_be_stored(tmp_path, monkeypatch):
+    def fail():
+        raise Killed
+
+    with open_office(tmp_path, monkeypatch) as office:
+        assert office.post(b"[]", "batch", {"content-type": "application/cloudevents-batch+json"}) == 415
+        assert office.post(b"{}", "stored", path="/comity") == 202
+        office.interrupt = fail
+        assert office.post(b"{}", "refused") == 503
+        assert list(office.waiting) == ["stored"]
+
+
+class QuorumQueue:
+    """Its length is that of the messages that were published and that no reader has acknowledged."""
+
+    def __init__(self, broker, channel, name, **arguments):
+        self._settings, self._channel = Amqp(broker.url, rabbitmq_support.PASSWORD, name), channel
+        self._unacknowledged = 0
+        channel.queue_declare(name, durable=True, arguments={"x-queue-type": "quorum", **arguments})
+
+    def __len__(self):
+        return self._unacknowledged
+
+    def publish(self, body, message_id, headers):
+        self._channel.basic_publish(
+            "", self._settings.queue, body, pika.BasicProperties(message_id=message_id, headers=headers)
+        )
+        self._unacknowledged += 1
+
+    def reader(self, *arguments):
+        reader = AmqpReader("amqp", self._settings, *arguments)
+        step = reader.step
+
+        def counted_step():
+            self._unacknowledged -= step()
+
+        reader.step = counted_step
+        return reader
+
+
+@pytest.fixture(scope="module")
+def rabbitmq(tmp_path_factory):
+    if rabbitmq_support.SERVER is None:
+        pytest.skip("RabbitMQ is not installed")
+    with rabbitmq_support.RabbitMq(tmp_path_factory.mktemp("receiving") / "rabbitmq").prepared() as broker:
+        broker.start()
+        credentials = pika.PlainCredentials(rabbitmq_support.USER, rabbitmq_support.PASSWORD)
+        parameters = pika.ConnectionParameters("127.0.0.1", broker.port, "/", credentials, heartbeat=0)
+        with pika.BlockingConnection(parameters) as connection:
+            channel = connection.channel()
+            channel.confirm_delivery()
+            yield broker, channel
+
+
+@contextmanager
+def read_only(store):
+    store.run("PRAGMA query_only = ON")
+    yield
+    store.run("PRAGMA query_only = OFF")
+
+
+@pytest.mark.processes
+def test_a_quorum_queue_keeps_its_messages_while_the_connector_cannot_write(rabbitmq, tmp_path):
+    queue = QuorumQueue(*rabbitmq, "limited", **{"x-delivery-limit": DELIVERY_LIMIT})
+    with closing(Store(tmp_path)) as store:
+        inbox = Inbox(store)
+
+        def start():
+            return queue.reader(lambda *each: inbox.accept("amqp", *each), DeadLetters(tmp_path), inbox.check_writable)
+
+        def fails(reader):
+            with suppress(sqlite3.OperationalError):
+                return reader.step()
+            return True
+
+        with closing(start()) as reader:
+            reader.step()
+            for number in range(5):
+                queue.publish(b"release", f"m{number}", {})
+            with read_only(store):
+                for _ in range(3 * DELIVERY_LIMIT):
+                    until(lambda: fails(reader), "a write to fail")
+                for _ in range(3 * DELIVERY_LIMIT):  # a supervisor restarts the process
+                    with closing(start()) as restarted:
+                        until(lambda: fails(restarted), "a write to fail")
+            until(lambda: reader.step() or not len(queue), "the five messages")
+        assert sorted(each.name for each in inbox.ready(10)) == [f"m{number}" for number in range(5)]
+
+
+@pytest.mark.processes
+def test_decisions_through_a_real_broker_take_effect_once(rabbitmq, tmp_path, monkeypatch):
+    with open_office(tmp_path, monkeypatch, queue=QuorumQueue(*rabbitmq, "decisions")) as office:
+        assert play(office, seed=12, disorder=0)[1] == set()

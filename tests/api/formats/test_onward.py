@@ -1,0 +1,113 @@
+"""A crossing certificate becomes the onward declaration, with what its holder can open."""
+
+import json
+from functools import cache
+
+import pytest
+
+from comity.api.attachments.documents import Document
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.attachments.sealing import seal_content
+from comity.api.formats._previous_leg import PreviousLeg
+from comity.api.formats.errors import FormatError
+from comity.api.formats.importing import ImportOptions, import_file
+from comity.api.formats.interface import InputFile, ReadOptions
+from comity.api.formats.lodging import seal
+from comity.contracts.declaration.commitments import encode_openings
+from comity.contracts.declaration.private_fields import default_sealed_fields
+from comity.contracts.proofs._journey.check import check_journey
+from tests.api.formats.support import TRANSIT_SAMPLE
+from tests.contracts.proofs.journey_support import APPLES, Border, T, citation, content
+
+KEYS = {name: EnvelopePrivateKey.generate().public for name in ("kz-customs", "az-customs")}
+PRICE = {"amount": 1_650_000, "currency": "USD"}
+
+
+@cache
+def trust_file():
+    return Border("CN", "KZ").policy
+
+
+def sealed_leg(declared, tonnes=19):
+    """Return the certificate of a declaration with sealed fields, its openings and its goods list."""
+    sealed = seal_content("CN26-1", declared, default_sealed_fields(declared), KEYS)
+    certificate, _ = Border("CN", "KZ").cross(sealed.content, tonnes)
+    return certificate, encode_openings(sealed.openings), sealed.goods and sealed.goods.encode()
+
+
+def onward(file, *files, trusted=True, ucr="", cites=()):
+    previous = PreviousLeg([trust_file()] if trusted else [], files, ucr)
+    sides = {"home": "kz-customs", "partner": "az-customs"}
+    return import_file(InputFile(file), ImportOptions(**sides, read=ReadOptions(previous=previous), cites=cites))
+
+
+def journey_after(certificate, result):
+    """Seal and lodge an import as the command does, take its truck across, and return the journey's result."""
+    lodged = seal(result, KEYS, original=Document("a.crossing", "application/octet-stream", certificate))
+    border = Border("KZ", "AZ", 3)
+    second = border.certificate(border.carry([border.declare(lodged.payload["content"], result.subject)]))
+    return check_journey([certificate, second], [trust_file(), border.policy]).result
+
+
+def test_nothing_is_retyped_and_the_citation_survives_sealing():
+    national = {"procedure": {"kind": "export", "country": "CN", "code": "0110"}, "value": PRICE}
+    certificate, openings, _ = sealed_leg(content(**national, national_fields=[{"name": "CN:X", "text": "1"}]))
+    result = onward(certificate, openings)
+    declared = result.payload["content"]
+    assert (result.ready, result.warnings) == (True, ())
+    assert (declared["consignor"], declared["value"], declared["goods"]) == ("Yili Fruit", PRICE, content()["goods"])
+    assert (declared["procedure"], "national_fields" in declared) == ({"kind": "transit", "country": "KZ"}, False)
+    assert declared["documents"] == [citation(certificate, "CN26-1")]
+    assert journey_after(certificate, result) == "holds"
+
+
+def test_a_transit_declaration_can_cite_the_certificate():
+    certificate, _ = Border("CN", "KZ").cross(content())
+    assert journey_after(certificate, onward(TRANSIT_SAMPLE.read_bytes(), cites=[certificate])) == "holds"
+
+
+def test_a_large_declaration_needs_its_goods_list():
+    certificate, openings, goods = sealed_leg(content(goods={f"{APPLES}{n:04}": 0.1 for n in range(120)}))
+    with pytest.raises(FormatError, match="are in a separate list"):
+        onward(certificate, openings)
+    result = onward(certificate, goods, openings)
+    assert (len(result.payload["content"]["goods"]), journey_after(certificate, result)) == (120, "holds")
+
+
+def test_sealed_fields_are_named_and_only_their_own_files_open_them():
+    certificate, _, _ = sealed_leg(content())
+    result = onward(certificate)
+    assert [each.field for each in result.problems] == ["consignor.name", "consignee.name"]
+    assert [each.code for each in result.warnings] == ["import.still_sealed"]
+    saved = {"subject": "CN26-1", "version": 1, "content": content()}
+    assert onward(certificate, json.dumps(saved).encode()).ready
+    others = (saved | {"subject": "CN26-2"}, saved | {"version": 2}, saved | {"content": {"goods": 1}}, [])
+    for other in (sealed_leg(content())[1], b"\x00", *(json.dumps(each).encode() for each in others)):
+        with pytest.raises(FormatError, match="do not open CN26-1"):
+            onward(certificate, other)
+
+
+def test_a_part_of_a_declaration_has_the_mass_that_crossed_and_no_guessed_figures():
+    result = onward(Border("CN", "KZ").cross(content(60, value=PRICE), 19)[0])
+    declared = result.payload["content"]
+    assert (declared["gross_mass_g"], "value" in declared, "mass_g" in declared["goods"][0]) == (19 * T, False, False)
+    assert [each.code for each in result.warnings] == ["import.part_crossed"]
+
+
+def test_only_goods_that_provably_crossed_go_on():
+    false, _ = Border("CN", "KZ", founder="impostor").cross(content())
+    assert [each.code for each in onward(false, trusted=False).warnings] == ["import.certificate_not_checked"]
+    china = Border("CN", "KZ")
+    mrn = china.carry([china.declare(content(10)), china.declare(content(9))])
+    assert onward(china.certificate(mrn), ucr="CN26-2").payload["content"]["gross_mass_g"] == 9 * T
+    refusals = {
+        "does not hold": false,
+        "have crossed yet": Border("CN", "KZ").cross(content(), until="start")[0],
+        "to continue: CN26-1, CN26-2": china.certificate(mrn),
+        "shows no declaration": china.certificate(mrn, declarations=False),
+    }
+    for why, certificate in refusals.items():
+        with pytest.raises(FormatError, match=why):
+            onward(certificate)
+    with pytest.raises(FormatError, match="does not hold"):
+        onward(false.replace(b"movement.v1", b"movement.v9"), trusted=False)

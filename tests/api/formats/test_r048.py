@@ -1,0 +1,75 @@
+"""The EAEU transit declaration R.048. No real sample is public, so these are model-written."""
+
+import re
+
+import pytest
+from lxml import etree
+
+from comity.api.formats.errors import FormatError
+from tests.api.formats.support import NATIONAL, TRANSIT_SAMPLE, content_of, imported
+
+TRUCK = TRANSIT_SAMPLE.read_text(encoding="utf-8")
+SHIPMENT = re.search(r"<cacdo:TDGoodsShipmentDetails>.*</cacdo:TDGoodsShipmentDetails>", TRUCK, re.DOTALL)[0]
+TOTALS = re.search(r"<casdo:GoodsQuantity>.*</casdo:TotalAmount>", TRUCK, re.DOTALL)[0]
+BOXED = """</cacdo:CargoPackagePalletDetails><cacdo:ContainerListDetails><cacdo:ContainerDetails>
+<casdo:ContainerId>CSQU3054383</casdo:ContainerId></cacdo:ContainerDetails></cacdo:ContainerListDetails>"""
+SECOND = SHIPMENT.replace("CMR-0417", "CMR-0418").replace("</cacdo:CargoPackagePalletDetails>", BOXED)
+TWO_SHIPMENTS = TRUCK.replace(TOTALS, "").replace(SHIPMENT, SHIPMENT + SECOND)
+GROUPAGE = TWO_SHIPMENTS.replace("Baku Foods", "Ganja Foods", 1)
+
+
+@pytest.mark.reference_data
+def test_the_samples_are_valid_under_the_official_schema():
+    schema = etree.XMLSchema(etree.parse(NATIONAL / "eaeu-r055" / "xsd" / "EEC_TransitDeclaration.xsd"))
+    for sample in (TRUCK, TWO_SHIPMENTS, GROUPAGE):
+        schema.assertValid(etree.fromstring(sample.encode()))
+
+
+def test_a_transit_declaration_is_read():
+    result = imported(TRUCK.encode())
+    content = result.payload["content"]
+    assert (result.ready, result.format, result.warnings) == (True, "eaeu-r048", ())
+    assert content["procedure"] == {"kind": "transit", "country": "KZ", "code": "ТР"}
+    assert [content[name] for name in ("origin", "destination", "gross_mass_g", "packages")] == [
+        "CN",
+        "AZ",
+        19_000_000,
+        1050,
+    ]
+    assert (content["consignee"], content["value"]) == ("Baku Foods", {"amount": 1_650_000, "currency": "USD"})
+    assert [(each["hs"], each["mass_g"]) for each in content["goods"]] == [
+        ("080810", 17_000_000),
+        ("200290", 1_000_000),
+    ]
+    assert content["vehicles"] == [{"id": "777ABC18", "country": "KZ"}]
+    documents = [(each["kind"], each["number"], each.get("items")) for each in content["documents"]]
+    assert documents == [
+        ("cmr", "CMR-0417", None),
+        ("invoice", "YF-2026-118", None),
+        ("tir carnet", "XH81234567", None),
+    ]
+    assert "Водитель" not in str(content)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "windows-1251", "utf-8-sig"])
+def test_another_encoding_gives_the_same_content(encoding):
+    saved = TRUCK.replace("UTF-8", encoding.removesuffix("-sig")).replace("\n", "\r\n").encode(encoding)
+    assert content_of(saved) == content_of(TRUCK.encode())
+
+
+def test_shipments_are_joined_only_if_their_parties_and_routes_are_the_same():
+    content = content_of(TWO_SHIPMENTS.encode())
+    assert (len(content["goods"]), content["gross_mass_g"], content["containers"]) == (4, 38_000_000, ["CSQU3054383"])
+    assert [each["items"] for each in content["documents"] if each["kind"] == "cmr"] == [[1, 2], [3, 4]]
+    assert [each.message.code for each in imported(GROUPAGE.encode()).problems] == ["import.other_shipment"]
+
+
+def test_totals_that_contradict_the_shipments_are_reported():
+    result = imported(TRUCK.replace(SHIPMENT, SHIPMENT + SECOND).encode())
+    assert "import.transit_item_count" in [each.message.code for each in result.problems]
+    assert "TotalGrossMassMeasure is 19000, but the shipments add up to 38000" in result.warnings
+
+
+def test_another_version_is_refused():
+    with pytest.raises(FormatError, match=r"expected version 1\.0\.0, got 2\.0\.0"):
+        imported(TRUCK.replace("TransitDeclaration:v1.0.0", "TransitDeclaration:v2.0.0").encode())

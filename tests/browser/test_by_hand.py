@@ -1,0 +1,161 @@
+"""A post without gate devices: officers sign every step of a truck, and rule on one whose record is wrong."""
+
+import re
+import time
+
+from playwright.sync_api import expect
+
+from comity.nodes.demo.pictures import picture
+from tests.browser.console_support import PHONE, give_reason, go, sign
+from tests.browser.corridor import CN
+from tests.browser.scenes import address
+
+COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
+HISTORY = """async (mrn) =>
+  (await (await import("./screens/records/profiles.js")).fetchView("escort", mrn)).history"""
+
+
+def confirm(page):
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+
+
+def type_into(page, name, text):
+    """Type without a click: the form must have put the cursor there."""
+    expect(page.locator(f"[name='{name}']")).to_be_focused()
+    page.keyboard.type(text)
+
+
+def read_and_sign(page, trip):
+    type_into(page, "mass_g", f"{trip.mass_g / 1e6} t")
+    page.check("input[value=intact]")
+    sign(page)
+
+
+def follow(page, event):
+    page.click(f".primary[data-next='escort.{event}']")
+
+
+def test_a_truck_is_moved_from_its_plan_to_its_discharge_in_at_most_25_clicks(computers, corridor):
+    trip = corridor.trip()
+    corridor.do(trip.declare())
+    corridor.do(trip.plan())
+    kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
+    for page in (kz, cn):
+        page.evaluate(COUNT_CLICKS)
+
+    kz.locator("#work tr", has_text=trip.mrn).locator("[data-action='escort.load']").click()
+    type_into(kz, "mass_g", str(trip.mass_g // 1000))
+    sign(kz)
+    follow(kz, "seal")
+    type_into(kz, "seals.0.id", f"hs {corridor.serial():07}")
+    kz.check("[data-name='seals.0.class'][value=H]")
+    with kz.expect_file_chooser() as choosing:
+        kz.click("#decision .drop-zone")
+    choosing.value.set_files({"name": "seal.jpg", "mimeType": "image/jpeg", "buffer": picture("seal", trip.mrn)})
+    sign(kz)
+    follow(kz, "start")
+    confirm(kz)
+    follow(kz, "offer")
+    read_and_sign(kz, trip)
+
+    cn.locator("#work tr", has_text=trip.mrn).locator("[data-action='escort.accept']").click()
+    read_and_sign(cn, trip)
+    follow(cn, "arrive")
+    confirm(cn)
+    follow(cn, "unload")
+    type_into(cn, "mass_g", str(trip.mass_g // 1000))
+    cn.check("[data-name=as_declared][value=true]")
+    cn.check("input[value=intact]")
+    sign(cn)
+
+    record = corridor.record(trip)
+    assert (record["state"], record["finding_details"]) == ("discharged", [])
+    assert set(record["masses_g"].values()) == {trip.mass_g}
+    assert kz.evaluate("clicks") + cn.evaluate("clicks") <= 25
+
+    # The carrier is shown by its name, and its name finds the truck.
+    expect(cn.locator("#journey")).to_contain_text("Baketu Logistics")
+    go(cn, address("search", "zhetysu trans"))
+    expect(cn.locator("tr", has_text=trip.mrn)).to_contain_text("Zhetysu Trans")
+
+
+def test_a_driving_truck_has_its_next_step_as_the_main_button_and_a_position_is_typed_in_degrees(computers, corridor):
+    trip = corridor.offered()
+    corridor.do(trip.answer())
+    page = computers.enter(corridor, authority=CN, language="ru", link={"to": f"movement/{trip.mrn}"})
+    page.click("#next-step .primary[data-action='escort.arrive']")
+    page.click("[data-back]")
+    page.click("#decision summary")
+    expect(page.locator(".with-unit")).to_contain_text("UTC+8")
+    page.fill("[name='fix.at_ms']", local_time(time.time(), 8))
+    page.fill("[name='fix.latitude_udeg']", "46.697")
+    page.fill("[name='fix.longitude_udeg']", "82,815001°")
+    sign(page)
+    history = page.evaluate(HISTORY, trip.mrn)
+    (position,) = [each["payload"]["fix"] for each in history if each["kind"] == "escort.arrive"]
+    assert (position["latitude_udeg"], position["longitude_udeg"]) == (46_697_000, 82_815_001)
+
+    page.set_viewport_size(PHONE)
+    here = page.url
+    page.click(".menu-button")
+    expect(page.locator(".menu-backdrop")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(page.locator(".sidebar")).to_be_hidden()
+    assert page.url == here
+
+
+def local_time(moment_s, ahead_h):
+    return time.strftime("%Y-%m-%dT%H:%M", time.gmtime(moment_s + ahead_h * 3600))
+
+
+def countersign(page, trip, shown):
+    go(page, address("movement", trip.mrn))
+    page.click("#next-step .primary[data-action='escort.rule']")
+    expect(page.locator("#decision .notice")).to_contain_text(shown)
+    page.check("[data-name='#terms'][value=theirs]")
+    give_reason(page, "checked")
+    sign(page)
+
+
+def test_a_joint_ruling_denies_reports_divides_the_load_and_lifts_breaches(computers, corridor):
+    trip = corridor.offered()
+    kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
+    # The truck really crossed two hours before the gate's reports, with more than was declared.
+    go(kz, address("sign", "escort.rule", trip.mrn))
+    kz.check("[data-name=result][value=handed_over]")
+    kz.fill("[name=happened_ms]", local_time(time.time() - 7200, 5))
+    kz.check("[name='#divided']")
+    share = kz.get_by_role("textbox", name=trip.ucr)
+    share.fill("0")
+    give_reason(kz, "outage")
+    kz.click("[data-review]")
+    expect(kz.locator(".error-summary")).to_contain_text("At least one declaration")
+    share.fill("90 t")
+    sign(kz, "refused")
+    expect(kz.locator(".progress")).to_contain_text("mark the report as wrong")
+    kz.click("[data-retry]")
+    expect(kz.locator("[data-name=denies]")).to_have_count(3)
+    for report in kz.locator("[data-name=denies]").all():
+        report.check()
+    sign(kz)
+    countersign(cn, trip, re.compile(r"Offered.*90,000\skg|90,000\skg.*Offered"))
+    record = corridor.record(trip)
+    assert (record["state"], [lot["mass_g"] for lot in record["lots"]]) == ("handed_over", [90_000_000])
+    assert [step["void"] for step in record["steps"] if step["what"] == "offered"] == [True]
+    assert "excess" in {each["kind"] for each in record["breaches"]}
+
+    # Both were wrong: it crossed just now, with what was declared.
+    go(cn, "#/help")
+    go(cn, address("sign", "escort.rule", trip.mrn))
+    cn.check("[data-name=result][value=handed_over]")
+    cn.fill("[name=happened_ms]", local_time(time.time() + 59, 8))
+    cn.check("[name='#divided']")
+    cn.get_by_role("textbox", name=trip.ucr).fill(str(trip.mass_g // 1000))
+    cn.check("[name=lift_breaches]")
+    give_reason(cn, "data_error")
+    sign(cn)
+    countersign(kz, trip, "Lift the breaches")
+    record = corridor.record(trip)
+    assert (record["breaches"], [lot["mass_g"] for lot in record["lots"]]) == ([], [trip.mass_g])
+    expect(kz.locator("#rulings")).to_contain_text(re.compile("breaches lifted", re.I))

@@ -1,0 +1,137 @@
+"""The screens show the figures of a random day as the model of the goods, the commands and the tables have them."""
+
+import asyncio
+import csv
+import io
+import re
+from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import parse_qsl, urlsplit
+
+from playwright.sync_api import expect
+
+from tests.browser.console_support import downloaded, go, settled
+from tests.contracts import corridor as c
+from tests.contracts.escort.v5.test_model import end_truthfully
+from tests.figures.ledger_support import KHORGOS, commands_of, gateway_of
+from tests.figures.test_random_days import STEPS, TradingDay, date_of, query_tables
+
+SEED = 0
+BASELINES = {KHORGOS: (5_400_000, "<b>survey</b>")}
+
+
+def answer_figures_from(page, border):
+    """The demo's gateway serves the console, and a gateway of the day's ledger answers for the figures."""
+
+    async def fetch(url):
+        async with gateway_of(border, baselines=BASELINES) as ask:
+            return await ask(url.path.removeprefix("/v1/"), **dict(parse_qsl(url.query)))
+
+    def answer(route):
+        with ThreadPoolExecutor(1) as thread:  # Playwright's own loop runs in this one
+            route.fulfill(json=thread.submit(asyncio.run, fetch(urlsplit(route.request.url))).result())
+
+    page.route(re.compile(r"/v1/(statistics/|.*[?&]post=)"), answer)
+
+
+def download(page, scope="main"):
+    data = downloaded(page, f"{scope} .table-foot button:has-text('CSV')")
+    return list(csv.reader(io.StringIO(data.decode("utf-8-sig"))))
+
+
+def stat(page, label):
+    return page.locator(".stat", has=page.locator(".stat-label", has_text=re.compile(f"^{label}$")))
+
+
+def test_the_screens_agree_with_the_model_the_commands_and_the_tables(corridor, computers, tmp_path):
+    day = TradingDay(SEED)
+    for _ in range(STEPS):
+        day.act()
+    end_truthfully(day)
+    assert 0 < len(day.crossed(KHORGOS)) < len(day.crossed())
+    (tmp_path / "tables").mkdir()
+    sql, command = query_tables(day.post, tmp_path / "tables"), commands_of(day.post, tmp_path)
+    days = {"from": date_of(c.NUMBERS_MS, -1440), "to": date_of(day.post.now_ms, 1440)}
+    page = computers.enter(corridor, link={"to": "help"})
+    answer_figures_from(page, day.post)
+    page.reload()  # drops what was preloaded
+    settled(page)
+
+    month = date_of(c.NUMBERS_MS)[:7]
+    go(page, f"#/mirror?from={month}&to={month}")
+    ((*_, declared_t, imported_t, _),) = sql["mirror-by-month"]
+    expect(stat(page, "Declared").locator(".stat-value")).to_have_text(f"{declared_t:.0f} t")
+    expect(stat(page, "By importers").locator(".stat-value")).to_have_text(f"{imported_t:.0f} t")
+    trade = command("trade", **dict.fromkeys(days, month))["figures"]
+    shown = {row[0]: float(row[5]) for row in download(page)[1:] if row[4] != "0"}
+    assert shown == {each["heading"]: each["declared_g"] / 1e6 for each in trade}
+    page.select_option("[name=transit]", "true")
+    expect(stat(page, "Declared").locator(".stat-value")).to_have_text("11 t")
+
+    for post in ("", KHORGOS):
+        go(page, f"#/post?from={days['from']}&to={days['to']}")
+        page.select_option("#chosen-post", post)
+        trucks = {each.mrn: each.crossed.total() for each in day.crossed(post)}
+        expect(stat(page, "Trucks crossed").locator(".stat-value")).to_have_text(str(len(trucks)))
+        expect(stat(page, "Goods").locator(".stat-value")).to_have_text(f"{sum(trucks.values())} t")
+        admitted = command("traffic", post=post, utc_offset_min=300, **days)["by_post"]
+        assert [(row[0], int(row[2]), float(row[3])) for row in download(page, "#admitted")[:0:-1]] == [
+            (each["day"], each["trucks"], each["mass_g"] / 1e6) for each in admitted
+        ]
+        stat(page, "Trucks crossed").click()
+        expect(page.locator("[data-screen=crossings] tbody tr")).to_have_count(len(trucks))
+        titles, *rows = download(page)
+        assert ({row[1]: float(row[4]) / 1000 for row in rows}, titles[2]) == (trucks, "Handed over (UTC+5)")
+
+    go(page, f"#/post?from={days['from']}&to={days['to']}")
+    page.reload()
+    expect(page.locator("#chosen-post")).to_have_value(KHORGOS)
+    wait = stat(page, "Time at the border, median")
+    expect(wait).to_contain_text("Baseline: 1 h 30 min (<b>survey</b>)")
+    count, median_s = next(row[1:] for row in sql["waiting-by-post"] if row[0] == KHORGOS)
+    median = page.evaluate("(ms) => import('./core/format.js').then((m) => m.duration(ms))", median_s * 1000)
+    expect(wait.locator(".stat-value")).to_have_text(median)
+    wait.click()
+    expect(page.locator("[data-screen=passages] tbody tr")).to_have_count(count - count // 2)
+    assert len(download(page)) == 1 + count, "also the longer ones, which the screen has skipped"
+
+    go(page, "#/vehicles/cn-gacc")
+    abroad = [each for each in day.crossed(KHORGOS) if each.place != "home"]
+    expect(page.locator("[data-screen=vehicles] tbody tr")).to_have_count(len(abroad))
+    page.unroute_all(behavior="ignoreErrors")
+
+
+def test_the_queue_and_the_overview_show_the_same_wait(corridor, computers):
+    page = computers.enter(corridor, link={"to": "help"})
+
+    def answer(route):
+        query = dict(parse_qsl(urlsplit(route.request.url).query))
+        p50_ms = 14_000 if query["from"] == query["to"] else 960_000
+        route.fulfill(json={"size": 9, "count": 3, "p50_ms": p50_ms, "side": None, "skip": 1, "baseline": None})
+
+    page.route("**/v1/statistics/wait*", answer)
+    page.reload()  # drops what was preloaded
+    settled(page)
+    for address in ("#/decide", "#/overview"):
+        go(page, address)
+        wait = stat(page, "Time at the border")
+        expect(wait.locator(".stat-value")).to_have_text("16 min")
+        expect(wait).to_contain_text("Median of the previous 7 days. Today: 14 s")
+    page.unroute_all(behavior="ignoreErrors")
+
+
+def test_the_csv_file_of_the_log_has_the_rows_that_are_not_loaded(corridor, computers):
+    page = computers.enter(corridor, link={"to": "help"})
+
+    def answer(route):
+        before = int(dict(parse_qsl(urlsplit(route.request.url).query)).get("before", 450))
+        entry = {"block_time_ms": 1, "kind": "escort.plan", "subject": "A", "signer": "kz-kgd/officer", "id": "00"}
+        entries = [{**entry, "index": index} for index in range(before - 1, max(-1, before - 201), -1)]
+        route.fulfill(json={"entries": entries, "next": entries[-1]["index"] or None})
+
+    page.route("**/v1/entries?*", answer)
+    page.reload()  # drops what was preloaded
+    settled(page)
+    go(page, "#/log")
+    expect(page.locator(".table-foot")).to_contain_text("200+")
+    assert [int(row[0]) for row in download(page)[1:]] == list(range(449, -1, -1))
+    page.unroute_all(behavior="ignoreErrors")

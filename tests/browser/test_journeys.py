@@ -1,0 +1,41 @@
+"""The verification page says of every journey what `comity verify` says."""
+
+import json
+import subprocess
+from pathlib import Path
+
+from comity.api._messages import catalogue
+from comity.contracts.proofs._journey.check import RESULTS
+from comity.contracts.proofs._journey.comparison import DIFFERENCES
+from comity.contracts.proofs._journey.file import MAX_LEGS, TAG
+from comity.contracts.proofs.file_verifier import Context, verify_file
+from comity.ledger.cbor import encode
+from tests.contracts.proofs.journey_support import journeys
+
+
+def test_the_catalogue_has_the_texts_of_the_command_line():
+    english = {code: texts[0] for code, texts in catalogue("verify").items()}
+    assert {kind: english[f"journey.{kind}"] for kind in DIFFERENCES} == DIFFERENCES
+    assert {name: english[f"journey.result.{name}"] for name in RESULTS} == RESULTS
+
+
+def test_the_page_and_the_command_agree_on_every_journey(node, tmp_path):
+    malformed = ([], [1], [journeys().first] * (MAX_LEGS + 1))
+    cases = journeys().cases | {str(len(legs)): (encode((TAG, legs)), journeys().policies) for legs in malformed}
+    given = {name: [each.hex() for each in (file, *policies)] for name, (file, policies) in cases.items()}
+    (tmp_path / "cases.json").write_text(json.dumps(given))
+    command = ["--no-warnings", Path(__file__).with_name("journeys.mjs"), tmp_path / "cases.json"]
+    done = subprocess.run([node, *command], capture_output=True, text=True, timeout=240, check=False)
+    assert done.returncode == 0, done.stderr
+    reports = json.loads(done.stdout)
+    for name, (file, (policy, *others)) in cases.items():
+        expected, report = verify_file(file, "", Context(policy, 0, other_policies=tuple(others))), reports[name]
+        assert (report["holds"], report["summary"]) == (expected.holds, expected.summary), name
+        for key in ("gaps", "differences"):
+            findings = [{k: v for k, v in each.items() if k != "text"} for each in expected.facts.get(key, ())]
+            assert report.get(key, []) == findings, name
+        for got, check in zip(report["checks"], expected.checks, strict=True):
+            assert (got["name"], got["verdict"]) == (check.name, check.verdict.value), name
+            assert got["detail"] == check.detail or check.name not in ("links", "load"), name
+        assert report["notChecked"] == list(expected.not_checked), name
+        assert not [text for text in report["said"] if "{" in text or text.startswith("journey.")], name

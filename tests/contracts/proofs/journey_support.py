@@ -1,0 +1,297 @@
+"""Ledgers in memory for any two countries, with real contracts and signatures, and journeys across them."""
+
+import itertools
+import tempfile
+from functools import cache
+from hashlib import sha256
+from pathlib import Path
+
+from comity.api.certificates.builder import certificate_of_archive
+from comity.contracts.catalogue import default_versions
+from comity.contracts.declaration._citations import CITATION_KIND
+from comity.contracts.declaration.goods_list import fold_if_large
+from comity.contracts.execute import genesis_state
+from comity.contracts.proofs._journey.file import encode_journey
+from comity.contracts.proofs.certificate import parse_certificate
+from comity.ledger.archive.export import export_archive
+from comity.ledger.chain.chain import Chain
+from comity.ledger.store.interface import MemoryStore
+from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
+from comity.ledger.tlog.cosignature import cosign
+from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
+from comity.ledger.tlog.note import COSIGNATURE_V1, ED25519, Note, NoteSigner, format_note, format_vkey
+from tests.api import tales
+from tests.contracts import corridor as c
+from tests.contracts.crossings import START_MS, RealLedger, corridor_registrar
+from tests.ledger.corridor import seed
+
+T = 1_000_000
+DAY_MS = 86_400_000
+APPLES, PASTE, CIRCUITS = "080810", "200290", "854231"
+BOX = c.make_container(1)
+ROLES = ("customs.officer", "declarant", "carrier", "terminal")
+
+
+def citation(certificate, ucr, **changes):
+    parsed = parse_certificate(certificate)
+    document = {"kind": CITATION_KIND, "number": f"{parsed.mrn} {ucr}", "name": parsed.genesis.origin}
+    return document | {"sha256": sha256(certificate).digest()} | changes
+
+
+def content(tonnes=19, cites=(), goods=None, origin="CN", destination="AZ", **more):
+    """`goods` has the net tonnes of each code."""
+    items = goods or {APPLES: tonnes - 2, PASTE: 1}
+    return {
+        "consignor": "Yili Fruit",
+        "consignee": "Baku Foods",
+        "origin": origin,
+        "destination": destination,
+        "gross_mass_g": round(tonnes * T),
+        "goods": [{"hs": hs, "description": "goods", "mass_g": round(net * T)} for hs, net in items.items()],
+        "containers": [],
+        **({"documents": list(cites)} if cites else {}),
+        **more,
+    }
+
+
+class Border(RealLedger):
+    """The ledger on which goods go from `home` to `partner`. Another `founder` has other keys under the same name."""
+
+    def __init__(self, home, partner, day=0, founder=""):
+        self.home, self.partner = home, partner
+        self.origin = f"comity.example/{home}-{partner}".lower()
+        self._signers = {side: NoteSigner(seed(f"{founder} {self.origin} {side}")) for side in (home, partner)}
+        self._logs = {side: NoteSigner(seed(f"{founder} {self.origin} {side} log")) for side in (home, partner)}
+        parameters = {"posts": " ".join(sorted(f"{side}/POST" for side in self._signers))}
+        authorities = tuple(map(self._authority, (home, partner)))
+        self.genesis = Genesis(self.origin, START_MS, authorities, parameters, default_versions())
+        self.chain = Chain.open(MemoryStore())
+        self.chain.initialise(self.genesis, genesis_state(self.genesis))
+        self.time_ms, self._count, self._numbers = START_MS + (30 + day) * DAY_MS, 0, itertools.count(1)
+        self.block(self._enrolment(side, role) for side in (home, partner) for role in ROLES)
+
+    def _authority(self, side):
+        name = self.authority(side)
+        validator = GenesisValidator(f"{name}-1", self._signers[side].public_key)
+        registrar = corridor_registrar(f"{name}/registrar").public.cose_key
+        ca = sha256(name.encode()).digest()
+        return GenesisAuthority(
+            name, side, self._logs[side].public_key, ca, f"{name}/registrar", registrar, (validator,)
+        )
+
+    def _enrolment(self, side, role):
+        payload = {"key": tales.key_of(self.who(side, role)).public.cose_key, "roles": [role]}
+        return self.sign("registry.enrol", f"{self.authority(side)}/registrar", self.who(side, role), payload)
+
+    def authority(self, side):
+        return f"{side.lower()}-customs"
+
+    def who(self, side, role):
+        return f"{self.authority(side)}/officer" if role == "customs.officer" else f"{side.lower()}/{role}"
+
+    @property
+    def policy(self):
+        names = {f"{self.authority(side)}-1": key for side, key in self._signers.items()}
+        lines = [f"log {format_vkey(self._logs[self.home].verifier(self.origin, ED25519))}"]
+        lines += [f"witness {name} {format_vkey(key.verifier(name, COSIGNATURE_V1))}" for name, key in names.items()]
+        return "\n".join([*lines, f"group both all {' '.join(names)}", "quorum both", ""]).encode()
+
+    def note(self):
+        checkpoint, at_s = Checkpoint(self.origin, self.size, self.chain.root), self.time_ms // 1000
+        lines = [log_signature(key, checkpoint) for key in self._logs.values()]
+        lines += [cosign(key, f"{self.authority(side)}-1", checkpoint, at_s) for side, key in self._signers.items()]
+        return format_note(Note(checkpoint_body(checkpoint), tuple(lines)))
+
+    def certificate(self, mrn, **options):
+        with tempfile.TemporaryDirectory() as folder:
+            export_archive(self.chain, Path(folder) / "archive", self.policy, self.note())
+            return certificate_of_archive(Path(folder) / "archive", self.policy, mrn, **options)
+
+    def _number(self, side, serial):
+        if side == "CN":
+            return f"94302026{int(side == self.partner)}{serial:09}"  # the ninth digit marks an import
+        return c.make_kz_number(serial) if side == "KZ" else c.make_ucr(serial)
+
+    def declare(self, declared, ucr=None):
+        serial = next(self._numbers)
+        ucr, officer = ucr or f"{self.home}26-{serial}", self.who(self.home, "customs.officer")
+        sides = {"home": self.authority(self.home), "partner": self.authority(self.partner)}
+        recognition = c.decision(1, number=self._number(self.partner, serial))
+        steps = (
+            ("lodge", self.who(self.home, "declarant"), {**sides, "content": declared}),
+            ("register", officer, {}),
+            ("accept", officer, {"number": self._number(self.home, serial)}),
+            ("release", officer, {"version": 1}),
+            ("recognise", self.who(self.partner, "customs.officer"), recognition),
+        )
+        self.block(self.sign(f"declaration.{event}", who, ucr, payload) for event, who, payload in steps)
+        return ucr
+
+    def carry(self, ucrs, tonnes=19, until="forward", seals=("CN0000001",), containers=(), weighed=True, **changes):
+        """Take a truck as far as an event, and return its MRN. Unless that is `unload`, its seals stay on."""
+        serial = next(self._numbers)
+        mrn, places = (
+            c.make_mrn(serial, self.home),
+            [f"{side}/POST@46000000,8{n}000000" for n, side in enumerate(self._logs)],
+        )
+        officer, far_officer = (self.who(side, "customs.officer") for side in self._logs)
+        gate, far_gate = (self.who(side, "terminal") for side in self._logs)
+        plan = {
+            "declarations": list(ucrs),
+            "manned": True,
+            "vehicle": "KZ/777ABC18",
+            "carrier": self.who(self.home, "carrier"),
+            "receiver": self.who(self.partner, "carrier"),
+            "containers": list(containers),
+            "exit_post": places[0],
+            "entry_post": places[1],
+            "route": places,
+            "corridor_m": 500,
+            "limit_to_border_s": 86_400,
+            "limit_to_destination_s": 86_400,
+        }
+        mass = {"mass_g": round((15 + tonnes) * T)} if weighed else {"not_weighed": "out of order"}
+        read = {"seals": [{"id": each, "state": "intact"} for each in seals], **mass}
+        ending = ("unload", far_officer, {**read, "as_declared": True})
+        steps = [
+            ("plan", officer, plan | changes),
+            ("load", gate, {"containers": list(containers), **mass, **({"tare_g": 15 * T} if weighed else {})}),
+            ("seal", gate, {"seals": [{"id": each, "class": "H"} for each in seals], "photo_sha256": c.PHOTO}),
+            ("start", officer, {}),
+            ("reach_border", gate, {}),
+            ("offer", gate, {**read, "photo_sha256": c.PHOTO}),
+            ("accept", far_gate, read),
+            ("arrive", far_gate, {}),
+            ending if until == "unload" else ("forward", far_officer, {**read, "onward": ONWARD}),
+        ]
+        steps = steps[: [event for event, _, _ in steps].index(until) + 1]
+        self.block(self.sign(f"escort.{event}", who, mrn, payload) for event, who, payload in steps)
+        return mrn
+
+    def cross(self, declared, tonnes=19, **carried):
+        """Declare goods and carry them. Return the certificate and the UCR."""
+        ucr = self.declare(declared)
+        return self.certificate(self.carry([ucr], tonnes, **carried)), ucr
+
+
+ONWARD = {"country": "GE", "number": "TD-1"}
+
+
+def chain_of(countries):
+    """Return the certificates and trust files of one load that crosses these countries."""
+    certificates, policies, cites = [], [], []
+    for day, (home, partner) in enumerate(itertools.pairwise(countries)):
+        border = Border(home, partner, day)
+        certificate, ucr = border.cross(content(cites=cites, origin=countries[0], destination=countries[-1]))
+        cites = [citation(certificate, ucr)]
+        certificates.append(certificate)
+        policies.append(border.policy)
+    return certificates, policies
+
+
+class Journeys:
+    """Honest, careless and dishonest journeys from China to Azerbaijan. Each is a file, and the trust files."""
+
+    def __init__(self):
+        self.policies = [Border("CN", "KZ").policy, Border("KZ", "AZ").policy]
+        self.first, self.ucr = Border("CN", "KZ").cross(content())
+        self.cited = citation(self.first, self.ucr)
+        self.second = self.onward()
+        self.cases = {}
+        for part in (self._files, self._loads, self._consolidations, self._first_legs):
+            part()
+
+    def add(self, name, *certificates, policies=None):
+        self.cases[name] = (encode_journey(certificates), policies or self.policies)
+
+    def onward(self, declared=None, tonnes=19, border=None, **carried):
+        declared = declared or content(cites=[self.cited])
+        return (border or Border("KZ", "AZ", 3)).cross(declared, tonnes, until="unload", **carried)[0]
+
+    def _files(self):
+        first, second = self.first, self.second
+        self.add("whole", first, second)
+        self.add("without the first leg", second)
+        self.add("without the last leg", first)
+        self.add("reordered", second, first)
+        self.add("repeated", first, first, second)
+        self.add("last leg repeated", first, second, second)
+        self.add("swapped", Border("CN", "KZ", 1).cross(content())[0], second)
+        self.add("forged", first.replace(b"KZ/777ABC18", b"KZ/999ABC18"), second)
+        self.add("no certificate", b"\x80", second)
+        self.add("no trust file", first, second, policies=self.policies[1:])
+        self.add("no trust file for the last leg", first, second, policies=self.policies[:1])
+        impostor = Border("CN", "KZ", founder="impostor")
+        false, ucr = impostor.cross(content())
+        citing = self.onward(content(cites=[citation(false, ucr)]))
+        self.add("same name", false, citing)
+        self.add("same name, both trusted", false, citing, policies=[impostor.policy, *self.policies])
+        uncited = self.onward(content())
+        self.add("uncited", first, uncited)
+        self.add("uncited alone", uncited)
+        self.add("another movement cited", first, self.onward(content(cites=[self.cited | {"number": "X Y"}])))
+        border = Border("KZ", "AZ", 3)
+        mrn = border.carry([border.declare(content(cites=[self.cited]))], until="start")
+        self.add("under way", first, border.certificate(mrn))
+        self.add("hidden", first, border.certificate(mrn, declarations=False))
+
+    def _loads(self):
+        first, cites = self.first, [self.cited]
+        self.add("7 t lost", first, self.onward(tonnes=12))
+        self.add("7 t not declared", first, self.onward(content(12, cites), 12))
+        self.add("within tolerance", first, self.onward(tonnes=18.905))
+        self.add("beyond tolerance", first, self.onward(tonnes=18.904))
+        self.add("circuits", first, self.onward(content(19, cites, {CIRCUITS: 18})))
+        self.add("proportions", first, self.onward(content(19, cites, {APPLES: 1, PASTE: 17})))
+        self.add("resealed", first, self.onward(seals=["KZ9999999"]))
+        self.add("seal added", first, self.onward(seals=["CN0000001", "KZ9999999"]))
+        self.add("reloaded", first, self.onward(vehicle="KZ/111AAA02", trailer="KZ/22BBB02"))
+        self.add("unweighed", first, self.onward(weighed=False))
+        self.add("origin changed", first, self.onward(content(19, cites, origin="KZ")))
+        self.add("too early", first, self.onward(border=Border("KZ", "AZ", -2)))
+        self.add("other goods cited", first, self.onward(content(cites=[citation(first, "CN26-9")])))
+        border = Border("UZ", "AZ", 3)
+        self.add("country skipped", first, self.onward(border=border), policies=[*self.policies, border.policy])
+
+    def _consolidations(self):
+        border, half = Border("KZ", "AZ", 3), content(9.5, [self.cited])
+        self.add("cited twice", self.first, self.onward(border=border), self.onward(border=border))
+        self.add("split", self.first, *(self.onward(half, 9.5, border) for _ in range(2)))
+        ucrs = [border.declare(content(cites=[self.cited])), border.declare(content(5, origin="KZ"))]
+        self.add("goods added", self.first, border.certificate(border.carry(ucrs, 24)))
+        china = Border("CN", "KZ")
+        two = [china.cross(content()) for _ in range(2)]
+        merged = self.onward(content(38, [citation(*each) for each in two]), 38)
+        self.add("merged", two[0][0], two[1][0], merged)
+        for name, destination in (("groupage", "AZ"), ("goods exchanged", "KZ")):
+            ucrs = [china.declare(content(10)), china.declare(content(9, destination=destination))]
+            first = china.certificate(china.carry(ucrs))
+            border = Border("KZ", "AZ", 3)
+            second = content(9, [citation(first, ucrs[1])]) if name == "groupage" else content(9, origin="KZ")
+            onward = [border.declare(content(10, [citation(first, ucrs[0])])), border.declare(second)]
+            self.add(name, first, border.certificate(border.carry(onward)))
+
+    def _first_legs(self):
+        def add(name, first, ucr, **carried):
+            declared = content(cites=[citation(first, ucr)], containers=list(carried.get("containers", ())))
+            self.add(name, first, self.onward(declared, **carried))
+
+        add("unloaded", *Border("CN", "KZ").cross(content(), until="unload"))
+        add("not crossed", *Border("CN", "KZ").cross(content(), until="start"))
+        add(
+            "without net masses", *Border("CN", "KZ").cross(content() | {"goods": [{"hs": APPLES, "description": "x"}]})
+        )
+        many = content(goods={f"{hs}{n:04}": 0.1 for hs in (APPLES, PASTE) for n in range(60)})
+        add("goods list", *Border("CN", "KZ").cross(fold_if_large("CN26-1", many, bytes)[0]))
+        many["goods"][1]["tariff_codes"] = [{"country": "CN", "code": many["goods"][1]["hs"]}]
+        add("goods list with national codes", *Border("CN", "KZ").cross(fold_if_large("CN26-1", many, bytes)[0]))
+        boxed = Border("CN", "KZ").cross(content(containers=[BOX]), containers=[BOX])
+        add("another tractor", *boxed, containers=[BOX], vehicle="AZ/10AA100")
+        add("another container", *boxed, containers=[c.make_container(2)])
+        china = Border("CN", "KZ")
+        mrn = china.carry([ucr := china.declare(content())], until="accept")
+        china.must("escort.read", "kz/terminal", mrn, {"mass_g": 27 * T})
+        add("open finding", china.certificate(mrn), ucr)
+
+
+journeys = cache(Journeys)

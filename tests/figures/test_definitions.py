@@ -1,0 +1,251 @@
+"""Each definition of docs/figures.md, on a case whose right answer is known."""
+
+from collections import Counter
+
+import pytest
+
+from comity.api.tables._schema import TABLES, time_text
+from comity.contracts.queries.dwell import DAY_MS, date_text, day_of
+from comity.nodes.execution import state_lists
+from comity.nodes.exit_status import EXIT_USAGE
+from tests.api.tables.log_support import built, rows
+from tests.benchmarks import overview
+from tests.contracts import corridor as c
+from tests.contracts.crossings import CROSSED, DECLARED
+from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, STEPPE, WHY, T
+from tests.figures.ledger_support import (
+    BAKETU,
+    BAKHTY,
+    KHORGOS,
+    POSTS,
+    SECOND_ROUTE,
+    ChainedBorder,
+    commands_of,
+    gateway_of,
+)
+
+DAYS = {"from": date_text(day_of(c.NUMBERS_MS) - 3), "to": date_text(day_of(c.NUMBERS_MS) + 3)}
+MONTHS = dict.fromkeys(DAYS, date_text(day_of(c.NUMBERS_MS))[:7])
+FIGURES = ("now", "dwell", "dwell/passages", "wait", "trade", "mirror", "traffic", "traffic/crossings", "vehicles")
+
+
+async def crossed_tonnes(ask, **query):
+    listed = await ask("statistics/traffic/crossings", **DAYS, **query)
+    return {each["mrn"]: each["mass_g"] / T for each in listed["crossings"]}
+
+
+@pytest.mark.parametrize("escort", [4, 5])
+async def test_traffic_counts_the_goods_that_crossed_and_not_the_vehicle_or_a_new_carrier(escort):
+    p = ChainedBorder(escort)
+    ordinary, corrected = p.trip(p.declare(), "discharged"), p.trip(p.declare(), "discharged")
+    p.rule(corrected, "delivered", goods_g=20 * T)
+    on_paper, plan = p.plan(p.declare(), on_paper=True)
+    p.do("plan", KZ_SYSTEM, on_paper, plan)
+    p.rule(on_paper, "delivered", goods_g=30 * T)
+    at_home, other = p.trip(p.declare(), "started"), p.enrol("kz/carrier/other", "carrier")
+    p.do("amend", KZ, at_home, {"carrier": other, **WHY})
+    p.do("consent", other, at_home)
+    async with gateway_of(p) as ask:
+        assert await crossed_tonnes(ask) == {ordinary: 30, on_paper: 30, corrected: 20}
+        traffic = await ask("statistics/traffic", **DAYS)
+        assert (traffic["trucks"], traffic["mass_g"]) == (3, 80 * T)
+        assert [each["mass_g"] for each in (await ask("fleet"))["trips"] if each["mrn"] == at_home] == [30 * T]
+
+
+@pytest.mark.parametrize(("escort", "declaration"), [(1, 1), (2, 1), (3, 2)])
+async def test_a_ledger_of_an_early_version_has_the_same_figures_everywhere(escort, declaration, tmp_path):
+    p = ChainedBorder(versions={"registry": 1, "governance": 1, "declaration": declaration, "escort": escort})
+    for step in (*DECLARED, *CROSSED):
+        p.must(*step)
+        p.now_ms += 59_000
+    sent = [kind.removeprefix("escort.") for kind, *_ in CROSSED]
+    minutes, mass_g = sent.index("accept") - sent.index("reach_border"), CROSSED[sent.index("load")][3]["mass_g"]
+    async with gateway_of(p) as ask:
+        assert await crossed_tonnes(ask, post=BAKETU) == {c.MRN: mass_g / T}
+        assert (await ask("statistics/wait", **DAYS))["p50_ms"] == minutes * 60_000
+        trade = await ask("statistics/trade", post=BAKHTY, **MONTHS)
+    assert [each["declared_g"] for each in trade["figures"]] == [33 * T]
+    assert commands_of(p, tmp_path)("trade", post=BAKHTY, **MONTHS) == trade
+    with built(tmp_path, p.entries()) as database:
+        assert [(row["crossed_g"], row["border_wait_s"]) for row in rows(database, "movements")] == [
+            (mass_g, minutes * 60)
+        ]
+
+
+@pytest.mark.parametrize("escort", [4, 5])
+@pytest.mark.parametrize(("gate", "officer", "minutes"), [(GATE, KZ, (25, 2)), (FAR, CN, (0, 27))])
+async def test_an_open_finding_is_the_delay_of_the_side_that_must_answer_it(escort, gate, officer, minutes):
+    p = ChainedBorder(escort)
+    mrn = p.trip(p.declare(), "at_border")
+    p.do("offer", GATE, mrn, p.weighed(mrn, 43.65 if gate == GATE else 45))
+    if gate == FAR:
+        p.do("read", FAR, mrn, p.weighed(mrn, 43.65))
+    p.wait(25 * 60)
+    p.answer(officer, mrn, "misread")
+    p.wait(2 * 60)
+    p.do("accept", FAR, mrn, p.weighed(mrn, 45))
+    async with gateway_of(p) as ask:
+        took = {each["interval"]: each["all"]["p50_ms"] for each in (await ask("statistics/dwell", **DAYS))["figures"]}
+    assert (took["offer"] // 60_000, took["answer"] // 60_000) == minutes
+    assert took["offer"] + took["answer"] == took["border"]
+
+
+async def test_the_median_counts_each_truck_once_and_has_a_baseline_only_where_one_is_set(tmp_path):
+    p = ChainedBorder()
+    for minutes, route in ((10, {}), (40, SECOND_ROUTE), (20, {}), (30, {})):
+        mrn = p.trip(p.declare(), "at_border", **route)
+        p.wait(minutes * 60 - 2)
+        p.on(mrn, "discharged")
+    async with gateway_of(p, baselines={KHORGOS: (3_600_000, "survey")}) as ask:
+        found = [await ask("statistics/wait", post=post, **DAYS) for post in ("", BAKETU, KHORGOS)]
+    assert [(each["count"], each["p50_ms"] / 60_000, each["baseline"]) for each in found] == [
+        (4, 20, None),
+        (3, 20, None),
+        (1, 40, {"p50_ms": 3_600_000, "source": "survey"}),
+    ]
+    assert "median 0:20:00 of 4" in commands_of(p, tmp_path)("dwell", as_json=False, **DAYS).output
+
+
+async def test_midnight_divides_the_crossings_at_any_offset_and_averages_begin_with_the_first(monkeypatch):
+    monkeypatch.setattr(state_lists, "_PAGE_MAX_TOTALS", 1)
+    p = ChainedBorder()
+    day = day_of(p.now_ms) + 1
+    for minute in (-40, -9, -5, 1):
+        p.now_ms = day * DAY_MS + minute * 60_000
+        p.trip(p.declare(), "discharged")
+    monkeypatch.setattr("comity.api.gateway.routes._reports.traffic.today", lambda _: day + 1)
+    async with gateway_of(p) as ask:
+        for offset_min, trucks in ((0, [3, 1]), (7, [2, 2]), (15, [1, 3])):
+            traffic = await ask("statistics/traffic", utc_offset_min=offset_min, **DAYS)
+            assert ([each["trucks"] for each in traffic["figures"]], traffic["days"]) == (trucks, 3)
+        first = await ask("statistics/traffic/crossings", limit=3, **DAYS)
+        rest = await ask("statistics/traffic/crossings", limit=3, cursor=first["next"], **DAYS)
+        assert (len({each["mrn"] for each in first["crossings"] + rest["crossings"]}), rest["next"]) == (4, None)
+
+
+async def test_one_post_filters_the_queue_the_map_and_the_lists():
+    p = ChainedBorder()
+    near, far = p.trip(p.declare(), "sealed"), p.trip(p.declare(), "sealed", **SECOND_ROUTE)
+    p.do("declaration.lodge", AGRO, "WAITING-1", {"home": "kz-kgd", "partner": "cn-gacc", "content": p.content(5)})
+    async with gateway_of(p) as ask:
+        for post, mrns in (("", {near, far}), (BAKETU, {near}), (KHORGOS, {far})):
+            for path, name in (("fleet", "trips"), ("trips", "trips"), ("movements", "movements")):
+                assert {each["mrn"] for each in (await ask(path, post=post))[name]} == mrns, path
+            assert {each["subject"] for each in (await ask("work", post=post))["work"]} == {*mrns, "WAITING-1"}
+            assert +Counter((await ask("counts", post=post))["work"]) == {"escort": len(mrns), "declaration": 1}
+            assert (await ask("statistics/now", post=post))["movements"]["sealed"] == len(mrns)
+
+
+async def test_a_filter_that_cannot_be_applied_is_refused(tmp_path):
+    p = ChainedBorder()
+    async with gateway_of(p) as ask:
+        assert (await ask("statistics/posts"))["posts"] == sorted(POSTS)
+        for path in (*(f"statistics/{name}" for name in FIGURES), "work", "counts", "fleet", "trips", "movements"):
+            assert "KZ/BAKHTY" in (await ask(path, 400, post="KZ/BAKTY"))["detail"], path
+        for path in (f"statistics/{name}" for name in FIGURES):
+            assert "'posts'" in (await ask(path, 400, posts=BAKHTY))["detail"], path
+            await ask(path, 400, post=[BAKHTY, KHORGOS])
+            await ask(path, 404, STEPPE)
+        await ask("declarations", 400, post=BAKHTY)
+    command = commands_of(p, tmp_path)
+    for name in ("dwell", "trade", "traffic"):
+        result = command(name, as_json=False, post="KZ/BAKTY")
+        assert (result.exit_code, "KZ/BAKHTY" in result.output) == (EXIT_USAGE, True), name
+
+
+async def test_a_vehicle_is_abroad_from_its_handover_until_it_crosses_back(monkeypatch):
+    monkeypatch.setattr(state_lists, "_PAGE_MAX_TOTALS", 2)
+    p = ChainedBorder()
+    p.trip(p.declare(), "discharged", vehicle="KZ/111AAA01")
+    again = p.trip(p.declare(), "discharged", vehicle="KZ/111AAA01", **SECOND_ROUTE)
+    p.trip(p.declare(), "discharged", vehicle="CN/A12345")  # it has gone home
+    p.trip(p.declare(), "offered", vehicle="KZ/222AAA01")
+    returned = p.trip(p.declare(), "handed_over", vehicle="KZ/333AAA01")
+    p.do("send_back", CN, returned, WHY)
+    p.do("take_back", GATE, returned, p.weighed(returned, 45))
+    swapped = p.trip(p.declare(), "handed_over", vehicle="fleet/AGV-7")
+    p.do("amend", CN, swapped, {"vehicle": "CN/B54321", **WHY})
+    async with gateway_of(p) as ask:
+        found = (await ask("statistics/vehicles"))["vehicles"]
+        assert [(each["vehicle"], each["mrn"], each["host"]) for each in found] == [
+            ("KZ/111AAA01", again, "cn-gacc"),
+            ("fleet/AGV-7", swapped, "cn-gacc"),
+        ]
+        assert found[0]["since_ms"] == p.movement(again).custody.since_ms
+        assert (await ask("statistics/vehicles", post=KHORGOS))["vehicles"] == found[:1]
+        assert (await crossed_tonnes(ask))[returned] == 0
+
+
+async def test_transit_is_apart_and_a_net_mass_counts_however_it_is_stated(tmp_path):
+    p = ChainedBorder()
+    item = {"hs": "100199", "description": "wheat"}
+    p.declare(21, goods=[item | {"quantities": [{"amount": "1", "unit": "H87"}]}], net_mass_g=20 * T)
+    p.declare(16, goods=[item | {"quantities": [{"amount": "15000", "unit": "KGM"}], "origin": "RU"}])
+    transit = {p.declare(7, destination="UZ"), p.declare(4, procedure={"kind": "transit"})}
+    async with gateway_of(p) as ask:
+        found = [await ask("statistics/trade", transit=each, **MONTHS) for each in (False, True)]
+        listed = await ask("declarations", month=MONTHS["to"], transit=True)
+    assert [[each["declared_g"] / T for each in report["figures"]] for report in found] == [[35], [11]]
+    assert {each["ucr"] for each in listed["declarations"]} == transit
+    assert commands_of(p, tmp_path)("trade", "--transit", **MONTHS) == found[1]
+    with built(tmp_path, p.entries()) as database:
+        query = "SELECT flow, sum(declared_g) / 1e6 FROM trade GROUP BY 1 ORDER BY 1"
+        assert database.sql.execute(query).fetchall() == [("bilateral", 35), ("transit", 11)]
+        assert Counter(row["origin"] for row in rows(database, "goods")) == {None: 3, "RU": 1}
+
+
+async def test_the_mirror_shows_the_importers_heading_and_compares_only_stated_masses():
+    p = ChainedBorder()
+    compared, unstated = p.declare(30), p.declare(20)
+    figures = {"goods": [{"hs": "870190", "mass_g": 29 * T}]}
+    for number, ucr, more in (
+        (1, compared, {"figures": figures}),
+        (2, unstated, {"figures": figures}),
+        (3, unstated, {}),
+    ):
+        p.do("declaration.declare_import", CN_SYSTEM, ucr, {"number": c.make_cn_number(900 + number), **more})
+    async with gateway_of(p) as ask:
+        found = (await ask("statistics/mirror", **MONTHS))["figures"]
+        listed = await ask("declarations", month=MONTHS["to"], heading="8701", imported=True)
+    assert [(each["heading"], each["declared_g"], each["compared_g"], each["imported_g"]) for each in found] == [
+        ("8433", 50 * T, 30 * T, 0),
+        ("8701", 0, 0, 29 * T),
+    ]
+    assert [each["ucr"] for each in listed["declarations"]] == [compared]
+
+
+async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():
+    p = ChainedBorder(phytosanitary="10")
+    p.certificate(100)
+    ucr = p.wheat(30)
+    async with gateway_of(p) as ask:
+        assert (await ask(f"declarations/{ucr}/required-documents"))["written_off"] == []
+        mrn = p.trip(ucr, "discharged", mass=44.99)
+        for path in (f"declarations/{ucr}", f"movements/{mrn}"):
+            (found,) = (await ask(f"{path}/required-documents"))["written_off"]
+            assert (found["number"], found["mrn"], found["amount"]) == ("1", mrn, 29_990_000)
+
+
+def test_a_period_has_every_version_of_its_declarations(tmp_path):
+    p = ChainedBorder()
+    ucr, lodged_ms = p.declare(), p.now_ms
+    p.now_ms += 2 * DAY_MS
+    p.correct(ucr, 25)
+    with built(tmp_path, p.entries()) as database:
+        for name in ("versions", "goods"):
+            assert [row[1] for row in database.rows(TABLES[name], "", time_text(lodged_ms))] == [1, 2]
+
+
+async def test_the_overview_reads_as_much_of_the_store_whatever_came_before():
+    reads = []
+    for days in (overview.DAYS + 1, 3 * overview.DAYS):
+        p = overview.ledger(days, 1)
+        found, iterate, get = [], p.store.iterate, p.store.get
+        p.store.get = lambda key, get=get, found=found: found.append(key) or get(key)
+        p.store.iterate = lambda *bounds, read=iterate, found=found, **order: (
+            found.append(row) or row for row in read(*bounds, **order)
+        )
+        async with gateway_of(p) as ask:
+            assert await overview.load_overview(ask, p) == overview.DAYS
+        reads.append(len(found))
+    assert 100 < reads[1] <= 1.1 * reads[0]

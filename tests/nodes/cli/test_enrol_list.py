@@ -1,0 +1,35 @@
+"""`comity enrol --list` lets no role of customs pass unnoticed among trucks."""
+
+from contextlib import nullcontext
+from types import SimpleNamespace
+
+import click
+import pytest
+from click.testing import CliRunner
+
+from comity.ledger.algorithms import PrivateKey
+from comity.nodes.cli import _enrol_list
+
+
+@pytest.mark.parametrize(
+    ("is_interactive", "answer", "states"),
+    [(True, "n", ["enrolled", "failed"]), (True, "y", ["enrolled"] * 2), (False, "", ["enrolled"] * 2)],
+)
+def test_a_registrar_among_trucks_gets_a_warning_and_at_a_terminal_a_question(
+    tmp_path, monkeypatch, is_interactive, answer, states
+):
+    truck, hidden = (PrivateKey.generate().public for _ in range(2))
+    sheet = tmp_path / "trucks.csv"
+    sheet.write_text(f"id,key,role\nkz/a,{truck.cose_key.hex()},\nkz/b,{hidden.cose_key.hex()},customs.registrar")
+    client = SimpleNamespace(parameters=lambda: {"parameters": []}, participant=lambda _: {"record": {"country": "KZ"}})
+    monkeypatch.setattr(_enrol_list, "open_client", lambda *_: nullcontext(client))
+    monkeypatch.setattr(_enrol_list, "private_key", lambda _: None)
+    monkeypatch.setattr(_enrol_list, "_compare", lambda *_: {"state": "new"})
+    monkeypatch.setattr(_enrol_list, "_send", lambda *given: {each.row: {"state": "enrolled"} for each in given[3]})
+    monkeypatch.setattr(_enrol_list, "_is_interactive", lambda: is_interactive)
+    results = []
+    command = click.Command("enrol", callback=lambda: results.extend(_enrol_list.enrol_list("", "", "", sheet, (), {})))
+    warnings = CliRunner().invoke(command, input=answer, catch_exceptions=False).stderr
+    assert [each["state"] for each in results] == states
+    assert (warnings.count("WARNING"), "row 3 enrols kz/b as customs.registrar" in warnings) == (1, True)
+    assert f"{int.from_bytes(hidden.kid[:10]):025}" in warnings.replace(" ", "")

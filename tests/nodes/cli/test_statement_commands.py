@@ -1,0 +1,187 @@
+"""`comity declaration`, `comity movement` and `comity enrol --request`, on a ledger in memory."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import shlex
+from contextlib import nullcontext
+from types import SimpleNamespace
+
+import pytest
+
+from comity.api.client.http import ClientError
+from comity.contracts.catalogue import CONTRACTS, default_versions
+from comity.contracts.declaration.views import declaration_view
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.queries import governed_settings
+from comity.ledger.algorithms import PrivateKey
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli import participant
+from comity.nodes.cli._enrol_request import key_digits
+from comity.nodes.cli._statements.commands import declaration, movement
+from comity.nodes.cli.official_documents import _session
+from tests.contracts import corridor as c
+from tests.contracts.corridors_support import PILOT, pilot_with
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, SILK, STEPPE
+from tests.contracts.escort.v5.border_support import Border, under
+from tests.nodes.cli_support import run
+
+PARTIES = f"--vehicle kz/123abc02 --manned --no-containers --carrier {STEPPE} --receiver {SILK}"
+BASIS = "--legal-basis '\"Pilot, second phase\",4,2025-07-01' --reason-code checked"
+
+
+class Gateway:
+    """Answers the commands' requests from a ledger, and runs the commands."""
+
+    def __init__(self, key):
+        self.ledger, self.key, self.sent, self.requests, self.bases = under(Border()), key, [], [], []
+        self.ledger.govern("corridor", PILOT)
+
+    def submit(self, raw, wait):
+        statement = parse_statement(raw)
+        outcome = self.ledger.send(statement.kind, statement.iss, statement.sub, statement.payload)
+        if outcome is not Outcome.ACCEPTED:
+            raise ClientError(f"{outcome.fact}: {self.ledger.detail}")
+        self.sent.append(statement.payload)
+        return SimpleNamespace(id="", index=1, state="final", height=1, block_time_ms=0, duplicate=False)
+
+    def status(self):
+        sides = [{"name": "kz-kgd", "country": "KZ"}, {"name": "cn-gacc", "country": "CN"}]
+        return {"authorities": sides, "genesis_sha256": "ab" * 32}
+
+    def parameters(self):
+        return {"parameters": governed_settings.parameters_view(self.ledger.state.records)}
+
+    def governance(self):
+        return {"contracts": governed_settings.contracts_view(self.ledger.state.records), "legal_basis": self.bases}
+
+    def participant(self, name):
+        found = self.ledger.participant(name)
+        return {"record": {"authority": found.authority, "country": found.country}}
+
+    def declaration(self, ucr):
+        return {"record": declaration_view(self.ledger.declaration(ucr))}
+
+    def movement(self, mrn):
+        return {"record": self.ledger.view(mrn)}
+
+    def _enrolment_requests(self):
+        return self.requests
+
+    def run(self, who, line):
+        return run(
+            *shlex.split(line), "--gateway=http://gateway", "--as", who, "--key", self.key, "--ledger", "ab" * 32
+        )
+
+    def must(self, who, line):
+        result = self.run(who, f"{line} --json")
+        assert result.exit_code == 0, result.output
+        return json.loads(result.stdout)
+
+    def refuses(self, who, line):
+        before, result = len(self.sent), self.run(who, line)
+        assert (result.exit_code, len(self.sent)) in ((1, before), (2, before))
+        return result.output
+
+
+@pytest.fixture
+def gateway(tmp_path, monkeypatch):
+    (tmp_path / "key").write_bytes(PrivateKey.generate().to_pem())
+    fake = Gateway(tmp_path / "key")
+    for module in (_session, participant):
+        monkeypatch.setattr(module, "open_client", lambda *_: nullcontext(fake))
+    return fake
+
+
+def test_a_truck_crosses_by_options_alone(gateway, tmp_path):
+    (photo := tmp_path / "seals.jpg").write_bytes(b"a photo")
+    mrn = gateway.must(KZ, f"movement plan --declaration {gateway.ledger.declare(30)} {PARTIES}")["subject"]
+    plan = gateway.sent[-1]
+    assert (mrn[2:4], plan["vehicle"], plan["corridor_m"]) == ("KZ", "KZ/123ABC02", 150)
+    assert plan["route"][:2] == ["KZ/BAKHTY@46672000,82735000", "KZ/VIA-1@46679000,82758000"]
+    gateway.must(KZ, f"movement load {mrn} --no-containers --mass-kg 45000.5 --tare-kg 15000")
+    assert gateway.sent[-1] == {"containers": [], "mass_g": 45_000_500, "tare_g": 15_000_000}
+    gateway.must(KZ, f"movement seal {mrn} --seal hs1,H --photo {photo}")
+    assert gateway.sent[-1]["photo_sha256"] == hashlib.sha256(b"a photo").digest()
+    for who, step in ((KZ, "start"), (GATE, "reach-border")):
+        gateway.must(who, f"movement {step} {mrn}")
+    assert "missing: --seal or --no-seals" in gateway.refuses(KZ, f"movement offer {mrn} --mass-kg 45000")
+    read = f"{mrn} --seal HS1,intact --mass-kg 45000"
+    gateway.must(KZ, f"movement offer {read}")
+    assert gateway.must(CN, f"movement accept {read}")["state"] == "handed_over"
+    gateway.must(CN, f"movement arrive {mrn}")
+    assert gateway.must(CN, f"movement unload {read} --as-declared")["state"] == "discharged"
+
+
+def test_a_plan_asks_for_its_posts_when_there_is_a_choice(gateway):
+    gateway.ledger.govern("corridor", pilot_with())
+    gateway.ledger.govern("posts", "CNBKT KZ/BAKHTY KZ/DOSTYK CNALP")
+    plan = f"movement plan --empty --tare-kg 15000 {PARTIES}"
+    assert "--exit-post, one of KZ/BAKHTY, KZ/DOSTYK" in gateway.refuses(KZ, plan)
+    assert "faces the exit post: CNALP" in gateway.refuses(KZ, f"{plan} --exit-post KZ/DOSTYK --entry-post CNBKT")
+    gateway.must(KZ, f"{plan} --entry-post CNALP --limit-to-border 2h")
+    sent = gateway.sent[-1]
+    assert (sent["exit_post"], sent["limit_to_border_s"]) == ("KZ/DOSTYK@45250000,82480000", 7_200)
+
+
+def test_without_a_corridor_file_a_plan_states_its_limits(gateway):
+    gateway.ledger.govern("corridor", "none")
+    plan = f"movement plan --empty --tare-kg 15000 {PARTIES}"
+    assert "missing: --corridor-m; --limit-to-border" in gateway.refuses(KZ, plan)
+    assert gateway.must(KZ, f"{plan} --corridor-m 500 --limit-to-border 90min")["state"] == "planned"
+
+
+@pytest.mark.parametrize(
+    ("options", "said"),
+    [
+        ("load --mass-kg 33,066", "without separators"),
+        ("load --mass-kg 1.0005", "expected a number"),
+        ("load --container CSQU3054384", "check digit 3"),
+        ("load --container CSQU3054383 --no-containers", "got both"),
+        ("offer --seal HS1", "got no state"),
+        ("offer --seal HS1,intact,more", "got also 'more'"),
+        ("offer --seal HS1,fine", "one of intact"),
+        ("resume --limit 90", "with s, min, h or d"),
+        ("rule --happened 2026-11-22T14:05", "with its zone"),
+        ("seal --photo nowhere.jpg", "expected a file"),
+    ],
+)
+def test_a_doubtful_value_is_refused(gateway, options, said):
+    assert said in gateway.refuses(KZ, f"movement {options} {c.MRN}")
+
+
+def test_a_decision_is_never_about_a_version_that_the_officer_has_not_named(gateway):
+    first, second = (gateway.ledger.declare(30, recognised=False) for _ in range(2))
+    shown = gateway.must(CN, f"declaration recognise {first} --number '9405 2026 1 000000777' {BASIS}")
+    assert shown["state"] == "released, recognition: recognised"
+    assert (gateway.sent[-1]["version"], gateway.sent[-1]["legal_basis"]["agreement"]) == (1, "Pilot, second phase")
+    gateway.ledger.do("declaration.correct", KZ, second, {"content": gateway.ledger.content(31), "reason": "weighed"})
+    recognise = f"declaration recognise {second} --number 940520261000000778 --reason-code checked"
+    assert "add --version 2" in gateway.refuses(CN, recognise)
+    assert "missing: --legal-basis" in gateway.refuses(CN, f"{recognise} --version 2")
+    gateway.bases.append({"agreement": "Pilot", "article": "4", "dates": [{"effective": "2025-07-01"}]})
+    gateway.must(CN, f"{recognise} --version 2")
+
+
+@pytest.mark.parametrize(("group", "name"), [(declaration, "declaration"), (movement, "escort")])
+def test_every_event_has_a_command_whose_options_differ(group, name):
+    events = {each.replace("_", "-") for each in CONTRACTS[name, default_versions()[name]].schemas}
+    elsewhere = {"lodge", "request-amendment", "correct", "attach", "position"}
+    assert {each for each in events - group.commands.keys() if not each.endswith("-import")} <= elsewhere
+    for command in group.commands.values():
+        flags = [flag for each in command.params for flag in (*each.opts, *each.secondary_opts)]
+        assert len(set(flags)) == len(flags), command.name
+        assert len({each.name for each in command.params}) == len(command.params), command.name
+
+
+def test_a_request_is_enrolled_by_its_key_and_as_the_registrar_says(gateway):
+    wanted, other = PrivateKey.generate().public, PrivateKey.generate().public
+    request = {"participant": "kz-kgd/new", "roles": ["customs.registrar"], "enrolled": False}
+    gateway.requests.append(request | {"key": other.cose_key.hex(), "thumbprint": wanted.kid.hex()})
+    enrol = f"enrol --request {key_digits(wanted)} --role customs.officer --participant"
+    assert "no request" in gateway.refuses("kz-kgd/registrar", f"{enrol} kz-kgd/new")
+    gateway.requests.append(request | {"key": wanted.cose_key.hex()})
+    assert "asks for --participant kz-kgd/new" in gateway.refuses("kz-kgd/registrar", f"{enrol} kz-kgd/old")
+    gateway.must("kz-kgd/registrar", f"{enrol} kz-kgd/new")
+    assert gateway.sent == [{"key": wanted.cose_key, "roles": ["customs.officer"]}]
