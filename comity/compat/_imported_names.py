@@ -26,12 +26,18 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "GOODS_ITEM_3": "contracts.declaration.v3.payloads:GOODS_ITEM_3",
     },
     "api.gateway._server.serve": {
+        "Problem": "api.problems:Problem",
         "add_GatewayServicer_to_server": "api.proto.gateway_pb2_grpc:add_GatewayServicer_to_server",
     },
     "api.gateway.files.opening": {
         "find_box": "api.attachments.envelope:find_box",
         "open_envelope": "api.attachments.envelope:open_envelope",
         "parse_envelope": "api.attachments.envelope:parse_envelope",
+    },
+    "api.gateway.files.store": {
+        "HASH_BYTES": "api.attachments.kinds:HASH_BYTES",
+        "decode": "ledger.cbor:decode",
+        "encode": "ledger.cbor:encode",
     },
     "api.gateway.routes._proofs.certificates": {
         "CourseSelector": "contracts.proofs.certificate_selection:CourseSelector",
@@ -43,6 +49,16 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "api.history": {
         "Course": "contracts.escort.timeline:Course",
         "introduces_courses": "contracts.queries._timelines:introduces_timelines",
+    },
+    "api.inbound.inputs": {
+        "Receipt": "api.formats.decmessage.receipts:Receipt",
+        "decmessage": "api.formats:decmessage",
+        "is_receipt": "api.formats.decmessage.receipts:is_receipt",
+        "message_references": "api.formats.decmessage.receipts:message_references",
+        "read_receipts": "api.formats.decmessage.receipts:read_receipts",
+    },
+    "api.inbound.procedure": {
+        "Receipt": "api.formats.decmessage.receipts:Receipt",
     },
     "contracts.declaration.numbers": {
         "NATIONAL_NUMBERS": "contracts.kernel.identifiers:NATIONAL_NUMBERS",
@@ -86,7 +102,6 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "contracts.queries.lists": {
         "ACCEPTED": "contracts.declaration.record:ACCEPTED",
-        "CLEARED": "contracts.declaration.record:CLEARED",
         "RELEASED": "contracts.declaration.record:RELEASED",
         "UNDER_CONTROL": "contracts.declaration.record:UNDER_CONTROL",
         "net_masses": "contracts.declaration.v3.net_mass:net_masses",
