@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import click
@@ -49,15 +48,6 @@ def movement() -> None:
     """
 
 
-def _show(session: Session, value: dict[str, Any], lines: Iterable[str]) -> None:
-    """Print JSON or plain lines. Line breaks are escaped, so that a record's text cannot imitate a line of ours."""
-    if session.as_json:
-        click.echo(json.dumps(value, indent=2))
-        return
-    for line in lines:
-        click.echo(line.replace("\n", "\\n"))
-
-
 def _record(session: Session, contract: str, subject: str) -> dict[str, Any]:
     fetch = session.client.declaration if contract == "declaration" else session.client.movement
     return dict(fetch(subject)["record"])
@@ -96,7 +86,7 @@ def _send(session: Session, contract: Contract, event: str, typed: str | None, g
         raise
     state = _state_after(session, contract.name, subject)
     result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index, "state": state}
-    _show(session, result, [f"{subject}: {state or 'recorded'} (entry {receipt.index})"])
+    session.show(result, [f"{subject}: {state or 'recorded'} (entry {receipt.index})"])
 
 
 def _event_command(contract: Contract, event: str) -> click.Command:
@@ -138,7 +128,7 @@ def _show_command(contract: str) -> click.Command:
     def command(session: Session, subject: str) -> None:
         """Show the record as it is now."""
         record = _record(session, contract, canonical_identifier(parse, subject, noun))
-        _show(session, record, _lines("", record))
+        session.show(record, _lines("", record))
 
     return command
 

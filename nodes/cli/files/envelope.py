@@ -386,8 +386,12 @@ def printable(value: Any) -> str:
 
     It also escapes the control characters and text-direction marks that JSON leaves unchanged.
     """
-    written = json.dumps(value, ensure_ascii=False)
-    return "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in written)
+    return _printable_line(json.dumps(value, ensure_ascii=False))
+
+
+def _printable_line(text: str) -> str:
+    """Escape the characters with which an untrusted text could imitate another line or control the terminal."""
+    return "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in text)
 
 
 def _print_fields(openings: tuple[Opening, ...]) -> None:

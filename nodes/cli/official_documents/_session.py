@@ -17,7 +17,7 @@ from comity.contracts.official_documents.ids import ID_PATTERN, document_id, par
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyLocation
 from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
-from comity.nodes.cli.files.envelope import printable
+from comity.nodes.cli.files.envelope import _printable_line
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import canonical_identifier, read_policy, stop
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
@@ -89,7 +89,7 @@ class Session:
             click.echo(json.dumps(value, indent=2))
             return
         for line in lines:
-            click.echo(printable(line))
+            click.echo(_printable_line(line))
 
 
 def with_session(function: Callable[..., None]) -> Callable[..., None]:

@@ -114,6 +114,11 @@ def test_a_truck_crosses_by_options_alone(gateway, tmp_path):
     assert gateway.must(CN, f"movement unload {read} --as-declared")["state"] == "discharged"
 
 
+def test_a_record_is_shown_as_plain_lines_that_its_text_cannot_imitate(gateway, monkeypatch):
+    monkeypatch.setattr(gateway, "movement", lambda _: {"record": {"state": "held", "note": '"a"\nstate: \x1b[2K'}})
+    assert gateway.run(KZ, f"movement show {c.MRN}").stdout == 'state: held\nnote: "a"\\nstate: \\u001b[2K\n'
+
+
 def test_a_plan_asks_for_its_posts_when_there_is_a_choice(gateway):
     gateway.ledger.govern("corridor", pilot_with())
     gateway.ledger.govern("posts", "CNBKT KZ/BAKHTY KZ/DOSTYK CNALP")
