@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from comity.contracts._corridors.in_force import corridor_gaps, corridor_of
+from comity.contracts.governance.payloads import MAX_PARAMETER_CHARS
 from comity.contracts.kernel.parameters import PARAMETERS, _route_contradiction, genesis_parameters
 from comity.ledger.errors import Misuse
 from comity.ledger.tlog.entry import Genesis
@@ -16,7 +17,11 @@ _NEEDED_VERSIONS = {"governance": 5, "escort": 5}
 def corridor_refusal(
     parameters: Mapping[str, int | str], contracts: Mapping[str, int], countries: Sequence[str] = ()
 ) -> str | None:
-    """Return why a network cannot be founded with this corridor file. Terms alone name no `countries`."""
+    """Return why a network cannot be founded with these parameters. Terms alone name no `countries`."""
+    for name, value in sorted(parameters.items()):
+        # The genesis record allows more for the corridor's sake, but verifiers of 0.3.0 would refuse it.
+        if name != "corridor" and len(str(value)) > MAX_PARAMETER_CHARS:
+            return f"parameter {name}: expected at most {MAX_PARAMETER_CHARS} characters, got {len(str(value))}"
     if "corridor" not in parameters:
         return None
     try:

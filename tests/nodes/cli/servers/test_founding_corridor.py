@@ -27,6 +27,12 @@ def test_released_options_still_found_a_network_and_warn(tmp_path):
     assert all(each in result.stderr for each in ("RU has no border post", "RU has no time zone", "3 authorities"))
 
 
+def test_only_a_corridor_may_be_longer_than_release_0_3_0_reads(tmp_path):
+    posts = " ".join(f"KZ/POST-{number:011}" for number in range(60))
+    result = init(tmp_path, "--parameter", f"posts=CNBKT {posts}")
+    assert (result.exit_code, "posts: expected at most 1024 characters" in result.stderr) == (2, True)
+
+
 @pytest.mark.parametrize(
     ("options", "said"),
     [
