@@ -37,7 +37,8 @@ export function demoLink() {
 }
 
 function participantId(role, name) {
-  const authority = health.value.status?.authority ?? "kz-kgd";
+  const authority = health.value.status?.authority;
+  if (!authority) return name;
   return role.startsWith("customs.") ? `${authority}/${name}` : `${countryOf(authority).toLowerCase()}/${role}/${name}`;
 }
 

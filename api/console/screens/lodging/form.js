@@ -68,7 +68,6 @@ import { FileReading, saveAnswers, savedAnswers } from "./sheet.js";
 const UCR_PATTERN = "^[A-Z0-9/-]{1,35}$";
 export const CONTAINER_PATTERN = "^[A-Z]{3}[UJZR][0-9]{7}$";
 export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
-const FREQUENT_CURRENCIES = [DEFAULT_CURRENCY, "CNY", "KZT", "EUR", "RUB"];
 
 function FromFile({ form, kind }) {
   const [reading, setReading] = useState(/** @type {any} */ (null));
@@ -143,7 +142,7 @@ function Totals({ form, field }) {
   const chooser = form.intercepted({
     set: (_, code) => code && form.replace(withCurrency(form.values, code)),
   });
-  const currencies = [...new Set([...FREQUENT_CURRENCIES, currency, ...Intl.supportedValuesOf("currency")])];
+  const currencies = [...new Set([DEFAULT_CURRENCY, currency, ...Intl.supportedValuesOf("currency")])];
   const sums = valueSums(withPrices(form.values).goods);
   const mismatch = invoiceConcern(withPrices(form.values));
   const takeSum = html`<${Button} small data-take-sum onClick=${() => form.set("content.value", sums[0])}>${t("lodge.take_sum")}<//>`;

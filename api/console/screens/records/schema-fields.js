@@ -84,7 +84,7 @@ function CurrencyField(props) {
     if (value?.toUpperCase() !== props.current?.toUpperCase()) props.form.set(amount, undefined);
   };
   const form = Object.assign(Object.create(props.form), { set });
-  return html`<${TextField} ...${props} form=${form} pattern="^[A-Z]{3}$" suggestions=${["USD", "CNY", "KZT", "EUR", "RUB"]} />`;
+  return html`<${TextField} ...${props} form=${form} pattern="^[A-Z]{3}$" suggestions=${Intl.supportedValuesOf("currency")} />`;
 }
 
 function ObjectField({ form, name, schema, label, optional }) {
