@@ -1,7 +1,8 @@
 """Finds a registrar's key whose replacement all authorities have approved, but which is not in force yet.
 
-The ledger counts the wait in blocks, so on an idle network it may have no end. Whatever is decided outside the ledger
-must not wait for it: a key that is replaced without overlap may be in a thief's hands.
+The ledger counts the wait in blocks. On an idle network it may have no end, if the proposal names a far height or
+`governance` is older than 5. Whatever is decided outside the ledger must not wait for it: a key that is replaced
+without overlap may be in a thief's hands.
 """
 
 from __future__ import annotations

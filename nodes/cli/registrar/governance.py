@@ -205,7 +205,8 @@ def approve(
         record = client.proposal(proposal_id)["record"]
         named = _proposal_reference(record, statement)
         _verify_proposal(client, proposal_id, record, signed_by)
-        missing = [line for line in client.governance()["missing"] if f"({proposal_id})" in line]
+        settings = client.governance()
+        missing = [line for line in settings["missing"] if f"({proposal_id})" in line]
         if missing and not without_release:
             stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_FAILED)
         payload = named | membership_signature(key, record["changes"])
@@ -216,7 +217,20 @@ def approve(
         record = client.proposal(proposal_id)["record"]
     if not as_json:
         click.echo(_summary_line(record))
+        if record["state"] == "approved":
+            click.echo(f"  {_how_blocks_follow(settings['contracts'])}")
         announce_handover(record["changes"], gateway)
+
+
+def _how_blocks_follow(contracts: list[dict[str, Any]]) -> str:
+    from comity.contracts.governance._idle_blocks import SINCE_VERSION
+
+    if any(each["name"] == "governance" and each["version"] >= SINCE_VERSION for each in contracts):
+        return "An idle ledger makes the last effect_lead_blocks blocks before that height itself, about one a second."
+    return (
+        f"Before governance {SINCE_VERSION}, an idle ledger makes no blocks: accepted statements advance the height, "
+        "rejected ones do not."
+    )
 
 
 def _proposal_reference(record: dict[str, Any], statement: str | None) -> dict[str | int, Any]:

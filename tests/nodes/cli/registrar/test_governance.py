@@ -380,6 +380,12 @@ def test_a_closed_proposal_is_shown_without_a_deadline() -> None:
     assert _summary_line(record) == "kz/1: a road: approved: takes effect at height 9"
 
 
+@pytest.mark.parametrize(("version", "said"), [(4, "makes no blocks"), (5, "one a second")])
+def test_an_approval_says_whether_an_idle_ledger_reaches_the_height(version, said) -> None:
+    contracts = [{"name": "escort", "version": 5}, {"name": "governance", "version": version}]
+    assert said in commands._how_blocks_follow(contracts)
+
+
 @pytest.mark.parametrize("kind", ["registrar_key", "log_key", "ca", "parameter"])
 def test_an_approved_change_of_keys_says_that_it_waits_for_blocks(kind) -> None:
     record = {"id": "kz/1", "title": "stolen", "state": "approved", "effect_height": 9, "reason": "", "lapses_ms": None}
