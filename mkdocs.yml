@@ -36,7 +36,7 @@ validation:
   anchors: warn
 nav:
   - Home: [index.md, start/practice.md, demo.md, changelog.md]
-  - Carrier: [start/carrier.md, proofs.md, devices.md]
+  - Carrier: [start/carrier.md, proofs.md, journeys.md, devices.md]
   - Declarant: [start/declarant.md, national-formats.md, spreadsheets.md, declarations.md, privacy.md]
   - Officer: [start/officer.md, console.md, movements.md, decmessage.md, official-documents.md, governance.md, dwell-times.md]
   - Operator:

@@ -15,24 +15,20 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from hashlib import sha256
-from io import BytesIO
 from typing import Any
 
 from reportlab.lib.colors import Color, HexColor
 from reportlab.lib.enums import TA_RIGHT
-from reportlab.lib.pagesizes import A4
 from reportlab.lib.units import mm
 from reportlab.platypus import (
-    BaseDocTemplate,
     Flowable,
-    Frame,
     KeepTogether,
-    PageTemplate,
     Paragraph,
     Spacer,
     Table,
 )
 
+from comity.api.certificates._pages import catalogue_texts, chosen_languages, render
 from comity.api.certificates._tables import (
     _BREAK_BEFORE_HEADING,
     _CELL_PADDING,
@@ -45,10 +41,7 @@ from comity.api.certificates._timeline_sections import is_delayed, timeline_sect
 from comity.api.certificates.check_summary import check_findings, not_checked, signers
 from comity.api.certificates.graphics import (
     AUTHORITY_COLORS,
-    FOOT,
     GAP,
-    HEIGHT,
-    MARGIN,
     QR_SIZE,
     WIDTH,
     CustodyBar,
@@ -75,18 +68,16 @@ from comity.api.certificates.translations import (
 )
 from comity.api.certificates.typography import (
     BAND,
-    CHINESE,
     FAINT,
-    FONT,
     INK,
     RULE,
     escape_markup,
     make_paragraph,
-    register_fonts,
     style_of,
 )
 from comity.api.certificates.typography import BOLD as BOLD  # released here
 from comity.contracts._corridors.in_force import corridor_of
+from comity.contracts.declaration._citations import Citation
 from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.escort.incidents import INCIDENTS, SAME
@@ -94,9 +85,10 @@ from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Certificate
 from comity.contracts.proofs.certificate_check import CertificateReport, check_certificate
+from comity.contracts.proofs.certificate_facts import _cited_legs
 from comity.contracts.proofs.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
 from comity.contracts.proofs.disclosure import commitments_in, parse_disclosure
-from comity.ledger.errors import Misuse, Untrue
+from comity.ledger.errors import Untrue
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.note import encode_base64
 from comity.ledger.tlog.policy import Policy, parse_policy
@@ -141,10 +133,21 @@ def certificate_pdf(
     `corridor` names the posts and zones; by default it is that of the genesis record. Raises Untrue with the first
     check that fails.
     """
-    languages = tuple(dict.fromkeys((language, second or language)))
-    for each in languages:
-        if each not in LANGUAGES:
-            raise Misuse(f"language: expected one of {', '.join(LANGUAGES)}, got {each[:20]}")
+    languages = chosen_languages(language, second)
+    document = _verified_document(policy, raw, disclosures, languages, corridor)
+    title, author = f"Crossing certificate {document.mrn}", ", ".join(document.ordered_authorities())
+    return render([document], languages, title=title, author=author, sha256_hex=sha256(raw).hexdigest())
+
+
+def _verified_document(
+    policy: bytes,
+    raw: bytes,
+    disclosures: Sequence[bytes],
+    languages: Sequence[str],
+    corridor: Corridor | None = None,
+    followed: Mapping[Citation, int] | None = None,
+) -> _Document:
+    """`followed` has the citations that were checked, each with the position of its leg in the journey."""
     report = check_certificate(policy, raw)
     for check in report.checks:
         if check.verdict is not Verdict.HOLDS:
@@ -152,24 +155,10 @@ def certificate_pdf(
     if report.certificate is None or report.story is None:
         raise Untrue("certificate_does_not_hold", "the certificate has no movement history")
     shown = _disclosed(report.certificate, disclosures)
-    told = [statement.payload for _, statement in report.certificate.statements]
-    opened: list[Any] = [opening.value for openings in shown.values() for opening in openings]
-    if isinstance(report.story, RecordedHistory):
-        opened += [timeline_sections(report.story, each) for each in languages]
-    out = BytesIO()
-    places = [LANGUAGES.index(each) for each in languages]
-    own = [said[place] for key, said in WORDS.items() if key.startswith(_OWN_WORDS) for place in places]
     corridor = corridor or corridor_of(report.certificate.genesis.parameters)
-    own += [corridor.post_name(report.story.plan[name], each) for name in _POSTS for each in languages]
-    texts = (*TITLES, *own, *_texts(told), *_texts(opened))
-    token = CHINESE.set(register_fonts(character for text in texts for character in text))
-    try:
-        _Document(
-            out, report.certificate, raw, report, report.story, shown, languages, parse_policy(policy), corridor
-        ).write()
-    finally:
-        CHINESE.reset(token)
-    return out.getvalue()
+    return _Document(
+        report.certificate, raw, report, report.story, shown, languages, parse_policy(policy), corridor, followed or {}
+    )
 
 
 def _texts(value: Any) -> Iterator[str]:
@@ -206,7 +195,6 @@ class _Document:
 
     def __init__(
         self,
-        out: BytesIO,
         certificate: Certificate,
         raw: bytes,
         report: CertificateReport,
@@ -215,11 +203,12 @@ class _Document:
         languages: Sequence[str],
         policy: Policy,
         corridor: Corridor,
+        followed: Mapping[Citation, int],
     ) -> None:
+        self._followed = followed
         self._corridor = corridor
         self._languages = languages
         self._policy = policy
-        self._out = out
         self._certificate = certificate
         self._raw = raw
         self._report = report
@@ -227,9 +216,11 @@ class _Document:
         self._shown = shown
         self._authorities = {each.name: each.country for each in certificate.genesis.authorities}
         self._colors = {
-            name: AUTHORITY_COLORS[n % len(AUTHORITY_COLORS)] for n, name in enumerate(self._ordered_authorities())
+            name: AUTHORITY_COLORS[n % len(AUTHORITY_COLORS)] for n, name in enumerate(self.ordered_authorities())
         }
         self._digest = sha256(raw).hexdigest()
+        self.mrn = story.mrn
+        self.footer = f"{story.mrn}   SHA-256 {self._digest}"
 
     def _in_all_languages(self, said: Callable[[str], str]) -> str:
         return join_translations(self._languages, said)
@@ -245,50 +236,27 @@ class _Document:
     def _mass(self, mass_g: int) -> str:
         return self._in_all_languages(lambda language: mass(mass_g, language))
 
-    def _ordered_authorities(self) -> list[str]:
+    def ordered_authorities(self) -> list[str]:
         return sorted(self._authorities, key=lambda name: (name != self._story.departure, name))
 
-    def write(self) -> None:
-        document = BaseDocTemplate(
-            self._out,
-            pagesize=A4,
-            leftMargin=MARGIN,
-            rightMargin=MARGIN,
-            topMargin=MARGIN,
-            bottomMargin=FOOT,
-            title=f"Crossing certificate {self._story.mrn}",
-            author=", ".join(self._ordered_authorities()),
-            subject=f"SHA-256 {self._digest}",
-            creator="comity",
-            invariant=1,
-        )
-        frame = Frame(MARGIN, FOOT, WIDTH, HEIGHT, 0, 0, 0, 0)
-        document.addPageTemplates([PageTemplate("page", [frame], onPage=self._foot)])
-        parts: list[Flowable] = [*self._head(), *self._custody(), *self._record_sections()]
-        parts += [*self._declarations(), *self._timeline(), *self._seals(), *self._incidents(), *self._checked()]
-        document.build(parts)
+    def texts(self) -> Iterator[str]:
+        story, languages = self._story, self._languages
+        yield from (*TITLES, *catalogue_texts(_OWN_WORDS, languages))
+        yield from (self._corridor.post_name(story.plan[name], each) for name in _POSTS for each in languages)
+        yield from _texts([statement.payload for _, statement in self._certificate.statements])
+        yield from _texts([opening.value for openings in self._shown.values() for opening in openings])
+        if isinstance(story, RecordedHistory):
+            yield from _texts([timeline_sections(story, each) for each in languages])
 
-    def _foot(self, canvas: Any, document: Any) -> None:
-        canvas.saveState()
-        canvas.setStrokeColor(RULE)
-        canvas.line(MARGIN, 14 * mm, MARGIN + WIDTH, 14 * mm)
-        canvas.setFillColor(FAINT)
-        canvas.setFont(FONT, 6.5)
-        canvas.drawString(MARGIN, 10.5 * mm, f"{self._story.mrn}   SHA-256 {self._digest}")
-        for text, height, align in (
-            (self._t("paper.page", n=document.page), 9.7 * mm, TA_RIGHT),
-            (self._t("paper.alone"), 6.7 * mm, 0),
-        ):
-            line = make_paragraph(text, 6.5, color=FAINT, align=align)
-            line.wrap(WIDTH, FOOT)
-            line.drawOn(canvas, MARGIN, height)
-        canvas.restoreState()
+    def flowables(self) -> list[Flowable]:
+        parts = [*self._head(), *self._custody(), *self._record_sections(), *self._declarations(), *self._citations()]
+        return [*parts, *self._timeline(), *self._seals(), *self._incidents(), *self._checked()]
 
     # ---- sections
 
     def _head(self) -> list[Flowable]:
         story = self._story
-        names = ", ".join(f"{name} ({self._authorities[name]})" for name in self._ordered_authorities())
+        names = ", ".join(f"{name} ({self._authorities[name]})" for name in self.ordered_authorities())
         title = self._t("paper.certificate")
         spoken = {"en", *(each for country in self._authorities.values() for each in self._corridor.languages(country))}
         titles = [translate(each, "paper.certificate") for each in LANGUAGES if each in spoken]
@@ -408,6 +376,20 @@ class _Document:
             ]
         return parts
 
+    def _citations(self) -> list[Flowable]:
+        rows = []
+        for subject, cited in _cited_legs(self._report):
+            at = self._followed.get(cited)
+            verdict = self._t("paper.cited.not_checked") if at is None else self._t("paper.cited.checked", leg=at + 1)
+            what = f"{cited.number}, {cited.ledger or '?'}, SHA-256 {cited.sha256.hex() or '?'}"
+            # The verdict comes first, because the rest is the signer's own text.
+            rows.append((subject, f"{verdict} {what}"))
+        return (
+            [_BREAK_BEFORE_HEADING, _title(self._t("paper.cited")), _pairs(rows, 48 * mm), Spacer(0, GAP)]
+            if rows
+            else []
+        )
+
     def _declaration(self, declaration: DeclarationHistory) -> Table:
         t = self._t
         content = declaration.content
@@ -490,7 +472,7 @@ class _Document:
         return self._in_all_languages(lambda language: translate(language, "paper.net", mass=mass(mass_g, language)))
 
     def _timeline(self) -> list[Flowable]:
-        countries = [self._authorities[name] for name in self._ordered_authorities()]
+        countries = [self._authorities[name] for name in self.ordered_authorities()]
         countries = [country for country in dict.fromkeys(countries) if offset(country, self._corridor)]
         sides = [f"{country}, {offset(country, self._corridor)}" for country in countries]
         head = [self._t("paper.utc"), *sides, *(self._t(f"paper.{name}") for name in ("what", "by", "entry"))]

@@ -79,6 +79,12 @@ def in_order_of_travel(checked: Sequence[CheckedLeg]) -> list[CheckedLeg]:
     return ordered
 
 
+def cited_positions(checked: Sequence[CheckedLeg], at: int) -> dict[Citation, int]:
+    """Return the citations of one leg that name another leg of the file, each with that leg's position."""
+    links = _Links(checked)
+    return {each: cited for _, each in _citations(checked[at].leg) if (cited := links.position_of(each)) is not None}
+
+
 def _citations(leg: Leg | None) -> Iterator[tuple[DeclaredGoods, Citation]]:
     for goods in filter(None, leg.declarations.values()) if leg else ():
         yield from ((goods, each) for each in goods.citations)
@@ -93,11 +99,11 @@ class _Links:
         self._citing: dict[tuple[int, str], list[tuple[int, str]]] = {}
         for at, leg in self.legs.items():
             for goods, citation in _citations(leg):
-                if (cited := self._position_of(citation)) is not None:
+                if (cited := self.position_of(citation)) is not None:
                     self._citing.setdefault((cited, citation.ucr), []).append((at, goods.ucr))
         self._cited = {at for at, _ in self._citing}
 
-    def _position_of(self, citation: Citation) -> int | None:
+    def position_of(self, citation: Citation) -> int | None:
         at = self._positions.get(citation.sha256)
         return at if at is not None and self._checked[at].mrn == citation.mrn else None
 
@@ -120,7 +126,7 @@ class _Links:
             if not goods.citations and goods.origin != leg.from_country:
                 yield Difference("missing_start", ucr, goods.origin, leg.from_country)
             for citation in goods.citations:
-                cited = self._position_of(citation)
+                cited = self.position_of(citation)
                 if cited is None or cited > at:
                     yield Difference("missing_leg" if cited is None else "order", citation.number)
             if is_known and (at, ucr) not in self._citing and goods.destination != leg.to_country:
@@ -139,7 +145,7 @@ class _Links:
             yield from irregularities(leg.transport)
 
     def _arrival(self, citation: Citation, onward: DeclaredGoods) -> Arrival | None:
-        at = self._position_of(citation)
+        at = self.position_of(citation)
         if at is None or at not in self.legs:
             return None
         others = {ucr for _, ucr in self._citing[at, citation.ucr]} - {onward.ucr}

@@ -1,4 +1,4 @@
-"""The commands `comity journey`: join crossing certificates into one journey file."""
+"""The commands `comity journey`: join crossing certificates into one journey file, and print it."""
 
 from __future__ import annotations
 
@@ -6,12 +6,13 @@ from pathlib import Path
 
 import click
 
-from comity.contracts.proofs._journey.check import in_order_of_travel, link, verification_of
+from comity.contracts.proofs._journey.check import RESULTS, in_order_of_travel, link, verification_of
 from comity.contracts.proofs._journey.file import MAX_JOURNEY_BYTES, START, encode_journey, parse_journey
 from comity.contracts.proofs._journey.legs import HOLDS, by_ledger, check_leg
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
+from comity.nodes.cli.proofs import _printing
 from comity.nodes.cli.proofs.verify import report
 from comity.nodes.exit_status import EXIT_FAILED
 
@@ -30,7 +31,7 @@ _policies_option = click.option(
 
 @click.group()
 def journey() -> None:
-    """Join the crossing certificates of a journey into one file."""
+    """Join the crossing certificates of a journey into one file, and print it."""
 
 
 @journey.command("make")
@@ -60,6 +61,38 @@ def journey_make(files: tuple[Path, ...], policy_paths: tuple[Path, ...], out: P
     by_hash = {leg.sha256: raw for raw, leg in legs.items()}
     write_new(out, encode_journey([by_hash[leg.sha256] for leg in ordered]), _FILE_MODE)
     report([(out, verification_of(link(ordered)))], as_json)
+
+
+@journey.command("pdf")
+@click.argument("file", type=_FILE)
+@_policies_option
+@click.option("--out", required=True, type=_FILE, help="File to write the PDF to.")
+@_printing.disclosure_option
+@_printing.language_option
+def journey_pdf(
+    file: Path, policy_paths: tuple[Path, ...], out: Path, disclosures: tuple[Path, ...], languages: tuple[str, ...]
+) -> None:
+    """Verify the journey in FILE and print it as one PDF: the result, and then the certificate of each leg.
+
+    The PDF is written if every leg holds. If the journey is not finished or has differences, its first page says so.
+    Needs the extra `certificate`.
+
+    Exit status: 0 the journey holds, 1 it does not, 2 usage error, 3 a file or the extra is unavailable.
+    """
+    language, second = _printing.first_and_second(languages)
+    from comity.api.certificates import _journey_pdf
+
+    policies, raw = [read_policy(path) for path in policy_paths], read_small_file(file, MAX_JOURNEY_BYTES)
+    if not raw.startswith(START):
+        stop(f"{file}: expected a journey file; `comity crossing pdf` prints one certificate", EXIT_FAILED)
+    try:
+        pdf, found = _journey_pdf.journey_pdf(policies, raw, _printing.read_disclosures(disclosures), language, second)
+    except LedgerError as error:
+        stop(f"{file}: {error}; nothing was written", EXIT_FAILED)
+    write_new(out, pdf, _FILE_MODE)
+    click.echo(f"{out}: {len(pdf)} bytes; journey {found.countries}: {RESULTS[found.result]}")
+    if found.result != HOLDS:
+        raise SystemExit(EXIT_FAILED)
 
 
 def _certificates(file: Path) -> tuple[bytes, ...]:

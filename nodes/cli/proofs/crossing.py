@@ -19,6 +19,7 @@ from comity.nodes.cli._corridor import corridor_option
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
+from comity.nodes.cli.proofs import _printing
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 FILE = click.Path(path_type=Path, dir_okay=False)
@@ -130,22 +131,8 @@ def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
 @click.argument("file", type=FILE)
 @click.option("--policy", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust.")
 @click.option("--out", required=True, type=FILE, help="File to write the PDF to.")
-@click.option(
-    "--disclosure",
-    "disclosures",
-    multiple=True,
-    type=FILE,
-    help="A disclosure: the PDF shows its private fields. Repeat for each.",
-)
-@click.option(
-    "--language",
-    "languages",
-    type=click.Choice(("en", "ru", "kk", "zh")),
-    default=("en",),
-    show_default=True,
-    multiple=True,
-    help="English, Russian, Kazakh or Chinese; give it twice for two languages.",
-)
+@_printing.disclosure_option
+@_printing.language_option
 @corridor_option("A corridor file with the names of posts and the time zones, if they have changed since founding.")
 def crossing_pdf(
     file: Path,
@@ -162,15 +149,13 @@ def crossing_pdf(
 
     Exit status: 0 success, 1 verification failed, 2 usage error, 3 a file or the extra is unavailable.
     """
-    if len(languages) > 2:
-        raise click.UsageError("--language: expected one or two languages")
+    language, second = _printing.first_and_second(languages)
     from comity.api.certificates.pdf import certificate_pdf
-    from comity.contracts.proofs.disclosure import MAX_DISCLOSURE_BYTES
 
     policy = read_policy(policy_path)
     try:
-        opened = [read_small_file(each, MAX_DISCLOSURE_BYTES) for each in disclosures]
-        pdf = certificate_pdf(policy, read_small_file(file), opened, languages[0], languages[-1], corridor)
+        opened = _printing.read_disclosures(disclosures)
+        pdf = certificate_pdf(policy, read_small_file(file), opened, language, second, corridor)
     except LedgerError as error:
         stop(f"{file}: {error}", EXIT_FAILED)
     write_new(out, pdf, FILE_MODE)

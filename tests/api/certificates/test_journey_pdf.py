@@ -1,0 +1,66 @@
+"""A printed journey says what the verifier says, and a printed certificate never vouches for what it cites."""
+
+from hashlib import sha256
+
+import pypdfium2
+import pytest
+
+from comity.api.certificates._journey_pdf import journey_pdf
+from comity.api.certificates.pdf import certificate_pdf
+from comity.contracts.proofs._journey.file import encode_journey
+from comity.ledger.errors import Untrue
+from tests.contracts.proofs.journey_support import Border, citation, content
+
+
+def pages(pdf):
+    return [" ".join(each.get_textpage().get_text_range().split()) for each in pypdfium2.PdfDocument(pdf)]
+
+
+@pytest.fixture(scope="module")
+def legs():
+    """The trust files, the first leg, and a second leg for 19 t and for 12 t."""
+    east, west = Border("CN", "KZ"), Border("KZ", "AZ", 3)
+    first, earlier = east.cross(content())
+    onward = content(cites=[citation(first, earlier)])
+    whole, short = (west.certificate(west.carry([west.declare(onward)], tonnes)) for tonnes in (19, 12))
+    return [east.policy, west.policy], first, whole, short
+
+
+def test_the_first_page_has_the_result_and_each_certificate_follows(legs):
+    policies, first, whole, _ = legs
+    raw = encode_journey([first, whole])
+    overview, *rest = pages(journey_pdf(policies, raw)[0])
+    assert "EVERY LEG HOLDS, AND NOTHING DIFFERS BETWEEN THEM" in overview
+    assert sha256(raw).hexdigest() in overview
+    assert sha256(first).hexdigest() in rest[0]
+    assert sha256(whole).hexdigest() in rest[-1]
+    assert "Checked: leg 1 of this journey" in " ".join(rest)
+    assert "NOT CHECKED" not in " ".join(rest)
+
+
+def test_a_loss_is_printed_in_both_languages(legs):
+    policies, first, _, short = legs
+    printed = pages(journey_pdf(policies, encode_journey([first, short]), language="en", second="zh")[0])
+    assert "THERE ARE DIFFERENCES" in printed[0]
+    assert "leg 2: gross mass: 19,000 kg arrived, and 12,000 kg go on" in printed[0]
+    assert "第2段" in printed[0]
+    assert "times agree" not in printed[0]
+    assert "[U+" not in "".join(printed)
+
+
+def test_a_missing_leg_never_reads_as_an_agreement(legs):
+    policies, first, whole, _ = legs
+    overview, *rest = pages(journey_pdf(policies, encode_journey([whole]))[0])
+    assert all(text in overview for text in ("NOT ONE WHOLE JOURNEY", "is not in the file", "not compared in full"))
+    for printed in (" ".join(rest), " ".join(pages(certificate_pdf(policies[1], whole)))):
+        cited = printed.partition("Cited, and NOT CHECKED.")[2][:200]
+        assert "comity.example/cn-kz" in cited
+        assert sha256(first).hexdigest() in cited.replace(" ", "")
+
+
+def test_nothing_is_printed_unless_every_leg_holds(legs):
+    policies, first, whole, _ = legs
+    impostor = Border("CN", "KZ", founder="impostor").policy
+    for trusted, why in (([policies[1]], "leg 1: needs the trust file"), ([impostor, policies[1]], "leg 1: log")):
+        with pytest.raises(Untrue, match=why):
+            journey_pdf(trusted, encode_journey([first, whole]))
