@@ -12,7 +12,6 @@ from comity.api.tables import _movement_rows, _rows
 from comity.api.tables._schema import SOURCE_COLUMNS, TABLES, Row
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.record import Declaration
-from comity.ledger import cbor
 
 if TYPE_CHECKING:
     from comity.api.tables._database import TablesDatabase
@@ -28,7 +27,6 @@ def migrate_rows(database: TablesDatabase) -> None:
     for record, source in _records(database, "declarations", "declaration"):
         database.write(TABLES["trade"], (row | source for row in _rows.of_trade(record, _UNUSED_SOURCE)))
         _migrate_imports(database, record, source)
-        _forget_guessed_origins(database, record)
 
 
 def _records(database: TablesDatabase, table: str, contract: str) -> Iterator[tuple[Any, Row]]:
@@ -45,16 +43,3 @@ def _migrate_imports(database: TablesDatabase, record: Declaration, source: Row)
     database.sql.execute("DELETE FROM imports WHERE ucr = ?", (record.ucr,))
     rows = (_rows.of_import(record, each, _UNUSED_SOURCE) | sources.get(each.number, source) for each in record.imports)
     database.write(TABLES["imports"], rows)
-
-
-def _forget_guessed_origins(database: TablesDatabase, record: Declaration) -> None:
-    """Layout 1 gave items without an origin the country of dispatch. Keep that only where the content states it."""
-    kept = database.sql.execute("SELECT version, content FROM _contents WHERE ucr = ?", (record.ucr,))
-    contents: dict[int, Any] = {version: cbor.decode(content) for version, content in kept}
-    contents[record.version] = record.content.payload()
-    query = "SELECT version, item FROM goods JOIN versions USING (ucr, version) "
-    query += "WHERE ucr = ? AND goods.origin = versions.origin"
-    for version, item in database.sql.execute(query, (record.ucr,)).fetchall():
-        if not any("origin" in each for each in contents.get(version, {}).get("goods", [])[item - 1 : item]):
-            update = "UPDATE goods SET origin = NULL WHERE ucr = ? AND version = ? AND item = ?"
-            database.sql.execute(update, (record.ucr, version, item))

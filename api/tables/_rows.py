@@ -109,7 +109,7 @@ def of_goods(facts: Row, content: Mapping[str, Any]) -> Iterator[Row]:
             "hs": item["hs"],
             "tariff_codes": joined(f"{each['country']} {each['code']}" for each in item.get("tariff_codes", ())),
             "description": item.get("description"),
-            "origin": item.get("origin"),
+            "origin": item.get("origin", content["origin"]),
             "net_mass_g": item.get("mass_g"),
             "gross_mass_g": item.get("gross_mass_g"),
             "packages": item.get("packages"),

@@ -130,7 +130,6 @@ def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries,
         for name in ("exit_code", "entry_code", "crossed_g"):
             earlier.sql.execute(f"ALTER TABLE movements DROP COLUMN {name}")
         earlier.sql.execute("DROP TABLE trade")
-        earlier.sql.execute("UPDATE goods SET origin = (SELECT origin FROM versions AS v WHERE v.ucr = goods.ucr)")
         earlier.sql.execute("INSERT INTO imports (ucr, number) SELECT min(ucr), 'mistyped' FROM declarations")
         earlier.set(layout=1)
         path, position, instance = earlier.path, earlier.position, earlier.setting("instance")
