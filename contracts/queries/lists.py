@@ -9,6 +9,7 @@ them. Declarations, movements and participants have lists with further facets; a
 
     list           facets                                              order
     declarations   viewer, home, partner, status, recognition          longest unchanged first
+    at_post        post (empty: none yet), as `declarations`           longest unchanged first
     movements      viewer, state (for a party: open or over)           by MRN
     participants   viewer, role, whether it has flagged statements     by id
     records        viewer, contract, category, state                   longest unchanged first
@@ -43,6 +44,7 @@ from comity.contracts.queries.work import LISTINGS, contract_of_type, work_of
 from comity.contracts.registry.record import Participant
 
 DECLARATIONS = "declarations"
+_AT_POST = "at_post"
 MOVEMENTS = "movements"
 PARTICIPANTS = "participants"
 RECORDS = "records"
@@ -56,6 +58,7 @@ _CITATIONS = "citations"
 # The facets of each list, in the order in which a row has them.
 FACETS: dict[str, tuple[str, ...]] = {
     DECLARATIONS: ("viewer", "home", "partner", "status", "recognition"),
+    _AT_POST: ("post", "home", "partner", "status", "recognition"),
     MOVEMENTS: ("viewer", "state"),
     PARTICIPANTS: ("viewer", "role", "flagged"),
     RECORDS: ("viewer", "contract", "category", "state"),
@@ -68,7 +71,7 @@ FACETS: dict[str, tuple[str, ...]] = {
     CROSSINGS: ("departure",),
 }
 # Lists sorted by a number and then by record key. The others are sorted by key alone.
-NUMBERED = frozenset({DECLARATIONS, RECORDS, WORK, DUE, TRADE, _SHARES, TRIPS, CROSSINGS})
+NUMBERED = frozenset({DECLARATIONS, _AT_POST, RECORDS, WORK, DUE, TRADE, _SHARES, TRIPS, CROSSINGS})
 # The viewer that stands for everyone who may see all records.
 ALL = "*"
 FLAGGED = ("flagged",)
@@ -159,6 +162,8 @@ def _declaration_rows(record: Declaration, posts: Sequence[str]) -> Iterator[Row
     facets = (record.home, record.partner, record.status, record.recognition.state)
     for viewer in filter(None, (ALL, record.declarant, record.carrier)):
         yield Row(DECLARATIONS, (viewer, *facets), _number(since_ms))
+    for post in posts or ("",):
+        yield Row(_AT_POST, (post, *facets), _number(since_ms))
     yield from _citation_rows(record)
     for line in trade_lines(record):
         recognised = RECOGNISED if line.sums.recognised else "" if line.sums.declarations else _IMPORTED

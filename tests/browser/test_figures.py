@@ -9,13 +9,12 @@ from urllib.parse import parse_qsl, urlsplit
 
 from playwright.sync_api import expect
 
+from comity.contracts.queries._timeline_dwell import border_wait
 from tests.browser.console_support import downloaded, go, settled
 from tests.contracts import corridor as c
-from tests.contracts.escort.v5.test_model import end_truthfully
+from tests.figures.day_support import date_of, played_day, query_tables
 from tests.figures.ledger_support import KHORGOS, commands_of, gateway_of
-from tests.figures.test_random_days import STEPS, TradingDay, date_of, query_tables
 
-SEED = 0
 BASELINES = {KHORGOS: (5_400_000, "<b>survey</b>")}
 
 
@@ -42,12 +41,17 @@ def stat(page, label):
     return page.locator(".stat", has=page.locator(".stat-label", has_text=re.compile(f"^{label}$")))
 
 
+def day_at_both_posts():
+    """The first random day with imports, on which trucks were timed at one post and crossed at the other too."""
+    for day in map(played_day, range(50)):
+        waits = [border_wait(day.post.movement(each.mrn))[1] for each in day.crossed(KHORGOS)]
+        if day.imports and any(waits) and len(waits) < len(day.crossed()):
+            return day
+    raise AssertionError("no such day")
+
+
 def test_the_screens_agree_with_the_model_the_commands_and_the_tables(corridor, computers, tmp_path):
-    day = TradingDay(SEED)
-    for _ in range(STEPS):
-        day.act()
-    end_truthfully(day)
-    assert 0 < len(day.crossed(KHORGOS)) < len(day.crossed())
+    day = day_at_both_posts()
     (tmp_path / "tables").mkdir()
     sql, command = query_tables(day.post, tmp_path / "tables"), commands_of(day.post, tmp_path)
     days = {"from": date_of(c.NUMBERS_MS, -1440), "to": date_of(day.post.now_ms, 1440)}
@@ -64,6 +68,12 @@ def test_the_screens_agree_with_the_model_the_commands_and_the_tables(corridor, 
     trade = command("trade", **dict.fromkeys(days, month))["figures"]
     shown = {row[0]: float(row[5]) for row in download(page)[1:] if row[4] != "0"}
     assert shown == {each["heading"]: each["declared_g"] / 1e6 for each in trade}
+    stat(page, "By importers").click()
+    expect(page.locator("[data-screen=counted] tbody tr")).to_have_count(
+        len({ucr for ucr, _, _ in day.imports.values()})
+    )
+    assert sum(float(row[3]) for row in download(page)[1:]) == imported_t
+    page.go_back()
     page.select_option("[name=transit]", "true")
     expect(stat(page, "Declared").locator(".stat-value")).to_have_text("11 t")
 

@@ -1,9 +1,11 @@
 """Each definition of docs/figures.md, on a case whose right answer is known."""
 
 from collections import Counter
+from unittest.mock import AsyncMock
 
 import pytest
 
+from comity.api.problems import Problem
 from comity.api.tables._schema import TABLES, time_text
 from comity.contracts.queries.dwell import DAY_MS, date_text, day_of
 from comity.nodes.execution import state_lists
@@ -12,11 +14,24 @@ from tests.api.tables.log_support import built, rows
 from tests.benchmarks import overview
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, STEPPE, WHY, T
+from tests.contracts.escort.v4.post_support import (
+    AGRO,
+    CN,
+    CN_SYSTEM,
+    FAR,
+    GATE,
+    KZ,
+    KZ_REGISTRAR,
+    KZ_SYSTEM,
+    STEPPE,
+    WHY,
+    T,
+)
 from tests.figures.ledger_support import (
     BAKETU,
     BAKHTY,
     KHORGOS,
+    NUR_ZHOLY,
     POSTS,
     SECOND_ROUTE,
     ChainedBorder,
@@ -27,6 +42,7 @@ from tests.figures.ledger_support import (
 DAYS = {"from": date_text(day_of(c.NUMBERS_MS) - 3), "to": date_text(day_of(c.NUMBERS_MS) + 3)}
 MONTHS = dict.fromkeys(DAYS, date_text(day_of(c.NUMBERS_MS))[:7])
 FIGURES = ("now", "dwell", "dwell/passages", "wait", "trade", "mirror", "traffic", "traffic/crossings", "vehicles")
+LISTS = ("work", "counts", "fleet", "trips", "movements", "declarations", "records/trip", "gates")
 
 
 async def crossed_tonnes(ask, **query):
@@ -136,17 +152,36 @@ async def test_one_post_filters_the_queue_the_map_and_the_lists():
             assert (await ask("statistics/now", post=post))["movements"]["sealed"] == len(mrns)
 
 
+async def test_a_declaration_or_an_alert_without_a_post_is_listed_at_every_post():
+    p = ChainedBorder()
+    waiting, near, far = p.declare(), p.declare(), p.declare()
+    mrns = p.trip(near, "started"), p.trip(far, "started", **SECOND_ROUTE)
+    bound = "kz/terminal/nur-zholy"
+    enrolment = {"key": c.key_of(bound).cose_key, "roles": ["terminal"], "post": SECOND_ROUTE["exit_post"]}
+    p.must("registry.enrol", KZ_REGISTRAR, bound, enrolment)
+    async with gateway_of(p) as ask:
+        for lane, (terminal, mrn) in enumerate(((GATE, ""), (GATE, mrns[0]), (GATE, mrns[1]), (bound, ""))):
+            ask.gateway.attended.tell(terminal, str(lane), {"since_ms": lane, "why": "refused", "movement": mrn})
+        for post, ucrs, lanes in (("", {near, far}, "0123"), (BAKHTY, {near}, "01"), (NUR_ZHOLY, {far}, "023")):
+            assert {each["ucr"] for each in (await ask("declarations", post=post))["declarations"]} == {waiting, *ucrs}
+            assert "".join(each["lane"] for each in (await ask("gates", post=post))["gates"]) == lanes
+        listed = (await ask("records/escort", post=KHORGOS))["records"]
+        assert [each["subject"] for each in listed] == [mrns[1]]
+
+
 async def test_a_filter_that_cannot_be_applied_is_refused(tmp_path):
     p = ChainedBorder()
     async with gateway_of(p) as ask:
         assert (await ask("statistics/posts"))["posts"] == sorted(POSTS)
-        for path in (*(f"statistics/{name}" for name in FIGURES), "work", "counts", "fleet", "trips", "movements"):
+        for path in (*(f"statistics/{name}" for name in FIGURES), *LISTS):
             assert "KZ/BAKHTY" in (await ask(path, 400, post="KZ/BAKTY"))["detail"], path
         for path in (f"statistics/{name}" for name in FIGURES):
             assert "'posts'" in (await ask(path, 400, posts=BAKHTY))["detail"], path
             await ask(path, 400, post=[BAKHTY, KHORGOS])
             await ask(path, 404, STEPPE)
-        await ask("declarations", 400, post=BAKHTY)
+        await ask("declarations", 400, AGRO, post=BAKHTY)
+        for query in ({"amount": "declared_g"}, {"to": "2026-01"}, {"month": "2026-02", "to": "2026-01"}):
+            await ask("declarations", 400, **query)
     command = commands_of(p, tmp_path)
     for name in ("dwell", "trade", "traffic"):
         result = command(name, as_json=False, post="KZ/BAKTY")
@@ -191,7 +226,7 @@ async def test_transit_is_apart_and_a_net_mass_counts_however_it_is_stated(tmp_p
     with built(tmp_path, p.entries()) as database:
         query = "SELECT flow, sum(declared_g) / 1e6 FROM trade GROUP BY 1 ORDER BY 1"
         assert database.sql.execute(query).fetchall() == [("bilateral", 35), ("transit", 11)]
-        assert Counter(row["origin"] for row in rows(database, "goods")) == {None: 3, "RU": 1}
+        assert Counter(row["origin"] for row in rows(database, "goods")) == {"KZ": 3, "RU": 1}
 
 
 async def test_the_mirror_shows_the_importers_heading_and_compares_only_stated_masses():
@@ -206,12 +241,14 @@ async def test_the_mirror_shows_the_importers_heading_and_compares_only_stated_m
         p.do("declaration.declare_import", CN_SYSTEM, ucr, {"number": c.make_cn_number(900 + number), **more})
     async with gateway_of(p) as ask:
         found = (await ask("statistics/mirror", **MONTHS))["figures"]
-        listed = await ask("declarations", month=MONTHS["to"], heading="8701", imported=True)
+        listed = await ask("declarations", month=MONTHS["to"], heading="8701", amount="imported_g")
+        year = await ask("declarations", month=f"{int(MONTHS['to'][:4]) - 1}-12", to=MONTHS["to"], amount="declared_g")
     assert [(each["heading"], each["declared_g"], each["compared_g"], each["imported_g"]) for each in found] == [
         ("8433", 50 * T, 30 * T, 0),
         ("8701", 0, 0, 29 * T),
     ]
-    assert [each["ucr"] for each in listed["declarations"]] == [compared]
+    assert [(each["ucr"], each["share_g"]) for each in listed["declarations"]] == [(compared, 29 * T)]
+    assert [each["share_g"] for each in year["declarations"]] == [30 * T, 20 * T]
 
 
 async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():
@@ -224,6 +261,22 @@ async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():
         for path in (f"declarations/{ucr}", f"movements/{mrn}"):
             (found,) = (await ask(f"{path}/required-documents"))["written_off"]
             assert (found["number"], found["mrn"], found["amount"]) == ("1", mrn, 29_990_000)
+
+
+@pytest.mark.parametrize("escort", [4, 5])
+async def test_write_offs_include_the_movements_that_the_declaration_has_forgotten(escort, monkeypatch):
+    monkeypatch.setattr("comity.contracts.declaration.consignment.MAX_GONE_KEPT", 1)
+    monkeypatch.setattr("comity.contracts.escort._v5.settlement.MAX_MOVEMENTS_FOLLOWED", 1)
+    monkeypatch.setattr("comity.api.gateway.routes._files.official_documents.RECORDS_PER_QUERY", 2)
+    p = ChainedBorder(escort, phytosanitary="10")
+    p.certificate(100)
+    ucr = p.wheat(90)
+    mrns = [p.trip(ucr, "discharged") for _ in range(3)]
+    async with gateway_of(p) as ask:
+        found = (await ask(f"declarations/{ucr}/required-documents"))["written_off"]
+        assert [(each["mrn"], each["amount"]) for each in found] == [(mrn, 30 * T) for mrn in mrns]
+        monkeypatch.setattr(ask.gateway.pool, "find", AsyncMock(side_effect=Problem("index_incomplete")))
+        assert (await ask(f"declarations/{ucr}/required-documents"))["written_off"] is None
 
 
 def test_a_period_has_every_version_of_its_declarations(tmp_path):

@@ -1,96 +1,22 @@
 """Random days on one ledger: gateway, commands, SQL examples and the model of the goods give the same figures."""
 
-import itertools
-import random
 from collections import Counter
-from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from comity.nodes.execution.state_lists import AT, PREFIX, StateLists
-from tests.api.tables.log_support import QUERIES, built
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN_SYSTEM, T
-from tests.contracts.escort.v5.border_support import CITES
-from tests.contracts.escort.v5.day_support import AMPLE, CARELESS, SECOND, Day, _last_day
-from tests.contracts.escort.v5.test_model import end_truthfully
-from tests.contracts.escort.v5.world import Certificate, Consignment, World
+from tests.contracts.escort.v4.post_support import T
+from tests.figures.day_support import MACHINES, date_of, played_day, query_tables
 from tests.figures.ledger_support import (
     BAKETU,
     BAKHTY,
     KHORGOS,
-    NUR_ZHOLY,
-    SECOND_ROUTE,
-    ChainedBorder,
     commands_of,
     gateway_of,
 )
 
-WHEAT, MACHINES, BARLEY = "1001", "8433", "1003"
-STEPS = 60
-
-
-class TwoPosts(ChainedBorder):
-    def plan(self, ucrs, containers=(), **changes):
-        mrn, plan = super().plan(ucrs, containers, **changes, **self.random.choice(({}, SECOND_ROUTE)))
-        self.routes[mrn] = (NUR_ZHOLY, KHORGOS) if plan["entry_post"] == KHORGOS else (BAKHTY, BAKETU)
-        return mrn, plan
-
-
-class TradingDay(Day):
-    """A random day at two pairs of posts, with importers, and one declaration in transit."""
-
-    def __init__(self, seed):
-        self.escort, self.random, self.careless = 5, random.Random(seed), CARELESS[seed % len(CARELESS)]
-        post = self.post = TwoPosts(phytosanitary="10")
-        post.random, post.routes = self.random, {}
-        for scale in SECOND.values():
-            post.enrol(scale, "terminal")
-        last_day, expires_ms = _last_day(post.now_ms, 1)
-        name = post.certificate(AMPLE, valid_until=last_day)
-        goods = {post.wheat(70): (70, 1), post.wheat(60): (60, 1), post.declare(60, **CITES): (60, 0)}
-        consignments = {ucr: Consignment(tonnes, share, share) for ucr, (tonnes, share) in goods.items()}
-        self.world = World(consignments, [Certificate(name, AMPLE, [*goods], expires_ms)], False)
-        post.declare(11, destination="MN")
-        post._numbers = self.numbers = itertools.count(100)
-        self.offline, self.backlog, self.misreadings, self.acknowledged = set(), [], set(), set()
-        self.log, self.broken, self._views = [], [], {}
-        self.imports = {}  # by number: UCR, heading and tonnes
-
-    def act(self):
-        super().act()
-        if self.chance(0.15):
-            self.declare_import()
-
-    def declare_import(self):
-        """An importer states its own heading and mass. Sometimes the number is corrected, or it is cancelled."""
-        ucr, number = self.random.choice([*self.world.consignments]), c.make_cn_number(next(self.numbers))
-        heading, tonnes = self.random.choice((WHEAT, BARLEY)), self.random.randint(5, 30)
-        mass = self.random.choice(({"mass_g": tonnes * T}, {"quantities": [{"amount": f"{tonnes}000", "unit": "KGM"}]}))
-        payload = {"number": number, "figures": {"goods": [{"hs": f"{heading}90", **mass}]}}
-        if self.say("declaration.declare_import", CN_SYSTEM, ucr, payload) != "accepted":
-            return
-        if self.chance(0.5):
-            wrong, number = number, c.make_cn_number(next(self.numbers))
-            correction = {"wrong": wrong, "number": number, "reason": "typing error"}
-            self.post.do("declaration.correct_number", CN_SYSTEM, ucr, correction)
-        if self.chance(0.25):
-            self.post.do("declaration.cancel_import", CN_SYSTEM, ucr, {"number": number, "reason": "withdrawn"})
-        else:
-            self.imports[number] = ucr, heading, tonnes
-
-    def crossed(self, post=""):
-        return [each for each in self.world.trucks if each.crossed_ms and post in ("", *self.post.routes[each.mrn])]
-
-    def declared(self, ucrs):
-        tonnes = Counter()
-        for goods in map(self.world.consignments.get, ucrs):
-            tonnes[WHEAT if goods.share else MACHINES] += goods.tonnes * (goods.share or 1)
-        return tonnes
-
-
-def date_of(time_ms, offset_min=0):
-    return str((datetime.fromtimestamp(time_ms // 1000, UTC) + timedelta(minutes=offset_min)).date())
+AMOUNTS = ("declared_g", "recognised_g", "undecided_g", "contested_g", "compared_g", "imported_g")
 
 
 def tonnes_by(rows, key, name):
@@ -147,6 +73,12 @@ async def check_trade(day, ask, command, sql, months):
     assert tonnes_by(mirror, "heading", "compared_g") == compared
     suspended = [ucr for ucr, goods in day.world.consignments.items() if goods.suspended]
     assert tonnes_by(mirror, "heading", "contested_g") == day.declared(suspended)
+    for amount in AMOUNTS:
+        for heading in ("", *{row["heading"] for row in mirror}):
+            listed = await ask("declarations", month=months["from"], heading=heading, amount=amount)
+            total_g = sum(row[amount] for row in mirror if heading in ("", row["heading"]))
+            shares_g = [each["share_g"] for each in listed["declarations"]]
+            assert (sum(shares_g), all(shares_g)) == (total_g, True), (amount, heading)
     assert [row[5:] for row in sql["mirror-by-month"]] == [(declared.total(), imported.total(), compared.total())]
     assert sql["imported"] == [(len(day.imports), imported.total() * T)]
 
@@ -175,19 +107,6 @@ async def check_write_offs(day, ask, sql):
 
 
 _FATES = ("crossed", "destroyed")
-_MORE_QUERIES = {
-    "imported": "SELECT count(*), coalesce(sum(net_mass_g), 0) FROM imports WHERE state <> 'cancelled'",
-    "used": "SELECT sum(used) FROM documents WHERE kind = 'phytosanitary' AND replaced_by IS NULL",
-}
-
-
-def query_tables(post, folder):
-    """The tables are updated in two runs, so that the second must replace and delete rows."""
-    entries, queries = post.entries(), {path.stem: path.read_text() for path in QUERIES} | _MORE_QUERIES
-    with built(folder, entries[: len(entries) // 2]):
-        pass
-    with built(folder, entries) as database:
-        return {name: database.sql.execute(text).fetchall() for name, text in queries.items()}
 
 
 def check_rebuilt_lists(post):
@@ -200,10 +119,7 @@ def check_rebuilt_lists(post):
 
 
 async def check_day(seed, folder):
-    day = TradingDay(seed)
-    for _ in range(STEPS):
-        day.act()
-    end_truthfully(day)
+    day = played_day(seed)
     assert not day.broken, "\n".join(day.log)
     days = {"from": date_of(c.NUMBERS_MS, -1440), "to": date_of(day.post.now_ms, 1440)}
     months = dict.fromkeys(("from", "to"), date_of(c.NUMBERS_MS)[:7])

@@ -79,7 +79,9 @@ class WrittenOff(BaseModel):
 class RequiredDocuments(BaseModel):
     complete: bool
     kinds: list[KindCoverage]
-    written_off: list[WrittenOff] = Field([], description="What movements have really taken. `kinds` is a forecast.")
+    written_off: list[WrittenOff] | None = Field(
+        [], description="What movements have really taken; null while an index is rebuilt. `kinds` is a forecast."
+    )
 
 
 class Obstacle(BaseModel):

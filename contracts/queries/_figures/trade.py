@@ -85,6 +85,11 @@ def trade_lines(record: object) -> tuple[TradeLine, ...]:
     return tuple(lines)
 
 
+def trade_share(record: object, amount: str, heading: str = "") -> int:
+    """Return what a declaration adds to one of the `TradeSums`, under one heading or all."""
+    return sum(getattr(line.sums, amount) for line in trade_lines(record) if heading in ("", line.heading))
+
+
 def import_items(figures: Mapping[str, Any] | None) -> list[tuple[str, int]] | None:
     """Return the heading and grams of each item of an import declaration, or None unless all state a mass."""
     items = [

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort._v5.precedence import movements_of
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents.record import OfficialDocument, current_document
 from comity.contracts.official_documents.write_offs import movement_documents
@@ -29,8 +27,3 @@ def write_offs(working: WorkingSet, mrns: Iterable[str]) -> list[WriteOff]:
         for mrn, use in uses
         if (document := current_document(working, use.document)) is not None
     ]
-
-
-def declaration_write_offs(working: WorkingSet, record: Declaration) -> list[WriteOff]:
-    mrns = [each.plan.mrn for each in movements_of(working, record)]
-    return [each for each in write_offs(working, mrns) if each.ucr == record.ucr]

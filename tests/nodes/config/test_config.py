@@ -109,6 +109,28 @@ def test_gateway_limits_are_read(files: tuple[Path, Path]) -> None:
     assert (limits.page_max_items, limits.in_flight_max_bytes) == (3, 100_000)
 
 
+BASELINE = '\n[[baselines]]\npost = "KZ/BAKHTY"\nmedian_min = 95\nsource = "survey"\n'
+
+
+def test_baselines_are_read_and_each_mistake_is_named(files: tuple[Path, Path]) -> None:
+    path, text = files[1], files[1].read_text()
+    assert load_gateway_config(path).baselines == {}
+    path.write_text(text + BASELINE + BASELINE.replace("KZ/BAKHTY", "CNBKT").replace("95", "1"))
+    assert load_gateway_config(path).baselines == {"KZ/BAKHTY": (5_700_000, "survey"), "CNBKT": (60_000, "survey")}
+    for old, new, match in (
+        ("KZ/BAKHTY", "Bakhty post", r"baselines.*post: "),
+        ("95", "0", "median_min: expected"),
+        ("95", '"95 min"', "median_min: expected"),
+        ('source = "survey"', "", "source: is missing"),
+        ("survey", " ", "source: "),
+        ('"survey"', '"survey"\nyear = 2026', "year: is not a known key"),
+        (BASELINE, 2 * BASELINE, "one baseline for KZ/BAKHTY"),
+    ):
+        path.write_text(text + BASELINE.replace(old, new))
+        with pytest.raises(ConfigError, match=match):
+            load_gateway_config(path)
+
+
 def test_reference_tables_are_named_relative_to_the_file(files: tuple[Path, Path]) -> None:
     path = files[1]
     before = path.read_text()

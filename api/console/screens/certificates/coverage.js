@@ -56,7 +56,8 @@ function writtenOff({ unit, uses }) {
 }
 
 /** One row for each document that is presented or was used, and one for each problem. */
-function rowsOf({ kinds, written_off = [] }) {
+function rowsOf({ kinds, written_off: taken }) {
+  const written_off = taken ?? [];
   const documents = new Map(written_off.map((each) => [each.id, { ...each, needed: 0 }]));
   for (const { kind, unit, documents: found } of kinds)
     for (const each of found)
@@ -84,11 +85,13 @@ export function CoverageCard({ data, neededTitle = t("certificate.needed") }) {
   // A network without the contract `document` has nothing to show.
   if (!data) return null;
   const rows = rowsOf(data);
+  const isKnown = data.written_off !== null;
   return html`
     <${Card} id="certificates" flush title=${t("contract.document")} count=${rows.length}
       actions=${!data.complete && html`<${Badge} tone="danger">${t("certificate.incomplete")}<//>`}>
       <${Table} plain label=${t("contract.document")} columns=${columnsOf(rows, neededTitle)} rows=${rows} rowTone=${({ problem }) => problem && "danger"}
-        empty=${html`<p class="card-section muted">${t("certificate.none")}</p>`} />
+        empty=${isKnown && html`<p class="card-section muted">${t("certificate.none")}</p>`} />
+      ${!isKnown && html`<p class="card-section muted">${t("certificate.write_offs_unknown")}</p>`}
     <//>
   `;
 }

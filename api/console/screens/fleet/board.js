@@ -12,7 +12,7 @@ import { CorridorMap } from "../../ui/map.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
 import { PostPicker } from "../../ui/post.js";
 import { mayPass, secondLanguage } from "./pass.js";
-import { matches, STAGES, tripColumns, useFleet } from "./trips.js";
+import { MOVING, matches, STAGES, tripColumns, useFleet } from "./trips.js";
 
 const MAX_LISTED_TRIPS = 5_000;
 // The gateway's limit on the PDFs of one download.
@@ -26,7 +26,7 @@ const FINISHED = ["all", "discharged"];
 /** A filter is a stage, `trouble`, `moving` or, as in the addresses of the earlier console, a state. */
 function isIn(filter, trip) {
   if (filter === "trouble") return Boolean(trip.trouble);
-  if (filter === "moving") return ["started", "handed_over"].includes(trip.state);
+  if (filter === "moving") return MOVING.includes(trip.state);
   return !filter || trip.stage === filter || trip.state === filter;
 }
 
@@ -144,7 +144,8 @@ export function Trips({ query, caller }) {
   const list = (trips) => {
     const rows = trips.filter(isWanted);
     const { vehicle, mrn, planned, way, status, carrier, mass } = tripColumns();
-    const total = decimal(Math.round(rows.reduce((sum, trip) => sum + (trip.mass_g ?? 0), 0) / 1000));
+    const isCut = trips.length > MAX_LISTED_TRIPS;
+    const total = isCut ? "—" : decimal(Math.round(rows.reduce((sum, trip) => sum + (trip.mass_g ?? 0), 0) / 1000));
     const columns = [
       { ...vehicle, total: t("table.total") },
       mrn,
@@ -155,10 +156,10 @@ export function Trips({ query, caller }) {
       { ...mass, total },
     ];
     return html`
-      ${trips.length > MAX_LISTED_TRIPS && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
+      ${isCut && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
       <${Card} flush>
         <${Table} label=${t("trips.title")} csv="trips-${period.from}-${period.to}" columns=${columns} rows=${rows} pageSize=${25}
-          more=${trips.length > MAX_LISTED_TRIPS} loadAll=${loadAll}
+          more=${isCut} loadAll=${loadAll}
           rowKey=${(trip) => trip.mrn} empty=${html`<${Empty} icon="calendar" title=${t("trips.empty")}>${t("period.advice")}<//>`} />
       <//>
     `;

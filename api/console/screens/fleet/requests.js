@@ -5,6 +5,7 @@ import { dateTime } from "../../core/format.js";
 import { getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantLabel, participantName } from "../../core/names.js";
+import { chosenPost, usePost } from "../../core/post.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import {
@@ -21,6 +22,7 @@ import {
   Table,
 } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
+import { PostPicker } from "../../ui/post.js";
 
 const RECENT_REQUESTS = 200;
 const TONES = { requested: "info", planned: "success", declined: "danger" };
@@ -55,16 +57,18 @@ function Actions({ request, caller }) {
   return mayDecide && html`${generic("decline")}<${PlanButton} small view=${{ record: request }} />`;
 }
 
-const REQUESTS = {
-  key: "requests",
-  // A network whose authorities have not agreed on the contract has no requests.
-  load: () => getAll("v1/records/trip", "records", {}, RECENT_REQUESTS).catch(ifRefused([])),
-};
+// A network whose authorities have not agreed on the contract has no requests.
+const loadRequests = (post, limit) => getAll("v1/records/trip", "records", { post }, limit).catch(ifRefused([]));
+const requestsSource = (post) => ({
+  key: query("requests", { post }),
+  load: () => loadRequests(post, RECENT_REQUESTS),
+});
 
-export const preloadRequests = () => preload(REQUESTS);
+export const preloadRequests = () => preload(requestsSource(chosenPost.value));
 
 export function Requests({ caller }) {
-  const result = useSource(REQUESTS, 4_000);
+  const post = usePost();
+  const result = useSource(requestsSource(post), 4_000);
   const vehicle = ({ subject, record }) =>
     html`<${RecordLink} contract="trip" subject=${subject}>${vehicleName(record.terms.vehicle)}<//><span class="subline mono">${subject}</span>`;
   const columns = [
@@ -96,9 +100,9 @@ export function Requests({ caller }) {
   const more = (rows) =>
     rows.length >= RECENT_REQUESTS && html`<span>${t("list.incomplete", { n: rows.length })}</span>`;
   return html`
-    <${Page} title=${t("requests.title")} actions=${add}>
+    <${Page} title=${t("requests.title")} actions=${html`<${PostPicker} />${add}`}>
       <${Loaded} result=${result}>
-        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv="requests" more=${rows.length >= RECENT_REQUESTS} loadAll=${() => getAll("v1/records/trip", "records")} columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
+        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv="requests" loadAll=${() => getAll("v1/records/trip", "records", { post })} columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
       <//>
     <//>
   `;

@@ -4,6 +4,7 @@ import { preload, useSource } from "../../core/data.js";
 import { decimal } from "../../core/format.js";
 import { get, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { chosenPost, usePost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import {
   Badge,
@@ -19,6 +20,7 @@ import {
   Table,
   Tabs,
 } from "../../ui/index.js";
+import { PostPicker } from "../../ui/post.js";
 
 const STEP = 200;
 const NEEDS_ATTENTION = ["rejected", "refused", "suspended", "withdrawn"];
@@ -42,8 +44,8 @@ function goodsOf({ content: { goods, goods_list: listed } }) {
 
 const numbersOf = ({ numbers }) => Object.values(numbers).filter(Boolean);
 
-/** @param {{ rows: any[], caller: any, limit?: number, more?: any, loadAll?: () => Promise<any[]>, empty?: any }} props */
-export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINITY, more, loadAll, empty }) {
+/** @param {{ rows: any[], caller: any, limit?: number, more?: any, loadAll?: () => Promise<any[]>, empty?: any, mass?: any }} props */
+export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINITY, more, loadAll, empty, mass }) {
   const reference = (row) =>
     html`<${RecordLink} contract="declaration" subject=${row.ucr} /><span class="subline mono">${numbersOf(row)[0]}</span>`;
   const status = (row) => html`
@@ -63,7 +65,7 @@ export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINIT
       cell: (row) =>
         html`<span class="clamped">${goodsOf(row)}</span>${caller.seesAll && html`<span class="subline">${row.declarant}</span>`}`,
     },
-    {
+    mass ?? {
       title: t("gross_mass"),
       type: "number",
       value: ({ content }) => content.gross_mass_g / 1000,
@@ -101,19 +103,22 @@ export async function loadDeclarations(filter, count = STEP) {
 }
 
 /** Return the filters that the user has, the one that an address chooses, and the source of its rows. */
-function listOf({ params: [chosen = "all"], query, caller }) {
+function listOf({ params: [chosen = "all"], query, caller }, post) {
   const names = Object.keys(FILTERS).filter((name) => caller.seesAll || name !== "to_recognise");
   const name = names.includes(chosen) ? chosen : "all";
-  const filter = FILTERS[name][1](caller.seesAll ? caller.authority : "");
+  const filter = { ...FILTERS[name][1](caller.seesAll ? caller.authority : ""), post };
   const count = Number(query.rows) || STEP;
-  const source = { key: `declarations/${name}/${count}`, load: () => loadDeclarations(filter, count) };
+  const source = {
+    key: withQuery(`declarations/${name}/${count}`, { post }),
+    load: () => loadDeclarations(filter, count),
+  };
   return { names, name, filter, count, source };
 }
 
-export const preloadDeclarations = (props) => preload(listOf(props).source);
+export const preloadDeclarations = (props) => preload(listOf(props, chosenPost.value).source);
 
 export function Declarations({ params, query, caller }) {
-  const { names, name, filter, count, source } = listOf({ params, query, caller });
+  const { names, name, filter, count, source } = listOf({ params, query, caller }, usePost());
   const result = useSource(source, 5_000);
   const lodge =
     caller.isDeclarant && html`<${Button} variant="primary" icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`;
@@ -129,7 +134,7 @@ export function Declarations({ params, query, caller }) {
     html`<${Empty} icon="file-text" title=${t("declarations.empty")} action=${lodge}>${t("lodge.about")}<//>`;
   const more = html`<${Button} small onClick=${() => setQuery({ rows: count + STEP })}>${t("list.more")}<//>`;
   return html`
-    <${Page} title=${t(caller.seesAll ? "nav.declarations" : "nav.mine")} actions=${lodge}>
+    <${Page} title=${t(caller.seesAll ? "nav.declarations" : "nav.mine")} actions=${html`<${PostPicker} />${lodge}`}>
       <${Tabs} label=${t("declaration.status")} tabs=${tabs} />
       <${Loaded} result=${result}>
         ${({ rows, hasMore }) => html`<${DeclarationTable} rows=${rows} caller=${caller} empty=${empty || undefined} more=${hasMore && more} loadAll=${loadAll} />`}

@@ -32,7 +32,7 @@ import { vehicleName } from "../../ui/map.js";
 import { PostPicker } from "../../ui/post.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle } from "../certificates/kinds.js";
-import { wayOf } from "../fleet/trips.js";
+import { MOVING, wayOf } from "../fleet/trips.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
 import { actionHref, actionsOf, contractName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
@@ -41,7 +41,6 @@ import { Gates } from "./gates.js";
 import { hasQueue, isUrgent, work, workCount } from "./work.js";
 
 const SOON_S = 15 * 60;
-const MOVING = ["started", "at_border", "offered", "handed_over"];
 const ICONS = {
   escort: "truck",
   declaration: "file-text",
@@ -69,7 +68,7 @@ function Figures({ items }) {
   const stopped = items.filter((item) => item.contract === "escort" && isUrgent(item)).length;
   return html`
     <div class="stats">
-      <${Stat} icon="triangle-alert" label=${t("queue.stopped")} value=${stopped} tone=${stopped > 0 && "danger"} />
+      <${Stat} icon="triangle-alert" label=${t("queue.stopped")} href=${href("decide", "escort")} value=${stopped} tone=${stopped > 0 && "danger"} />
       <${Stat} icon="truck" label=${t("decide.moving")} href=${href("trucks", "moving")}
         value=${now ? MOVING.reduce((sum, state) => sum + now.movements[state], 0) : "—"} />
       <${CrossedToday} />

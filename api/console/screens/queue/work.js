@@ -65,7 +65,7 @@ async function fetchWork(caller) {
   };
   const [{ work: counts }, { gates }, { erasures }] = await Promise.all([
     get(query("v1/counts", { post })).catch(forgetPost),
-    caller.isOfficer ? get("v1/gates").catch(noGates) : { gates: [] },
+    caller.isOfficer ? get(query("v1/gates", { post })).catch(noGates) : { gates: [] },
     mayErase(caller) ? getCached("v1/erasures?open=true", 5_000).catch(() => ({ erasures: [] })) : { erasures: [] },
   ]);
   const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);

@@ -138,13 +138,12 @@ function Participants({ participants, query, caller }) {
   const hasText = ({ id, description, keys }) =>
     `${id} ${description}`.toLowerCase().includes(text) ||
     (/^\d{5,}$/.test(digits) && keys.some(({ kid }) => thumbprint(kid).replaceAll(" ", "").includes(digits)));
-  const found = participants.filter(
-    (each) =>
-      hasText(each) &&
-      (!query.role || each.roles.includes(query.role)) &&
-      (!query.state || stateOf(each) === query.state),
-  );
-  const ofSide = (isOwn) => found.filter(({ authority }) => (authority === caller.authority) === isOwn);
+  const isWanted = (each) =>
+    hasText(each) &&
+    (!query.role || each.roles.includes(query.role)) &&
+    (!query.state || stateOf(each) === query.state);
+  const ofSide = (isOwn, all = participants) =>
+    all.filter((each) => (each.authority === caller.authority) === isOwn && isWanted(each));
   const isOwn = query.side !== "other";
   const tab = (own, label) => ({
     label: t(label),
@@ -191,7 +190,7 @@ function Participants({ participants, query, caller }) {
     </div>
     <${Card} id="participants" flush>
       <${Table} label=${t("keys.participants")} csv="participants" columns=${columns} rows=${ofSide(isOwn)} pageSize=${25} rowKey=${({ id }) => id}
-        more=${participants.length > MAX_LISTED}
+        more=${participants.length > MAX_LISTED} loadAll=${async () => ofSide(isOwn, await getAll("v1/participants", "participants"))}
         empty=${html`<${Empty} icon="users" title=${t("keys.no_match")} />`} />
     <//>
   `;

@@ -2,7 +2,7 @@
 
 import { fromHex } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
-import { query, subjectPath } from "../../core/gateway.js";
+import { get, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantLabel, participantName } from "../../core/names.js";
 import { ledgerText, reasonText } from "../../core/reasons.js";
@@ -93,7 +93,17 @@ function KeyTable({ keys, history, may, onAction }) {
   return html`<${Card} id="keys" title=${t("nav.keys")} count=${keys.length} flush><${Table} plain label=${t("nav.keys")} columns=${columns} rows=${keys.toReversed()} /><//>`;
 }
 
-function History({ history, keys, isComplete }) {
+async function wholeHistory(id) {
+  const history = [];
+  for (let from = 0; from !== null; ) {
+    const view = await get(query(`v1/view/registry/${subjectPath(id)}`, { history_from: from }));
+    history.push(...view.history);
+    from = view.history_next;
+  }
+  return history.reverse();
+}
+
+function History({ id, history, keys, isComplete }) {
   const digitsOf = ({ payload }) => {
     const kid = payload.kid ?? keys.find(({ cose_key }) => cose_key === payload.key)?.kid;
     return kid && thumbprint(kid);
@@ -111,7 +121,7 @@ function History({ history, keys, isComplete }) {
     { title: t("entry.by"), value: ({ iss }) => participantLabel(iss) },
   ];
   const more = !isComplete && html`<span>${t("list.incomplete", { n: history.length })}</span>`;
-  return html`<${Card} id="history" title=${t("keys.history")} flush><${Table} label=${t("keys.history")} csv="key-history" columns=${columns} rows=${history.toReversed()} more=${more} /><//>`;
+  return html`<${Card} id="history" title=${t("keys.history")} flush><${Table} label=${t("keys.history")} csv="key-history" columns=${columns} rows=${history.toReversed()} more=${more} loadAll=${() => wholeHistory(id)} /><//>`;
 }
 
 function ParticipantPage({ view: { record, history, history_next, possible, tasks }, caller }) {
@@ -149,7 +159,7 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
       ${isAgency && !kinds.length && html`<${Notice} tone="warning">${t("certificate.no_kinds")}<//>`}
       <${Card}><${Facts} columns items=${facts} /><//>
       <${KeyTable} keys=${record.keys} history=${history} may=${(event) => events.includes(event)} onAction=${setAction} />
-      <${History} history=${history} keys=${record.keys} isComplete=${history_next === null} />
+      <${History} id=${record.id} history=${history} keys=${record.keys} isComplete=${history_next === null} />
       ${action && html`<${KeyAction} record=${record} ...${action} onClose=${() => setAction(null)} />`}
     <//>
   `;

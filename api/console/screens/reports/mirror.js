@@ -10,14 +10,14 @@ import { Chart } from "../../ui/chart.js";
 import { Card, classes, Empty, html, Loaded, Page, Stat, Table, Tabs } from "../../ui/index.js";
 import { PostPicker } from "../../ui/post.js";
 import { DeclarationTable } from "../lodging/list.js";
-import { directionName, sum, tonnes } from "./figures.js";
+import { directionName, rangeOf, sum, tonnes } from "./figures.js";
 
 const MAX_MONTHS = 24;
 const MAX_LISTED = 2_000;
 const CHARTED_HEADINGS = 12;
 const SEVERAL = "several";
-const RECOGNISED = { all: undefined, recognised: true, unrecognised: false };
 const PARTS = ["recognised_g", "undecided_g", "contested_g"];
+const AMOUNTS = ["declared_g", ...PARTS, "compared_g", "imported_g"];
 
 function addMonths(month, count) {
   const [year, number_] = month.split("-").map(Number);
@@ -46,16 +46,19 @@ function chapterName({ heading }) {
 
 const headingTitle = (row) => [row.heading !== SEVERAL && row.heading, headingName(row)].filter(Boolean).join(" · ");
 
+/** The address of the declarations that add to an amount. */
+const countedHref = ({ month, to, heading, home, partner, transit }, amount) =>
+  withQuery(href("counted", month, heading || "all", home || "all", partner || "all", amount), { to, transit });
+
 function Figures({ figures, transit }) {
-  const address = ({ month, heading, home, partner }, which) =>
-    withQuery(href("counted", month, heading, home, partner, which), { transit });
-  const mass = (name, which, tone) => ({
+  const address = (row, amount) => countedHref({ ...row, transit }, amount);
+  const mass = (name, tone) => ({
     title: t("statistics.in_tonnes", { what: t(`mirror.${name}`) }),
     type: "number",
     value: (row) => row[name] / 1e6,
     cell: (row) =>
       row[name]
-        ? html`<a class=${classes("entry-link", tone)} href=${address(row, which)}>${number(row[name] / 1e6)}</a>`
+        ? html`<a class=${classes("entry-link", tone)} href=${address(row, name)}>${number(row[name] / 1e6)}</a>`
         : "—",
     total: number(sum(figures, (row) => row[name]) / 1e6),
   });
@@ -69,14 +72,9 @@ function Figures({ figures, transit }) {
       title: t("mirror.declarations"),
       type: "number",
       value: (row) => row.declarations,
-      cell: (row) => html`<a class="entry-link" href=${address(row, "all")}>${decimal(row.declarations)}</a>`,
+      cell: (row) => html`<a class="entry-link" href=${address(row, "declared_g")}>${decimal(row.declarations)}</a>`,
     },
-    mass("declared_g", "all"),
-    mass("recognised_g", "recognised"),
-    mass("undecided_g", "unrecognised"),
-    mass("contested_g", "unrecognised", "contested"),
-    mass("compared_g", "all"),
-    mass("imported_g", "all"),
+    ...AMOUNTS.map((name) => mass(name, name === "contested_g" && "contested")),
   ];
   const rows = figures.toSorted(
     (one, other) => other.month.localeCompare(one.month) || other.declared_g - one.declared_g,
@@ -104,16 +102,18 @@ function Bars({ figures, months }) {
   `;
 }
 
-function Report({ figures, months, transit }) {
+/** `scope` selects the declarations of the totals; null if a typed text has filtered them. */
+function Report({ figures, months, transit, scope }) {
   if (!figures.length)
     return html`<${Card}><${Empty} icon="scale" title=${t("mirror.empty")}>${t("period.advice")}<//><//>`;
   const total = (name, rows = figures) => sum(rows, (row) => row[name]);
+  const address = (name) => (scope ? countedHref(scope, name) : undefined);
   const share = (name) => t("mirror.share", { n: number((100 * total(name)) / (total("declared_g") || 1), 1) });
   return html`
     <div class="stats">
-      <${Stat} label=${t("mirror.declared_g")} value=${tonnes(total("declared_g"))} note=${t("mirror.accepted")} />
-      ${PARTS.map((name) => html`<${Stat} label=${t(`mirror.${name}`)} value=${tonnes(total(name))} note=${share(name)} tone=${name === "contested_g" && total(name) > 0 ? "danger" : undefined} />`)}
-      <${Stat} label=${t("mirror.imported_g")} value=${total("imported_g") ? tonnes(total("imported_g")) : "—"} note=${t("mirror.against", { mass: tonnes(total("compared_g")) })} />
+      <${Stat} label=${t("mirror.declared_g")} href=${address("declared_g")} value=${tonnes(total("declared_g"))} note=${t("mirror.accepted")} />
+      ${PARTS.map((name) => html`<${Stat} label=${t(`mirror.${name}`)} href=${address(name)} value=${tonnes(total(name))} note=${share(name)} tone=${name === "contested_g" && total(name) > 0 ? "danger" : undefined} />`)}
+      <${Stat} label=${t("mirror.imported_g")} href=${address("imported_g")} value=${total("imported_g") ? tonnes(total("imported_g")) : "—"} note=${t("mirror.against", { mass: tonnes(total("compared_g")) })} />
     </div>
     <${Bars} figures=${figures} months=${months} />
     <${Card} flush><${Figures} figures=${figures} transit=${transit} /><//>
@@ -156,6 +156,7 @@ export function Mirror({ query }) {
     ["true", t("mirror.transit")],
   ];
   const text = (query.q ?? "").toLowerCase();
+  const scope = text ? null : { month: period.from, to: period.to, home: query.home, transit };
   const isWanted = (row) =>
     (!query.home || row.home === query.home) &&
     `${row.heading} ${headingName(row)} ${chapterName(row)} ${row.name ?? ""}`.toLowerCase().includes(text);
@@ -168,38 +169,45 @@ export function Mirror({ query }) {
         <input type="search" name="filter" value=${query.q ?? ""} aria-label=${t("mirror.filter")} placeholder=${t("mirror.filter")}
           onInput=${({ target }) => setQuery({ q: target.value })} />
       </div>
-      <${Loaded} result=${result}>${({ figures }) => html`<${Report} figures=${figures.filter(isWanted)} months=${months} transit=${transit} />`}<//>
+      <${Loaded} result=${result}>${({ figures }) => html`<${Report} figures=${figures.filter(isWanted)} months=${months} transit=${transit} scope=${scope} />`}<//>
     <//>
   `;
 }
 
-/** The declarations behind a figure. */
+/** The declarations behind a figure, each with what it adds. */
 export function Counted({ params, query, caller }) {
-  const [month = "", heading = "", home, partner, which = "all"] = params;
-  const [post, transit] = [usePost(), transitOf(query)];
-  const filter = {
-    month,
-    heading,
-    home,
-    partner,
-    post,
-    transit,
-    recognised: RECOGNISED[which],
-    imported: which === "all",
-  };
+  const [month = "", heading = "", home, partner, chosen] = params.map((each) => (each === "all" ? "" : each));
+  const amount = AMOUNTS.includes(chosen) ? chosen : AMOUNTS[0];
+  const scope = { month, to: query.to, heading, home, partner, transit: transitOf(query) };
+  const filter = { ...scope, post: usePost(), amount };
   const loadAll = () => getAll("v1/declarations", "declarations", filter);
   const load = () => getAll("v1/declarations", "declarations", filter, MAX_LISTED + 1);
   const result = useData(withQuery("counted", filter), { load, every_ms: 30_000 });
-  const tabs = Object.keys(RECOGNISED).map((name) => ({
-    label: t(`mirror.only.${name}`),
-    href: withQuery(href("counted", ...params.slice(0, 4), name), { transit }),
-    current: name === which,
+  const tabs = AMOUNTS.map((name) => ({
+    label: t(`mirror.${name}`),
+    href: countedHref(scope, name),
+    current: name === amount,
   }));
+  const table = (rows) => {
+    const mass = {
+      title: t("statistics.in_tonnes", { what: t(`mirror.${amount}`) }),
+      type: "number",
+      value: (row) => row.share_g / 1e6,
+      cell: (row) => number(row.share_g / 1e6, 1),
+      total: rows.length > MAX_LISTED ? undefined : number(sum(rows, (row) => row.share_g) / 1e6, 1),
+    };
+    return html`<${DeclarationTable} rows=${rows} mass=${mass} limit=${MAX_LISTED} loadAll=${loadAll} caller=${caller} />`;
+  };
+  const subtitle = [
+    rangeOf({ from: month, to: scope.to ?? month }),
+    home ? directionName(home) : t("overview.both_ways"),
+    t(scope.transit ? "mirror.transit" : "mirror.bilateral"),
+  ];
   return html`
-    <${Page} title=${headingTitle({ heading, name: null })} actions=${html`<${PostPicker} />`}
-      subtitle="${date(month)} · ${directionName(home)}" back=${{ href: withQuery(href("mirror"), { transit }), label: t("mirror.title") }}>
-      <${Tabs} label=${t("declaration.recognition")} tabs=${tabs} />
-      <${Loaded} result=${result}>${(rows) => html`<${DeclarationTable} rows=${rows} limit=${MAX_LISTED} loadAll=${loadAll} caller=${caller} />`}<//>
+    <${Page} title=${heading ? headingTitle({ heading, name: null }) : t("nav.declarations")} actions=${html`<${PostPicker} />`}
+      subtitle=${subtitle.join(" · ")} back=${{ href: withQuery(href("mirror"), { transit: scope.transit }), label: t("mirror.title") }}>
+      <${Tabs} label=${t("mirror.title")} tabs=${tabs} />
+      <${Loaded} result=${result}>${table}<//>
     <//>
   `;
 }

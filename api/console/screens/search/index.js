@@ -81,7 +81,7 @@ function Search({ params: [text = ""] }) {
   const table = ({ rows, hasMore }) => html`
     <${Card} flush>
       <${Table} label=${t("search")} csv="search" columns=${columns()} rows=${rows} rowKey=${({ key }) => key}
-        loadAll=${async () => (await lookUp(text, Number.POSITIVE_INFINITY)).rows}
+        loadAll=${async () => (await search(text, Number.POSITIVE_INFINITY)).rows}
         more=${hasMore && html`<${Button} small onClick=${() => setWanted(wanted + STEP)}>${t("record.load_more")}<//>`}
         empty=${html`<${Empty} icon="search" title=${t("search.none", { text })}>${t("search.advice")}<//>`} />
     <//>

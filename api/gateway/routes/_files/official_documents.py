@@ -15,6 +15,7 @@ from pydantic import ValidationError
 
 from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE
 from comity.api.gateway._access.access import Principal
+from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.official_documents import DocumentCheck, DocumentKinds, Obstacles, RequiredDocuments
 from comity.api.gateway.core import Gateway
@@ -54,7 +55,7 @@ from comity.contracts.official_documents.ids import parse_document_id
 from comity.contracts.official_documents.kinds import DEFAULT_KINDS, document_kinds
 from comity.contracts.official_documents.requirements import requirements
 from comity.contracts.official_documents.views import coverage_view
-from comity.contracts.queries._figures.write_offs import WriteOff, declaration_write_offs, write_offs
+from comity.contracts.queries._figures.write_offs import WriteOff, write_offs
 from comity.contracts.registry.record import load_authority
 
 MAX_CHECK_BYTES = 1024 * 1024
@@ -196,14 +197,35 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
 )
 async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
-    time_ms = _now_ms(gateway)
+    time_ms, mrns = _now_ms(gateway), await _movements_of(gateway, ucr)
 
     def cover(working: WorkingSet, parameters: Parameters) -> dict[str, Any]:
         record = _found(load_declaration(working, ucr))
         found = declaration_coverage(working, parameters, time_ms, record, kind=_matcher(working))
-        return _documents_view(found, declaration_write_offs(working, record), time_ms)
+        return _documents_view(found, [each for each in write_offs(working, mrns or ()) if each.ucr == ucr], time_ms)
 
-    return json_response(await evaluate(gateway, cover), 200, NO_STORE)
+    view = await evaluate(gateway, cover)
+    return json_response(view | {"written_off": None} if mrns is None else view, 200, NO_STORE)
+
+
+async def _movements_of(gateway: Gateway, ucr: str) -> list[str] | None:
+    """Return the MRNs of all movements that name a declaration, or None while the validators build their index.
+
+    The declaration's own record keeps only the latest ones.
+    """
+    mrns: list[str] = []
+    after = b""
+    while True:
+        try:
+            reply = await gateway.pool.find("ucr", ucr, after, RECORDS_PER_QUERY, oldest_first=True)
+        except Problem as problem:
+            if problem.code != "index_incomplete":
+                raise
+            return None
+        mrns += (each.key.removeprefix("escort/") for each in reply.found if each.key.startswith("escort/"))
+        if not reply.more or not reply.found:
+            return mrns
+        after = reply.found[-1].position
 
 
 def _documents_view(found: list[Coverage], taken: list[WriteOff], time_ms: int) -> dict[str, Any]:

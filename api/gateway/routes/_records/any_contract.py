@@ -34,7 +34,7 @@ from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.queries import lists
-from comity.contracts.queries._figures.posts import AT_POSTS
+from comity.contracts.queries._figures.posts import AT_POSTS, concerns_post
 from comity.contracts.queries._timelines import FIRST_TIMELINE_VERSION
 from comity.contracts.queries.work import LISTINGS
 from comity.contracts.reference.json_schema import as_json, payload_schemas
@@ -120,16 +120,18 @@ async def list_records(
     category: Annotated[str, Query(max_length=64, description="Only of this category: a kind of document.")] = "",
     cursor: Cursor = None,
     limit: Limit = None,
+    post: PostDep = "",
 ) -> Response:
     _listed_contract(contract)
     filters = "\n".join((gateway.config.origin, caller.id, lists.RECORDS, contract, state, category))
+    filters += post and f"\n{post}"
     after = position_of(cursor, filters, gateway.cursors)
     viewers = await viewers_of(gateway, caller)
     name, facets = _list_query(contract, viewers, (state,) if state else (), (category,) if category else ())
 
     def wanted(record: Any) -> bool:
         summary = LISTINGS[contract].summary(record)
-        return state in ("", summary.state) and category in ("", summary.category)
+        return state in ("", summary.state) and category in ("", summary.category) and concerns_post(record, post)
 
     page = await listed_records(gateway, name, facets, after, page_size(gateway, limit), wanted, newest_first=True)
     described = await describe(gateway, caller, await visible_to(gateway, caller, page.found))

@@ -5,7 +5,7 @@ Alerts do not affect the ledger.
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
 from fastapi import APIRouter, Path, Request
 from fastapi.responses import Response
@@ -17,6 +17,8 @@ from comity.api.gateway._models.examples import EXAMPLE_MRN
 from comity.api.gateway._models.records import Model
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.routes._files._remote_state import evaluate
+from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -28,7 +30,12 @@ from comity.api.gateway.routes.common import (
     read_body,
 )
 from comity.api.problems import Problem
+from comity.contracts.escort.record import load_movement
 from comity.contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, TRUCK
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.queries._figures.posts import posts_of
+from comity.contracts.queries.dwell import post_code
+from comity.contracts.registry.record import load_participant
 
 MAX_BODY_BYTES = 16 * 1024
 MAX_LANE_CHARS = 64
@@ -159,15 +166,32 @@ async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -
     summary="Vehicles at gates that need a person",
     description=(
         "For customs of this gateway's authority. What each gate has read, and what it could not. These are "
-        "the gates that report to this gateway, or to one that shares its folder `shared`."
+        "the gates that report to this gateway, or to one that shares its folder `shared`. `post` leaves out a gate "
+        "if its enrolment or the movement shows that it is at another post."
     ),
     response_model=AttendedGates,
     responses={
         200: example({"gates": [{"terminal": "kz/terminal/bakhty-1", "lane": "2", **_NEED}]}),
-        **problems(*AUTHENTICATION, "not_found", "overloaded"),
+        **problems(
+            "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "overloaded", "validators_unreachable"
+        ),
     },
 )
-async def list_gates(gateway: GatewayDep, caller: CallerDep) -> Response:
+async def list_gates(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
     if {OFFICER, SYSTEM}.isdisjoint(caller.roles) or caller.authority != gateway.config.authority:
         raise Problem("not_found")
-    return json_response({"gates": await in_storage_thread(gateway.attended.rows)}, 200, NO_STORE)
+    gates = await in_storage_thread(gateway.attended.rows)
+    return json_response({"gates": await _at_post(gateway, gates, post) if post else gates}, 200, NO_STORE)
+
+
+async def _at_post(gateway: Gateway, gates: list[dict[str, Any]], post: str) -> list[dict[str, Any]]:
+    """An alert whose post is unknown is every post's, so that somebody sees it."""
+
+    def posts(working: WorkingSet, gate: dict[str, Any]) -> set[str]:
+        terminal = load_participant(working, gate["terminal"])
+        found = {post_code(terminal.post)} if terminal is not None and terminal.post else set()
+        return found.union(posts_of(load_movement(working, gate["movement"])) if gate["movement"] else ())
+
+    return await evaluate(
+        gateway, lambda working, _: [each for each in gates if post in (posts(working, each) or {post})]
+    )

@@ -23,7 +23,7 @@ from comity.api.gateway._models.records import (
     PossibleDocument,
     WorkPage,
 )
-from comity.api.gateway._records.lists import listed_page, listed_records, viewers_of
+from comity.api.gateway._records.lists import listed_records, viewers_of
 from comity.api.gateway._records.summaries import describe, visible_to
 from comity.api.gateway._records.trips import count_at_post
 from comity.api.gateway.core import Gateway
@@ -46,10 +46,10 @@ from comity.contracts.execute import contract_key
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries._figures.posts import concerns_post
-from comity.contracts.queries._figures.trade import BILATERAL
+from comity.contracts.queries._figures.trade import BILATERAL, trade_share
 from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
-from comity.contracts.queries.lists import _IMPORTED, _SHARES, ALL, DECLARATIONS, MOVEMENTS, RECOGNISED, TRADE, WORK
-from comity.contracts.queries.trade import MONTH
+from comity.contracts.queries.lists import _AT_POST, _SHARES, ALL, DECLARATIONS, MOVEMENTS, RECOGNISED, TRADE, WORK
+from comity.contracts.queries.trade import MAX_MONTHS, MONTH, months_between
 from comity.contracts.queries.work import LISTINGS
 from comity.ledger.cbor import decode
 
@@ -64,6 +64,7 @@ Status = Literal[
     "refused",
     "invalidated",
 ]
+_Amount = Literal["declared_g", "recognised_g", "undecided_g", "contested_g", "compared_g", "imported_g"]
 RecognitionState = Literal["none", "recognised", "refused", "suspended", "withdrawn"]
 
 router = APIRouter(tags=["records"])
@@ -111,7 +112,8 @@ Cursor = Annotated[str | None, Query(max_length=512, description="`next` of the 
     summary="Declarations, by status, recognition and side",
     description=(
         "Customs and auditors get all; a declarant and a carrier get their own. Those that have not changed"
-        " for the longest time come first: they may wait for a decision."
+        " for the longest time come first: they may wait for a decision. Without `month`, `post` leaves out those "
+        "whose goods go through other posts only."
     ),
     response_model=DeclarationPage,
     responses={
@@ -133,7 +135,7 @@ async def list_declarations(
         Query(
             pattern=MONTH,
             description="For customs and auditors: only those that `/v1/statistics/trade` counts in this month. Cannot "
-            "be combined with `status` or `recognition`; `post` and `transit` need it.",
+            "be combined with `status` or `recognition`; `transit` needs it.",
         ),
     ] = None,
     heading: Annotated[str, Query(max_length=8, description="With `month`: only what counts under this heading.")] = "",
@@ -148,42 +150,60 @@ async def list_declarations(
     declarant: Annotated[str, Query(max_length=64, description="Only those that this participant lodged.")] = "",
     post: PostDep = "",
     flow: FlowDep = BILATERAL,
-    imported: Annotated[
-        bool, Query(description="With `month`: also those that only the importer has put under the heading.")
-    ] = False,
+    to: Annotated[
+        str | None, Query(pattern=MONTH, description=f"With `month`: the last of at most {MAX_MONTHS} months.")
+    ] = None,
+    amount: Annotated[
+        _Amount | None,
+        Query(description="With `month`: only those that add to this figure of the mirror, each with its `share_g`."),
+    ] = None,
 ) -> Response:
     limit = page_size(gateway, limit)
-    if month is None and (heading or recognised is not None):
-        raise Problem("bad_request", "heading and recognised: allowed only together with month")
-    if month is None and (post or flow != BILATERAL or imported):
-        raise Problem("bad_request", "post, transit and imported: allowed only together with month")
-    if month is not None and (status or recognition or not caller.sees_all):
-        raise Problem(
-            "bad_request", "month: only for customs and auditors, and not together with status or recognition"
-        )
+    sides = [(each,) if each else () for each in (home, partner)]
+    states = [(each,) if each else () for each in (status, recognition)]
+    facets: list[tuple[str, ...]]
     if month is not None:
-        facets: list[tuple[str, ...]] = [(month,), *((each,) if each else () for each in (heading, home, partner))]
-        states = (RECOGNISED, "") if recognised is None else (RECOGNISED if recognised else "",)
-        facets.append((*states, _IMPORTED) if imported else states)
-        name = TRADE  # validators of earlier releases have this list too
-        if post or flow != BILATERAL or imported:
+        if status or recognition or not caller.sees_all:
+            raise Problem(
+                "bad_request", "month: only for customs and auditors, and not together with status or recognition"
+            )
+        name, facets = TRADE, [_months(month, to or month), (heading,) if heading else (), *sides]
+        facets.append(() if recognised is None else (RECOGNISED if recognised else "",))
+        if post or flow != BILATERAL or amount:  # validators of earlier releases have only the first list
+            facets[-1] = facets[-1] or (() if amount else (RECOGNISED, ""))
             name, facets = _SHARES, [(post,), (flow,), *facets]
+    elif heading or recognised is not None:
+        raise Problem("bad_request", "heading and recognised: allowed only together with month")
+    elif to or amount or flow != BILATERAL:
+        raise Problem("bad_request", "to, amount and transit: allowed only together with month")
+    elif post:
+        if not caller.sees_all:
+            raise Problem("bad_request", "post: only for customs and auditors")
+        name, facets = _AT_POST, [(post, ""), *sides, *states]
     else:
-        name = DECLARATIONS
-        facets = [(declarant,) if declarant and caller.sees_all else await viewers_of(gateway, caller)]
-        facets += [(each,) if each else () for each in (home, partner, status, recognition)]
-    filters = "\n".join((gateway.config.origin, caller.id, name, order, declarant, *map(str, facets)))
+        viewers = (declarant,) if declarant and caller.sees_all else await viewers_of(gateway, caller)
+        name, facets = DECLARATIONS, [viewers, *sides, *states]
+    filters = "\n".join((gateway.config.origin, caller.id, name, order, declarant, *map(str, facets))) + (amount or "")
     after = position_of(cursor, filters, gateway.cursors)
-    page = await listed_page(
-        gateway,
-        name,
-        facets,
-        after,
-        limit,
-        lambda record: declarant in ("", record.declarant),
-        newest_first=order == "newest",
-    )
-    return list_response("declarations", page.views, page.next, filters, gateway.cursors)
+
+    def wanted(record: Any) -> bool:
+        if declarant not in ("", record.declarant):
+            return False
+        # A heading without a stated mass still counts among the declarations.
+        is_counted = amount == "declared_g" and trade_share(record, "declarations", heading) > 0
+        return amount is None or is_counted or trade_share(record, amount, heading) > 0
+
+    page = await listed_records(gateway, name, facets, after, limit, wanted, newest_first=order == "newest")
+    views = [view | {"share_g": trade_share(each, amount, heading)} if amount else view for _, each, view in page.found]
+    return list_response("declarations", views, page.next, filters, gateway.cursors)
+
+
+def _months(first: str, last: str) -> tuple[str, ...]:
+    count = months_between(first, last)
+    if not 1 <= count <= MAX_MONTHS:
+        raise Problem("bad_request", f"months: expected 1 to {MAX_MONTHS}, got {count}")
+    start = 12 * int(first[:4]) + int(first[5:]) - 1
+    return tuple(f"{each // 12}-{each % 12 + 1:02}" for each in range(start, start + count))
 
 
 @router.get(
