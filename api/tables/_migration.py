@@ -5,21 +5,28 @@ A rebuild would lose what came from files that are no longer at hand.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+import sqlite3
+from collections.abc import Iterable, Iterator
+from typing import Any, Protocol
 
 from comity.api.tables import _movement_rows, _rows
-from comity.api.tables._schema import SOURCE_COLUMNS, TABLES, Row
+from comity.api.tables._schema import SOURCE_COLUMNS, TABLES, Row, Table
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.record import Declaration
-
-if TYPE_CHECKING:
-    from comity.api.tables._database import TablesDatabase
 
 _UNUSED_SOURCE = _rows.Source(0, None, 0)
 
 
-def migrate_rows(database: TablesDatabase) -> None:
+class Database(Protocol):
+    """What the migration needs of the `TablesDatabase` that calls it."""
+
+    sql: sqlite3.Connection
+
+    def state(self, key: str) -> bytes | None: ...
+    def write(self, table: Table, rows: Iterable[Row]) -> None: ...
+
+
+def migrate_rows(database: Database) -> None:
     """Call it in a transaction, once the new tables and columns exist. Each row keeps the entry that proves it."""
     for record, source in _records(database, "movements", "escort"):
         for table, row in _movement_rows.of_movement(record, _UNUSED_SOURCE):
@@ -29,14 +36,14 @@ def migrate_rows(database: TablesDatabase) -> None:
         _migrate_imports(database, record, source)
 
 
-def _records(database: TablesDatabase, table: str, contract: str) -> Iterator[tuple[Any, Row]]:
+def _records(database: Database, table: str, contract: str) -> Iterator[tuple[Any, Row]]:
     query = f"SELECT {TABLES[table].key[0]}, {', '.join(SOURCE_COLUMNS)} FROM {table}"
     for subject, *source in database.sql.execute(query).fetchall():
         record = read_record(contract, database.state(f"{contract}/{subject}") or b"")[1]
         yield record, dict(zip(SOURCE_COLUMNS, source, strict=True))
 
 
-def _migrate_imports(database: TablesDatabase, record: Declaration, source: Row) -> None:
+def _migrate_imports(database: Database, record: Declaration, source: Row) -> None:
     query = f"SELECT number, {', '.join(SOURCE_COLUMNS)} FROM imports WHERE ucr = ?"
     found = database.sql.execute(query, (record.ucr,))
     sources = {number: dict(zip(SOURCE_COLUMNS, rest, strict=True)) for number, *rest in found}

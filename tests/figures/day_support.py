@@ -9,8 +9,8 @@ from tests.api.tables.log_support import QUERIES, built
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN_SYSTEM, T
 from tests.contracts.escort.v5.border_support import CITES
+from tests.contracts.escort.v5.checks_support import end_truthfully
 from tests.contracts.escort.v5.day_support import AMPLE, CARELESS, SECOND, Day, _last_day
-from tests.contracts.escort.v5.test_model import end_truthfully
 from tests.contracts.escort.v5.world import Certificate, Consignment, World
 from tests.figures.ledger_support import (
     BAKETU,
