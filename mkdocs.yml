@@ -53,7 +53,7 @@ nav:
       - hardware-keys.md
       - corridors.md
       - performance.md
-  - Auditor: [start/auditor.md, audit.md, tables.md, threat-model.md, access.md, model/README.md]
+  - Auditor: [start/auditor.md, audit.md, figures.md, tables.md, threat-model.md, access.md, model/README.md]
   - Integrator: [start/integrator.md, connect.md, client.md, api.md, http.md, wco.md, epcis.md, formats.md, c2sp.md]
   - Contributor: [start/contributor.md, architecture.md, design.md, writing-a-contract.md, testing.md, test-results.md]
   - Reference: [commands.md, contracts.md, outcomes.md, limits.md, metrics.md, glossary.md]

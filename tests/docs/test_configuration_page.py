@@ -50,6 +50,10 @@ authority = "cn-gacc"
 url = "https://gateway.example"
 [limits]
 page_items = 3
+[[baselines]]
+post = "CNBKT"
+median_min = 90
+source = "a survey"
 [map]
 [[map.places]]
 code = "KZBAH"
@@ -122,7 +126,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
             "gateway.toml",
             GATEWAY,
             {"listen", "keys", "validators", "public_tls", "limits", "attachments", "reference", "tracing"}
-            | {"attachments.copy", "attachments.copy.sources", "map", "map.places"},
+            | {"attachments.copy", "attachments.copy.sources", "map", "map.places", "baselines"},
         ),
     ],
 )
