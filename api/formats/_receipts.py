@@ -1,15 +1,9 @@
-"""Receipts, by which a national system reports the steps of an import procedure, and how a format declares them."""
+"""Receipts, by which a national system reports the steps of an import procedure."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, ClassVar
-
-from comity.api.formats.codes import CodeTables
-
-if TYPE_CHECKING:
-    from comity.api.formats.interface import InputFile
+from typing import ClassVar
 
 ACTIONS = ("none", "failure", "declare", "control", "release_on_guarantee", "release", "clear", "cancel")
 
@@ -37,13 +31,3 @@ class NationalReceipt:
     def decides(self) -> bool:
         """Whether it reports a step of an import procedure."""
         return self.action not in ("", "none", "failure") and not self.is_about_export
-
-
-@dataclass(frozen=True, slots=True)
-class ReceiptForm:
-    """The receipts of one format. `detect` never raises; `read` raises FormatError."""
-
-    detect: Callable[[InputFile], bool]
-    read: Callable[[InputFile, CodeTables], Sequence[NationalReceipt]]
-    # The references by which receipts name a declaration's file before it has a customs number.
-    references: Callable[[InputFile], frozenset[str]]

@@ -13,7 +13,7 @@ from comity.api._messages import Message, message_json, plain
 from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats._profiles.completion import FilledField
 from comity.api.formats._profiles.profile import Profile, ProfileForm
-from comity.api.formats._receipts import ReceiptForm
+from comity.api.formats._receipts import NationalReceipt
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
@@ -109,6 +109,16 @@ class _NumberForm:
 
 
 @dataclass(frozen=True, slots=True)
+class _ReceiptForm:
+    """The receipts of one format. `detect` never raises; `read` raises FormatError."""
+
+    detect: Callable[[InputFile], bool]
+    read: Callable[[InputFile, CodeTables], Sequence[NationalReceipt]]
+    # The references by which receipts name a declaration's file before it has a customs number.
+    references: Callable[[InputFile], frozenset[str]]
+
+
+@dataclass(frozen=True, slots=True)
 class Format:
     """One file format.
 
@@ -131,4 +141,4 @@ class Format:
     short_name: str = ""  # for buttons and tabs: `R.055`
     countries: tuple[str, ...] = ()  # whose national systems take its drafts
     numbers: tuple[_NumberForm, ...] = ()
-    receipts: ReceiptForm | None = None
+    receipts: _ReceiptForm | None = None

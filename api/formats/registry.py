@@ -9,10 +9,9 @@ from functools import cache
 from pathlib import Path
 
 from comity.api._messages import Message, message_of
-from comity.api.formats._receipts import ReceiptForm
 from comity.api.formats.codes import CodeTable, CodeTables
 from comity.api.formats.errors import FormatError
-from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions, _NumberForm
+from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions, _NumberForm, _ReceiptForm
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.wco.xml_reader import XmlRefused, read_document
@@ -62,7 +61,7 @@ def document_table(country: str, tables: CodeTables) -> CodeTable | None:
     return tables.get(names[0]) if names else None
 
 
-def _receipt_form(file: InputFile) -> ReceiptForm | None:
+def _receipt_form(file: InputFile) -> _ReceiptForm | None:
     """Return the reader of a file that is a receipt of some format."""
     return next((each.receipts for each in formats().values() if each.receipts and each.receipts.detect(file)), None)
 

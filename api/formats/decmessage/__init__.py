@@ -4,13 +4,12 @@ No official schema is public. The mapping rests on third parties' samples; docs/
 """
 
 from comity.api._messages import Message
-from comity.api.formats._receipts import ReceiptForm
 from comity.api.formats.decmessage._form import CHINA, ROOT
 from comity.api.formats.decmessage._profile import PROFILE
 from comity.api.formats.decmessage._reader import read
 from comity.api.formats.decmessage._writer import write
 from comity.api.formats.decmessage.receipts import is_receipt, message_references, read_receipts
-from comity.api.formats.interface import Format, _NumberForm
+from comity.api.formats.interface import Format, _NumberForm, _ReceiptForm
 from comity.contracts.identify import KINDS
 
 FORMAT = Format(
@@ -25,5 +24,5 @@ FORMAT = Format(
     short_name="DecMessage",
     countries=(CHINA,),
     numbers=(_NumberForm(CHINA, KINDS["cn_number"], "940520261000000123"),),
-    receipts=ReceiptForm(is_receipt, read_receipts, message_references),
+    receipts=_ReceiptForm(is_receipt, read_receipts, message_references),
 )

@@ -159,7 +159,7 @@ def _map_spelling(name: str, schema: Schema) -> _Spelling:
     return _Spelling(name, metavar, read)
 
 
-class _Value(click.ParamType):
+class _Value(click.ParamType[Any]):
     name = "value"
 
     def __init__(self, spelling: _Spelling, kind: Type) -> None:

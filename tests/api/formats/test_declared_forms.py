@@ -6,8 +6,8 @@ import json
 from dataclasses import replace
 
 from comity.api.formats import registry
-from comity.api.formats._receipts import NationalReceipt, ReceiptForm
-from comity.api.formats.interface import InputFile, ReadOptions
+from comity.api.formats._receipts import NationalReceipt
+from comity.api.formats.interface import InputFile, ReadOptions, _ReceiptForm
 from comity.api.gateway.routes._records.formats import _format_entries
 from comity.api.inbound.inputs import group_inputs, read_input
 from tests.nodes.cli_support import run
@@ -17,7 +17,7 @@ def test_the_receipts_of_a_new_format_are_read_and_it_is_listed(monkeypatch):
     def read(file, tables):
         return [NationalReceipt("R", "release", "released", number=file.data.split()[1].decode())]
 
-    form = ReceiptForm(lambda file: file.data.startswith(b"RELEASED "), read, lambda file: frozenset())
+    form = _ReceiptForm(lambda file: file.data.startswith(b"RELEASED "), read, lambda file: frozenset())
     new = replace(registry.formats()["eaeu-r055"], name="uz", countries=("UZ",), numbers=(), receipts=form)
     formats = {**registry.formats(), "uz": new}
     monkeypatch.setattr(registry, "formats", lambda: formats)
