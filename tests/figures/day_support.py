@@ -90,6 +90,10 @@ def date_of(time_ms, offset_min=0):
 
 def played_day(seed):
     day = TradingDay(seed)
+    # Left to chance, no truck would cross on half of the days.
+    for truck in filter(None, [day.start_and_drive() for _ in range(3)]):
+        day.post.wait(day.random.randint(1, 5) * 60)
+        day.drive_to_the_far_gate(truck)
     for _ in range(STEPS):
         day.act()
     end_truthfully(day)

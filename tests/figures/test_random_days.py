@@ -136,7 +136,7 @@ async def check_day(seed, folder):
 @pytest.mark.parametrize("seed", range(6))
 async def test_every_source_gives_the_figures_of_the_model(seed, tmp_path):
     (tmp_path / "tables").mkdir()
-    await check_day(seed, tmp_path)
+    assert (await check_day(seed, tmp_path)).crossed()
 
 
 @pytest.mark.soak
