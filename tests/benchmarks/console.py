@@ -212,7 +212,7 @@ def main() -> int:
     parser.add_argument("--history", type=int, default=2, help="Days of past traffic; at least 1, for the charts.")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="comity-console-") as folder, browsing() as browser:
-        corridor = Corridor(Path(folder) / "network", arguments.history)
+        corridor = Corridor(Path(folder) / "network", arguments.history, validators=2)
         try:
             trips = [corridor.new_trip(country=("kz", "cn")[number % 2]) for number in range(arguments.movements)]
             for first in range(0, len(trips), AT_ONCE):

@@ -21,15 +21,19 @@ T = TypeVar("T")
 
 
 class Corridor:
-    """The network. It runs on its own event loop, so that tests can drive browsers and devices in turn."""
+    """The network. It runs on its own event loop, so that tests can drive browsers and devices in turn.
 
-    def __init__(self, folder: Path, history_days: int = 0) -> None:
+    Each side has one validator: more cost processor time, and change nothing that a page does.
+    """
+
+    def __init__(self, folder: Path, history_days: int = 0, validators: int = 1) -> None:
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._thread.start()
         folder.mkdir(exist_ok=True)
         self.folder = folder
-        self._context = demonstration(folder, TrafficTiming(step_s=0.05, patience_s=3600), history_days=history_days)
+        pace = TrafficTiming(step_s=0.05, patience_s=3600)
+        self._context = demonstration(folder, pace, history_days=history_days, validators=validators)
         self.running: DemoNetwork = self.do(self._context.__aenter__())
         self._waiting: list[Future[None]] = []
         self._number = self.running.traffic._number
