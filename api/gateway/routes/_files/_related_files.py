@@ -8,7 +8,7 @@ from typing import Any
 from comity.api.gateway._access.access import Principal
 from comity.api.gateway._access.viewers import RECORDS_PER_QUERY
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.routes._files._remote_state import evaluate
+from comity.api.gateway.routes._remote_state import evaluate
 from comity.api.problems import Problem
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.declaration.required_documents import draft_goods

@@ -21,10 +21,10 @@ from comity.api.gateway._models.official_documents import DocumentCheck, Documen
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files.opening import PROBLEMS
 from comity.api.gateway.routes._downloads import Download, download_headers
-from comity.api.gateway.routes._files._remote_state import evaluate
 from comity.api.gateway.routes._files.attachments import Sha256, attachment_hash
 from comity.api.gateway.routes._files.documents import served_media_type
 from comity.api.gateway.routes._proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
+from comity.api.gateway.routes._remote_state import evaluate
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,

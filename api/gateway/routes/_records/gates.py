@@ -17,7 +17,7 @@ from comity.api.gateway._models.examples import EXAMPLE_MRN
 from comity.api.gateway._models.records import Model
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files._storage.threads import in_storage_thread
-from comity.api.gateway.routes._files._remote_state import evaluate
+from comity.api.gateway.routes._remote_state import evaluate
 from comity.api.gateway.routes._reports.filters import PostDep
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,

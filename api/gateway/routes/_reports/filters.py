@@ -12,7 +12,7 @@ from fastapi.dependencies.models import Dependant
 
 from comity.api.gateway._records.totals import known_routes
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.routes._files._remote_state import evaluate
+from comity.api.gateway.routes._remote_state import evaluate
 from comity.api.gateway.routes.common import CallerDep, GatewayDep
 from comity.api.problems import Problem
 from comity.contracts.kernel.identifiers import IdentifierError
