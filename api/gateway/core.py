@@ -15,7 +15,6 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import cached_property
 from hashlib import sha256
 
 from nacl.secret import SecretBox
@@ -47,6 +46,7 @@ from comity.api.gateway.gate_alerts import GateAlerts
 from comity.api.gateway.metrics import GatewayMetrics
 from comity.api.gateway.reference_check import ReferenceChecker
 from comity.api.gateway.rejection_filter import RejectionFilter
+from comity.api.gateway.upstream._read_barrier import ReadBarrier
 from comity.api.gateway.upstream.feed import EntryFeed
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submission import IncomingStatement
@@ -122,6 +122,7 @@ class Gateway:
         self.reports = ReportCache()
         # The store comes first: it creates the folder and locks other gateways out.
         store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
+        self._barrier = None if store is None or store.shared is None else ReadBarrier(pool)
         folder = None if config.attachments is None else config.attachments.directory
         self.notices = NoticeStore(folder, config.authority, None if store is None else store.shared)
         self.asking = EnrolmentQueue(notices=self.notices)
@@ -163,9 +164,15 @@ class Gateway:
         self.customs = CustomsCheck(self.access)
         self.stopping = asyncio.Event()
 
-    @cached_property
+    @property
     def cursors(self) -> SecretBox:
-        return SecretBox(self.notices.cursor_key)
+        return self.notices.cursor_box
+
+    @property
+    def storage_name(self) -> str:
+        """Name the database that numbers holds, erasures and openings. A cursor of those lists is valid only there."""
+        is_shared = self.config.attachments is not None and self.config.attachments.shared is not None
+        return f"shared by {self.config.authority}" if is_shared else self.config.name
 
     def _create_copier(self, store: AttachmentStore | None) -> AttachmentCopier | None:
         config = self.config
@@ -186,6 +193,11 @@ class Gateway:
     def genesis_sha256(self) -> bytes | None:
         """Return the identity of the ledger; None until a validator has sent its status."""
         return self.binding.genesis_sha256()
+
+    async def catch_up(self) -> None:
+        """If the authority's gateways act as one, wait until this one knows what any of them has told a caller."""
+        if self._barrier is not None:
+            await self._barrier.wait()
 
     # ---- statements
 
@@ -447,6 +459,8 @@ class Gateway:
     async def close(self) -> None:
         """Stop the event streams, then close the validator connections and the files on disk."""
         self.stop_streams()
+        if self._barrier is not None:
+            await self._barrier.close()
         await self.pool.close()
         self.erasing.close()
         self.holding.close()

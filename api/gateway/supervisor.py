@@ -11,8 +11,6 @@ from typing import Final
 
 import structlog
 
-from comity.api.gateway.files._storage.interfaces import StorageUnavailable
-
 PAUSE_S: Final = 1.0
 
 log = structlog.get_logger("comity.api.gateway.supervisor")
@@ -24,8 +22,11 @@ def task_is_cancelled() -> bool:
     return task is not None and task.cancelling() > 0
 
 
-async def keep_running(run: Callable[[], Awaitable[None]], part: str) -> None:
-    """Run a background task until it returns or is cancelled, and restart it after any error."""
+async def keep_running(run: Callable[[], Awaitable[None]], part: str, *quiet: type[Exception]) -> None:
+    """Run a background task until it returns or is cancelled, and restart it after any error.
+
+    Errors of the `quiet` types are not logged here: their source logs them, once for each outage.
+    """
     while True:
         try:
             await run()
@@ -34,8 +35,8 @@ async def keep_running(run: Callable[[], Awaitable[None]], part: str) -> None:
             # gRPC raises this as well, for a call that was cancelled.
             if task_is_cancelled():
                 raise
-        except StorageUnavailable:
-            pass  # logged once for the outage
+        except quiet:
+            pass
         except Exception:
             log.error("part_failed", part=part, exc_info=True)
         await asyncio.sleep(PAUSE_S)

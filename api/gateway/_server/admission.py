@@ -28,6 +28,11 @@ def needs_slot(scope: Scope) -> bool:
     return not is_console and scope["path"] not in _HEALTH
 
 
+def reads_ledger(scope: Scope) -> bool:
+    """Return whether the gateway's view of the ledger decides the answer. Validators decide on statements."""
+    return needs_slot(scope) and (scope["method"], scope["path"]) != ("POST", _STATEMENTS)
+
+
 class RequestAdmission:
     """Assigns slots to open HTTP requests, with a reserve for customs."""
 

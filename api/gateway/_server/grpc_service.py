@@ -211,6 +211,7 @@ class DeviceService(service.GatewayServicer):
 
     async def GetStatus(self, request: wire.StatusRequest, context: Any) -> wire.StatementStatus:
         """Return the status of one statement that the caller may see."""
+        await self._gateway.catch_up()
         try:
             principal = await self._gateway.access.authenticate(_authorization(context))
             info = await self._gateway.visible_statement(principal, request.id)
@@ -236,6 +237,7 @@ class DeviceService(service.GatewayServicer):
 
     async def Events(self, request: wire.EventsRequest, context: Any) -> None:
         """Stream the final statements that the caller may see, starting at a log index."""
+        await self._gateway.catch_up()
         try:
             principal = await self._gateway.access.authenticate(_authorization(context))
             with self._gateway.listening(principal, _address(context, self._gateway.config.trusted_proxies)):

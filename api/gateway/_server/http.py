@@ -23,7 +23,7 @@ from starlette.requests import ClientDisconnect
 from starlette.routing import Match, Route
 
 from comity.api.gateway._models.records import ProblemDocument
-from comity.api.gateway._server.admission import RequestAdmission, needs_slot
+from comity.api.gateway._server.admission import RequestAdmission, needs_slot, reads_ledger
 from comity.api.gateway._server.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files._storage.interfaces import StorageUnavailable
@@ -154,6 +154,8 @@ class AdmissionMiddleware:
                 await problem_response(problem, instance_of(scope))(scope, receive, measured_send)
                 return
         try:
+            if reads_ledger(scope):
+                await self._gateway.catch_up()
             await self._app(scope, receive, measured_send)
         except ClientDisconnect:
             raise

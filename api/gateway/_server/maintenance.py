@@ -22,7 +22,7 @@ log = structlog.get_logger("comity.api.gateway")
 
 
 async def load_cursor_key(gateway: Gateway, *, retry: bool = True) -> None:
-    """Read the shared key. A gateway that starts during an outage serves everything but lists until it has it."""
+    """Read the shared key. A gateway that starts during an outage issues cursors of its own until it has it."""
     while gateway.attaching.kept is not None and gateway.attaching.kept.shared is not None:
         with suppress(StorageUnavailable):
             return await in_storage_thread(gateway.notices.load_cursor_key)
@@ -36,7 +36,8 @@ async def maintain_attachments(gateway: Gateway, interval_s: float) -> None:
     """Delete expired attachments and repair the index, at one of the gateways that share them."""
     store = gateway.attaching.kept
     if store is not None:
-        await run_with_lease(store.shared, "maintenance", partial(_maintain, gateway, store, interval_s))
+        job = partial(_maintain, gateway, store, interval_s)
+        await run_with_lease(store.shared, "maintenance", job, lambda: gateway.pool.best_status() is not None)
 
 
 async def _maintain(gateway: Gateway, store: AttachmentStore, interval_s: float) -> None:

@@ -17,7 +17,7 @@ from comity.api.client.errors import ClientError, ProblemError, UnexpectedAnswer
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files._copy_queue import priority_of
 from comity.api.gateway.files._references import FileReferences
-from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.problems import Problem
 
@@ -105,7 +105,7 @@ class AttachmentPusher:
             log.warning("push_refused", url=self._url, attachment=sha256.hex(), error=str(error)[:300])
 
     async def _send(self, sha256: bytes) -> None:
-        data = await in_storage_thread(self._store.get, sha256)
+        data = await in_file_thread(self._store.get, sha256)
         offset = 0
         # Checked for each part: the file may be erased meanwhile.
         while data is not None and offset < len(data) and await in_storage_thread(self._is_kept, sha256):

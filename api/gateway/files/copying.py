@@ -44,7 +44,7 @@ from comity.api.gateway.files._pushing import AttachmentPusher
 from comity.api.gateway.files._references import FileReferences
 from comity.api.gateway.files._storage.interfaces import StorageUnavailable
 from comity.api.gateway.files._storage.leases import run_with_lease
-from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.store import AttachmentDeleted, AttachmentStore, QuotaExceeded
 from comity.api.gateway.supervisor import keep_running
@@ -182,12 +182,16 @@ class AttachmentCopier:
         transfers += [partial(self._push_to, each) for each in pushed_to]
         # A gateway on standby watches the sources too, so that its key is enrolled before it must take over.
         watches = [partial(self._watch, each) for each in self._sources]
-        transfer = partial(run_with_lease, self._store.shared, "copying", partial(_run_all, transfers))
+        transfer = partial(run_with_lease, self._store.shared, "copying", partial(_run_all, transfers), self._can_copy)
         try:
             await _run_all([self._count, *watches, transfer])
         finally:
             for source in self._sources:
                 await source.client.close()
+
+    def _can_copy(self) -> bool:
+        has_source = not self._sources or any(source.is_up for source in self._sources)
+        return has_source and self._pool.best_status() is not None
 
     async def request(self, sha256: bytes, kind: AttachmentKind, subject: str) -> None:
         """Fetch a file next, because a reader is waiting for it. A final statement about `subject` names it."""
@@ -474,7 +478,7 @@ class AttachmentCopier:
         sender = file.issuer if file.issuer and owner == file.subject else await self._first_signer(file.sha256, owner)
         put = partial(self._store.put, file.sha256, KINDS[file.kind], sender, data, owner, is_copy=True)
         with suppress(AttachmentDeleted):
-            if await in_storage_thread(put):
+            if await in_file_thread(put):
                 self._metrics.files.labels(file.kind).inc()
 
     async def _first_signer(self, sha256: bytes, subject: str) -> str:
@@ -487,7 +491,7 @@ class AttachmentCopier:
 async def _run_all(parts: Sequence[Callable[[], Awaitable[None]]]) -> None:
     async with asyncio.TaskGroup() as tasks:
         for part in parts:
-            tasks.create_task(keep_running(part, "copying"))
+            tasks.create_task(keep_running(part, "copying", StorageUnavailable))
 
 
 @contextmanager

@@ -19,7 +19,7 @@ from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import require_store
-from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.files.legal_holds import LegalHolds
 from comity.api.gateway.files.signed_records import StoredRequest
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
@@ -93,7 +93,7 @@ class ErasureRequests(SignedRequests):
     async def _check_done(self, erased: tuple[bytes, ...]) -> None:
         store = require_store(self._store)
         for sha256 in erased:
-            if not await in_storage_thread(store.is_purged, sha256):
+            if not await in_file_thread(store.is_purged, sha256):
                 raise Problem("not_erased", f"{sha256.hex()} has not been deleted at this gateway")
 
 

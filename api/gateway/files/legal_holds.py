@@ -16,6 +16,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, TypeVar
 
 from comity.api.attachments.holds import MAX_HOLDS, HoldStatement, parse_hold
@@ -85,8 +86,7 @@ class LegalHolds(SignedRequests):
         self._store = store
         self._references = FileReferences(pool, store)
         self._named: dict[str, _ReferencedHashes] = {}
-        # Spares this gateway's own requests the retries of `decide`.
-        self.changing = asyncio.Lock()
+        self.changing = asyncio.Lock()  # guards `_named`
 
     async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
         """Place or lift a legal hold. The change is on disk when this returns."""
@@ -101,27 +101,23 @@ class LegalHolds(SignedRequests):
             raise Problem("bad_hold", str(error)) from error
         if hold.authority != own:
             raise Problem("bad_hold", f"authority: expected {own}, whose gateway this is, got {hold.authority}")
-        statement = hold.statement
-
-        async def check_and_keep(version: int) -> dict[str, Any]:
-            if not await in_storage_thread(records.has, statement.id):
-                await self._check(hold)
-            # A hold is valid whatever else is placed meanwhile, but a lift would also end that.
-            return await self.keep(statement, hold.lifts is not None, None if hold.lifts is None else version)
-
-        return await self.decide(check_and_keep)
+        statement, subject = hold.statement, hold.statement.sub
+        is_new = hold.lifts is None and not await in_storage_thread(records.has, statement.id)
+        if is_new and not await self._is_known(subject):
+            raise Problem("bad_hold", f"nothing is known at this gateway about {subject!r:.140}: check the spelling")
+        # This waits for no sweep or erasure in progress: they find the holds changed, and decide again.
+        return await self.keep(statement, hold.lifts is not None, partial(self._check_against_standing, hold))
 
     async def decide(self, attempt: Callable[[int], Awaitable[_T]]) -> _T:
         """Call `attempt` with the version of the holds, and again whenever it finds that they have changed."""
         for _ in range(_MAX_ATTEMPTS):
-            async with self.changing:
-                with suppress(ConcurrentChange):
-                    return await attempt(await in_storage_thread(self.records.version))
-        raise Problem("overloaded", "legal holds are being changed at another gateway", retry_after_ms=1_000)
+            with suppress(ConcurrentChange):
+                return await attempt(await in_storage_thread(self.records.version))
+        raise Problem("overloaded", "legal holds are being changed", retry_after_ms=1_000)
 
-    async def _check(self, hold: HoldStatement) -> None:
+    def _check_against_standing(self, hold: HoldStatement) -> None:
         subject = hold.statement.sub
-        standing = {parse_hold(each.signed).statement.id for each in await self.standing(subject)}
+        standing = {parse_hold(each.signed).statement.id for each in self.records.open(subject)}
         if hold.lifts is not None:
             if set(hold.lifts) != standing:
                 raise Problem(
@@ -131,8 +127,6 @@ class LegalHolds(SignedRequests):
                 )
         elif len(standing) >= MAX_HOLDS:
             raise Problem("overloaded", f"{MAX_HOLDS} holds are in force on {subject}", retry_after_ms=60_000)
-        elif not await self._is_known(subject):
-            raise Problem("bad_hold", f"nothing is known at this gateway about {subject!r:.140}: check the spelling")
 
     async def _is_known(self, subject: str) -> bool:
         """Return whether the subject has a record, or has files of a declaration that was never lodged."""
@@ -154,11 +148,12 @@ class LegalHolds(SignedRequests):
             if is_participant_id(held):
                 async for each in self._subjects_of_participant(held):
                     subjects.setdefault(each, held)
-        self._named = {subject: self._named.get(subject, _ReferencedHashes()) for subject in subjects}
         named: dict[bytes, str] = {}
-        for subject, held in subjects.items():
-            for sha256 in await self._referenced_hashes(subject):
-                named.setdefault(sha256, held)
+        async with self.changing:
+            self._named = {subject: self._named.get(subject, _ReferencedHashes()) for subject in subjects}
+            for subject, held in subjects.items():
+                for sha256 in await self._referenced_hashes(subject):
+                    named.setdefault(sha256, held)
         return HoldCoverage(subjects, named)
 
     async def _subjects_of_participant(self, participant: str) -> AsyncIterator[str]:

@@ -22,6 +22,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import structlog
+from nacl.exceptions import CryptoError
+from nacl.secret import SecretBox
 
 from comity.api.gateway.files._storage.interfaces import DATABASE, Database, StorageUnavailable, Transaction
 from comity.api.gateway.files._storage.sqlite import SqliteDatabase
@@ -78,6 +80,16 @@ class Notice(NamedTuple):
     content: dict[str, Any]
 
 
+class _InterimBox(SecretBox):
+    """Encrypts the cursors of a gateway that has not read the shared key yet. Another gateway's cursor must wait."""
+
+    def decrypt(self, *args: Any, **kwargs: Any) -> bytes:
+        try:
+            return super().decrypt(*args, **kwargs)
+        except CryptoError as error:
+            raise disk_problem(StorageUnavailable(DATABASE, "it has not answered since the start")) from error
+
+
 class NoticeStore:
     """A store of expiring notices, shared between gateways of one authority.
 
@@ -87,6 +99,7 @@ class NoticeStore:
     def __init__(self, folder: Path | None = None, authority: str = "", shared: Database | None = None) -> None:
         """Open the notices in `shared`, or in the attachments `folder`, or else in memory. Raises OSError."""
         self._cursor_key: bytes | None = None
+        self.cursor_box: SecretBox = _InterimBox(os.urandom(KEY_BYTES))
         if shared is not None:
             self._database = shared
             return
@@ -106,7 +119,7 @@ class NoticeStore:
         with self._database.transaction() as db:
             db.execute("INSERT INTO keys VALUES ('cursors', ?) ON CONFLICT DO NOTHING", (os.urandom(KEY_BYTES),))
             key = db.execute("SELECT key FROM keys WHERE name = 'cursors'").fetchone()[0]
-        self._cursor_key = key
+        self._cursor_key, self.cursor_box = key, SecretBox(key)
 
     @property
     def cursor_key(self) -> bytes:

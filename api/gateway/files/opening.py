@@ -35,7 +35,7 @@ from comity.api.attachments.sealing import unseal_content, unseal_figures
 from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
-from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.files.notices import disk_problem
 from comity.api.gateway.files.service import AttachmentService
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -211,7 +211,7 @@ class SealedDataOpener:
             raise Problem("not_yours_to_open", "documents are for the two authorities and the declarant")
         may_open = bool(self._keys) and await self._is_entitled(caller, record)
         files = await self._files(record)
-        listed = await in_storage_thread(lambda: [self._inspect(each, ucr, may_open) for each in files])
+        listed = await in_file_thread(lambda: [self._inspect(each, ucr, may_open) for each in files])
         if any(each.description is not None for each in listed):
             await self._record(caller, ucr, "names", None, "list")
         return record, listed
@@ -334,7 +334,7 @@ class SealedDataOpener:
 
     async def _read(self, sha256: bytes, kind: AttachmentKind, ucr: str) -> bytes:
         store = self._attachments.store
-        data = await in_storage_thread(store.get, sha256)
+        data = await in_file_thread(store.get, sha256)
         if data is not None:
             return data
         if await in_storage_thread(store.is_deleted, sha256):

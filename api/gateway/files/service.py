@@ -29,7 +29,7 @@ from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._queries import fetch_skew_hard_s, fetch_visible_statement
 from comity.api.gateway.files._references import FileReferences, require_store
 from comity.api.gateway.files._storage.interfaces import StorageUnavailable
-from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.files.copying import AttachmentCopier
 from comity.api.gateway.files.legal_holds import LegalHolds
 from comity.api.gateway.files.notices import disk_problem
@@ -139,7 +139,7 @@ class AttachmentService:
             elif kind is DOCUMENT and not is_copy:
                 await self._check_document_recipients(parse_document_header(data).boxes)
             async with self._writing:
-                return await in_storage_thread(store.put, sha256, kind, principal.id, data, about, is_copy=is_copy)
+                return await in_file_thread(store.put, sha256, kind, principal.id, data, about, is_copy=is_copy)
         except Malformed as error:
             raise Problem("bad_attachment", str(error)) from error
         except Untrue as error:
@@ -230,9 +230,9 @@ class AttachmentService:
         Reading the first part verifies the whole file, so that a damaged one is noticed here, too.
         """
         if part is not None and part.start > 0:
-            data = await in_storage_thread(self.store.get_part, entry.sha256, part.start, len(part))
+            data = await in_file_thread(self.store.get_part, entry.sha256, part.start, len(part))
         else:
-            data = await in_storage_thread(self.store.get, entry.sha256)
+            data = await in_file_thread(self.store.get, entry.sha256)
         if data is None:
             raise Problem("not_found")
         return data if part is None else data[: len(part)]
@@ -338,7 +338,7 @@ class AttachmentService:
             entry = await self._find(sha256)
             if entry is not None:
                 state = "kept"
-            elif await in_storage_thread(store.is_damaged, sha256):
+            elif await in_file_thread(store.is_damaged, sha256):
                 state = "damaged"
             else:
                 state = "deleted" if await in_storage_thread(store.is_deleted, sha256) else "absent"
@@ -377,7 +377,7 @@ class AttachmentService:
         async def delete_unless_held(version: int) -> bool:
             await holds.check_file_not_held(sha256)
             guard = partial(holds.records.unchanged, version)
-            return await in_storage_thread(store.delete, sha256, absent=absent, guard=guard)
+            return await in_file_thread(store.delete, sha256, absent=absent, guard=guard)
 
         try:
             was_here = await holds.decide(delete_unless_held)
@@ -471,7 +471,7 @@ class AttachmentService:
             return
         data = None
         if self._store is not None:
-            data = await in_storage_thread(self._store.get, signed.goods)
+            data = await in_file_thread(self._store.get, signed.goods)
         statement = parse_statement(signed.raw)
         payload: Any = statement.payload
         try:
@@ -492,7 +492,7 @@ class AttachmentService:
 
     async def _check_subject(self, signed: IncomingStatement, wanted: bytes) -> None:
         """Raise a Problem unless the envelope is about the same subject as the statement that names it."""
-        data = await in_storage_thread(self.store.get, wanted)
+        data = await in_file_thread(self.store.get, wanted)
         if data is None:  # it was just found to be damaged
             raise Problem(
                 "envelope_missing", f"envelope {wanted.hex()} is not at this gateway", statement_id=signed.id.hex()

@@ -9,7 +9,7 @@ In an SQLite file, the table is called `erasures` for both uses. Calls are threa
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -58,13 +58,17 @@ class SignedRecords:
         """Return a number that changes with every record."""
         return int(self._select("coalesce(max(number), 0)", "number > 0")[0][0])
 
+    def locked(self) -> AbstractContextManager[object]:
+        """Make the calls inside one transaction, during which no other gateway adds a record."""
+        return self._database.transaction(self._table)
+
     @contextmanager
     def unchanged(self, version: int) -> Iterator[None]:
         """Keep all gateways from adding records. Raises ConcurrentChange if one was added since `version`.
 
         In the shared database, the work inside is part of the same transaction, so it fails if the lock is lost.
         """
-        with self._database.transaction(self._table):
+        with self.locked():
             if self.version() != version:
                 raise ConcurrentChange
             yield

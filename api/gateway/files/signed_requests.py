@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import base64
 import time
-from contextlib import nullcontext
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -61,14 +61,16 @@ class SignedRequests:
             raise Problem("attachments_not_kept")
         return self._records
 
-    async def keep(self, statement: Statement, ends: bool, version: int | None = None) -> dict[str, Any]:
+    async def keep(self, statement: Statement, ends: bool, check: Callable[[], None] = lambda: None) -> dict[str, Any]:
         """Store an accepted statement durably. If `ends` is true, it closes the earlier requests about its subject.
 
-        Raises ConcurrentChange if the records no longer have the `version` on which it was accepted.
+        For a new statement, `check` runs first and may raise. No gateway adds a record in between.
         """
 
         def add() -> bool:
-            with nullcontext() if version is None else self.records.unchanged(version):
+            with self.records.locked():
+                if not self.records.has(statement.id):
+                    check()
                 return self.records.add(statement.id, statement.sub, ends, int(time.time()), statement.raw)
 
         try:

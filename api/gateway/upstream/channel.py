@@ -76,6 +76,8 @@ class ValidatorChannel:
         self.up = False
         self.misses = 0
         self.ahead_until_s = float("-inf")
+        # Whether another validator had executed more at the last `ReadBarrier`.
+        self.lags = False
         self.status: wire.ValidatorStatus | None = None
         self.queue: deque[InFlightStatement] = deque()
         self.wake = asyncio.Event()

@@ -196,6 +196,12 @@ class ValidatorPool:
             return False
         return lane is self._ranked()[0] or asyncio.get_running_loop().time() < lane.ahead_until_s
 
+    def follow_ahead(self, lane: ValidatorChannel, final_size: int) -> None:
+        """Fetch the checkpoint that a validator has reported, and accept no answer from before it."""
+        self._shown_final = max(self._shown_final, final_size)
+        lane.ahead_until_s = asyncio.get_running_loop().time() + FOLLOW_AHEAD_S
+        self._follow_again.set()
+
     def _reconsider_following(self) -> None:
         for lane in self._lanes:
             if not self._should_follow(lane):
@@ -249,7 +255,7 @@ class ValidatorPool:
         ever_behind, unconfirmed = False, ""
         while attempt < 2 or (behind and loop.time() < deadline_s):
             behind = False
-            for lane in self._ranked():
+            for lane in sorted(self._ranked(), key=lambda each: (each.misses >= HEALTH_MISSES_MAX, each.lags)):
                 left_s = deadline_s - loop.time()
                 if left_s <= 0:
                     break

@@ -10,13 +10,15 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.demo.processes import Port, is_listening
+from comity.nodes.provisioning.rehearsal_network import free_ports
 from tests.api.connect.world_support import until
 from tests.api.gateway.document_support import free_port
 
 
 class Postgres:
     def __init__(self, programs, folder):
-        self._programs, self._data, self.port = programs, folder / "data", free_port()
+        self._programs, self._data = programs, folder / "data"
+        self.port = next(free_ports(None, "127.0.0.1"))  # which a restart finds free again
         self.folder = folder
         self.address = f"postgresql://comity@127.0.0.1:{self.port}/postgres"
         self.user = "nobody" if os.geteuid() == 0 else None  # the server refuses to run as root
@@ -34,6 +36,10 @@ class Postgres:
 
     def stop(self):
         self._run("pg_ctl", "stop", "--wait", "--mode=fast")
+
+    def crash(self):
+        """End all its processes at once and without a checkpoint, so that the next start must replay the WAL."""
+        self._run("pg_ctl", "stop", "--wait", "--mode=immediate")
 
 
 @contextmanager

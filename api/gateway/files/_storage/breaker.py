@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import threading
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 import structlog
 
@@ -17,12 +20,26 @@ class CircuitBreaker:
     def __init__(self, part: str) -> None:
         self._part = part
         self._reason = ""
-        self._open_until_s = 0.0
+        self._open_until_s: float | None = None
+        self._probing = threading.Lock()
 
-    def check(self) -> None:
-        """Raise StorageUnavailable if the server has failed a moment ago."""
-        if time.monotonic() < self._open_until_s:
+    @contextmanager
+    def attempt(self) -> Iterator[None]:
+        """Wrap a call to the server. After a failure, one call at a time may try; others raise StorageUnavailable."""
+        until_s = self._open_until_s
+        if until_s is None:
+            yield
+            return
+        if time.monotonic() < until_s or not self._probing.acquire(blocking=False):
             raise StorageUnavailable(self._part, self._reason)
+        try:
+            yield
+        finally:
+            self._probing.release()
+
+    def close(self) -> None:
+        """Record that the server has answered, if only with an error."""
+        self._open_until_s = None
 
     def trip(self, reason: str) -> StorageUnavailable:
         """Record a failure of the whole server."""
@@ -38,6 +55,8 @@ class CircuitBreaker:
         return StorageUnavailable(self._part, reason)
 
     def reset(self) -> None:
+        """Record a success."""
+        self.close()
         if self._reason:
             self._reason = ""
             log.info("storage_available", part=self._part)

@@ -65,64 +65,76 @@ class PostgresDatabase:
         self._schema = schema
         self._owner = owner
         self._breaker = CircuitBreaker(DATABASE)
-        self._connections: dict[int, psycopg.Connection[Any]] = {}  # by thread
-        self._in_transaction: set[int] = set()
+        # There are never more connections than there have been concurrent transactions.
+        self._idle: list[psycopg.Connection[Any]] = []
+        self._active: dict[int, psycopg.Connection[Any]] = {}  # by thread
         self._is_prepared = False
 
     def close(self) -> None:
-        for thread in set(self._connections) - self._in_transaction:
-            self._disconnect(thread)
-
-    def _disconnect(self, thread: int) -> None:
-        if (connection := self._connections.pop(thread, None)) is not None:
+        while (connection := self._take_idle()) is not None:
             connection.close()
+
+    def _take_idle(self) -> psycopg.Connection[Any] | None:
+        with suppress(IndexError):
+            return self._idle.pop()
+        return None
 
     @contextmanager
     def transaction(self, lock: str = "") -> Iterator[Transaction]:
         thread = threading.get_ident()
-        if thread in self._in_transaction:
-            yield self._locked(self._connections[thread], lock)
+        if thread in self._active:
+            yield self._locked(self._active[thread], lock)
             return
-        self._breaker.check()
-        self._in_transaction.add(thread)
         try:
-            connection = self._begin(thread)
-            if not self._is_prepared:
-                self._prepare(connection)
+            with self._breaker.attempt(), self._as_outages():
                 connection = self._begin(thread)
-            yield self._locked(connection, lock)
-            if connection.info.transaction_status != psycopg.pq.TransactionStatus.INTRANS:
-                raise self._breaker.report("the transaction was aborted")  # COMMIT would silently roll back
-            connection.commit()
+                self._breaker.close()
+            with self._as_outages():
+                yield self._locked(connection, lock)
+                if connection.info.transaction_status != psycopg.pq.TransactionStatus.INTRANS:
+                    raise self._breaker.report("the transaction was aborted")  # COMMIT would silently roll back
+                connection.commit()
             self._breaker.reset()
-        except BaseException as error:
-            self._roll_back(thread)
-            if isinstance(error, psycopg.OperationalError):
-                raise self._breaker.trip(str(error)) from error
-            if isinstance(error, psycopg.Error):
-                raise self._breaker.report(error.diag.message_primary or str(error)) from error
-            raise
         finally:
-            self._in_transaction.discard(thread)
+            self._release(thread)
+
+    @contextmanager
+    def _as_outages(self) -> Iterator[None]:
+        try:
+            yield
+        except psycopg.OperationalError as error:
+            self.close()  # the idle connections have probably broken too, and each would take a timeout to show it
+            raise self._breaker.trip(str(error)) from error
+        except psycopg.Error as error:
+            raise self._breaker.report(error.diag.message_primary or str(error)) from error
 
     def _begin(self, thread: int) -> psycopg.Connection[Any]:
-        if (connection := self._connections.get(thread)) is not None:
-            with suppress(psycopg.OperationalError):  # the server may have restarted since the last transaction
+        if (connection := self._take_idle()) is not None:
+            self._active[thread] = connection
+            try:
                 connection.execute(_BEGIN, [self._schema])
-                return connection
-            self._disconnect(thread)
-        connection = self._connections[thread] = psycopg.connect(prepare_threshold=None, **self._options)
-        # A statement after a lock must see what the lock's last holder wrote.
-        connection.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
-        connection.execute(_BEGIN, [self._schema])
+            except psycopg.OperationalError:  # the server may have restarted since the last transaction
+                connection.close()
+                self.close()
+        if connection is None or connection.closed:
+            connection = self._active[thread] = psycopg.connect(prepare_threshold=None, **self._options)
+            # A statement after a lock must see what the lock's last holder wrote.
+            connection.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
+            connection.execute(_BEGIN, [self._schema])
+        if not self._is_prepared:
+            self._prepare(connection)
+            connection.execute(_BEGIN, [self._schema])
         return connection
 
-    def _roll_back(self, thread: int) -> None:
+    def _release(self, thread: int) -> None:
+        if (connection := self._active.pop(thread, None)) is None:
+            return
         try:
-            if thread in self._connections:
-                self._connections[thread].rollback()
+            connection.rollback()  # does nothing after a commit
         except psycopg.Error:
-            self._disconnect(thread)
+            connection.close()
+        else:
+            self._idle.append(connection)
 
     def _locked(self, connection: psycopg.Connection[Any], lock: str) -> Transaction:
         if lock:

@@ -21,7 +21,9 @@ CREATE INDEX ON {table} (subject, done, number);
 
 SCHEMA = f"""
 {settings.TABLE}
-CREATE TABLE leases (name TEXT PRIMARY KEY, holder TEXT NOT NULL, expires_at TIMESTAMPTZ NOT NULL);
+CREATE TABLE leases (
+    name TEXT PRIMARY KEY, holder TEXT NOT NULL, expires_at TIMESTAMPTZ NOT NULL, is_able INTEGER NOT NULL
+);
 
 CREATE TABLE files (
     sha256 BYTEA PRIMARY KEY, kind TEXT NOT NULL, sender TEXT NOT NULL, stored_s BIGINT NOT NULL,

@@ -9,6 +9,8 @@ from typing import Any
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
+from botocore.parsers import ResponseParserError
+from urllib3.exceptions import HTTPError
 
 from comity.api.gateway._shared_storage import BucketSettings
 from comity.api.gateway.files._storage.breaker import CircuitBreaker
@@ -18,6 +20,8 @@ from comity.api.gateway.files._storage.settings import BUCKET_PAIRED, IDENTITY, 
 
 IDENTITY_OBJECT = "comity-identity"
 _CONFIG = Config(
+    # With AWS_DEFAULTS_MODE=auto in the environment, the client would ask the instance metadata service.
+    defaults_mode="legacy",
     connect_timeout=3,
     read_timeout=15,
     retries={"mode": "standard", "total_max_attempts": 2},
@@ -64,16 +68,17 @@ class S3BlobStore:
 
     @contextmanager
     def _requests(self) -> Iterator[None]:
-        self._breaker.check()
-        try:
-            if not self._is_paired:
-                self._pair()
-            yield
-        except ClientError as error:  # it may concern one object, so the others are still served
-            raise self._breaker.report(str(error)) from error
-        except BotoCoreError as error:
-            raise self._breaker.trip(type(error).__name__) from error  # the text has the object's address
-        self._breaker.reset()
+        with self._breaker.attempt():
+            try:
+                if not self._is_paired:
+                    self._pair()
+                yield
+            except ClientError as error:  # it may concern one object, so the others are still served
+                self._breaker.close()
+                raise self._breaker.report(str(error)) from error
+            except (BotoCoreError, ResponseParserError, HTTPError) as error:
+                raise self._breaker.trip(type(error).__name__) from error  # the text has the object's address
+            self._breaker.reset()
 
     def _pair(self) -> None:
         key = self._prefix + IDENTITY_OBJECT

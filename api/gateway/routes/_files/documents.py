@@ -179,7 +179,7 @@ async def list_openings(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
-    filters = "\n".join((gateway.config.origin, gateway.config.name, caller.id, "openings", about))
+    filters = "\n".join((gateway.config.origin, gateway.storage_name, caller.id, "openings", about))
     after, count = int(position_of(cursor, filters, gateway.cursors) or 0), page_size(gateway, limit)
     found = await gateway.opener.log_page(caller, about, after, count + 1)
     views = [

@@ -98,8 +98,7 @@ async def list_erasures(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
-    # The cursor includes the gateway's name, because positions refer to its own database.
-    filters = "\n".join((gateway.config.origin, gateway.config.name, caller.id, "erasures", about, str(open_only)))
+    filters = "\n".join((gateway.config.origin, gateway.storage_name, caller.id, "erasures", about, str(open_only)))
     after = int(position_of(cursor, filters, gateway.cursors) or 0)
     found, following = await gateway.erasing.page(caller, about, after, page_size(gateway, limit), open_only)
     views = [erasure_view(each) for each in found]

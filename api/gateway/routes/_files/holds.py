@@ -93,8 +93,7 @@ async def list_holds(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
-    # The cursor includes the gateway's name, because positions refer to its own database.
-    filters = "\n".join((gateway.config.origin, gateway.config.name, caller.id, "holds", about))
+    filters = "\n".join((gateway.config.origin, gateway.storage_name, caller.id, "holds", about))
     after = int(position_of(cursor, filters, gateway.cursors) or 0)
     found, following = await gateway.holding.page(caller, about, after, page_size(gateway, limit))
     views = [hold_view(each) for each in found]

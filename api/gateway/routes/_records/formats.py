@@ -34,7 +34,7 @@ from comity.api.gateway._models.examples import EXAMPLE_UCR
 from comity.api.gateway._models.records import FormatList, GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.files import opening
-from comity.api.gateway.files._storage.threads import in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
 from comity.api.gateway.routes._final_movement import final_movement
 from comity.api.gateway.routes._records import onward_request as _onward
 from comity.api.gateway.routes.common import (
@@ -290,7 +290,7 @@ async def get_goods_items(
             for item in declaration_view(record)["content"]["goods"]
         ]
     else:
-        data = await in_storage_thread(gateway.attaching.store.get, listed.sha256)
+        data = await in_file_thread(gateway.attaching.store.get, listed.sha256)
         if data is None and not await in_storage_thread(gateway.attaching.store.is_deleted, listed.sha256):
             raise await gateway.attaching.not_copied(listed.sha256, GOODS, ucr)
         if data is None:

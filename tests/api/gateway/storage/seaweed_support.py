@@ -13,11 +13,32 @@ from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
 from comity.api.gateway._shared_storage import BucketSettings
-from tests.api.connect.world_support import free_port, until
+from comity.nodes.provisioning.rehearsal_network import free_ports
+from tests.api.connect.world_support import until
 
 INSTALLED = Path(__file__).resolve().parents[4] / "build" / "seaweedfs" / "bin"
 ACCESS_KEY, SECRET_KEY = "gateways", "a secret of the tests"
 PLAIN, VERSIONED = "plain", "versioned"
+STORAGE = """
+[attachments.database]
+address = "{0.database}"
+schema = "{0.schema}"
+
+[attachments.bucket]
+endpoint = "{0.bucket.endpoint}"
+name = "{0.bucket.name}"
+prefix = "{0.bucket.prefix}"
+access_key = "{0.bucket.access_key}"
+secret_key_file = "bucket.secret"
+"""
+
+
+def configure_sharing(config, shared):
+    """Add shared storage to a gateway.toml."""
+    config.write_text(config.read_text() + STORAGE.format(shared))
+    secret = config.with_name("bucket.secret")
+    secret.touch(0o600)
+    secret.write_text(shared.bucket.secret_key)
 
 
 class Seaweed:
@@ -30,10 +51,7 @@ class Seaweed:
         }
         (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
         names = [f"{part}.port{grpc}" for part in ("master", "volume", "filer", "s3") for grpc in ("", ".grpc")]
-        free = set()
-        while len(free) < len(names):
-            free.add(free_port())
-        ports = dict(zip(names, free, strict=True))
+        ports = dict(zip(names, free_ports(None, "127.0.0.1"), strict=False))  # which a restart finds free again
         options = ports | {
             "dir": folder,
             "ip": "127.0.0.1",

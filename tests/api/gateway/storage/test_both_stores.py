@@ -11,6 +11,7 @@ import pytest
 
 from comity.api.attachments.kinds import PHOTO
 from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.files._storage import breaker
 from comity.api.gateway.files._storage.interfaces import ConcurrentChange, StorageUnavailable
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.api.gateway.files.store import BLOCK_BYTES, DAY_S, AttachmentDeleted, AttachmentStore, QuotaExceeded
@@ -239,3 +240,15 @@ def test_another_owner_database_or_bucket_is_refused_and_changes_nothing(site):
         with pytest.raises(StorageUnavailable, match=reason):
             list(site.open(shared=other).reconcile())
     assert site.open().get(sha(data)) == data
+
+
+def test_after_a_failure_one_call_at_a_time_tries_the_server(monkeypatch):
+    monkeypatch.setattr(breaker, "OPEN_S", 0.0)
+    circuit = breaker.CircuitBreaker("bucket")
+    circuit.trip("no answer")
+    with circuit.attempt():
+        with pytest.raises(StorageUnavailable, match="no answer"), circuit.attempt():
+            pass
+        circuit.reset()
+        with circuit.attempt():
+            pass
