@@ -22,6 +22,7 @@ from comity.contracts.escort._v5.precedence import (
     dates_the_crossing,
     exceeds,
     later_trucks,
+    lots_abroad,
     movements_of,
     yielded_g,
 )
@@ -103,11 +104,12 @@ def _match_again(draft: MovementDraft, document: str, held: Allocation, lacked: 
 def contested_declarations(draft: MovementDraft) -> list[tuple[str, int]]:
     """Return the declarations that a ruled crossing takes from later trucks, each with the time of the crossing."""
     crossed_ms = crossed_at_ms(draft.plan, draft.timeline)
-    if crossed_ms is None or not draft.has_crossed or not dates_the_crossing(draft, EXCESS):
+    if crossed_ms is None or not dates_the_crossing(draft, EXCESS):
         return []
     # A draft of version 4 lets no truck that has crossed give way.
     alone = MovementDraft(RecordContext(draft.working, draft.parameters, draft.time_ms, draft.preview()))
-    return [(each.subject, crossed_ms) for each in excesses(alone, alone.aboard()) if each.subject]
+    found = excesses(alone, lots_abroad(alone), are_abroad=True)
+    return [(each.subject, crossed_ms) for each in found if each.subject]
 
 
 class _DisplacedDraft(MovementDraft):
@@ -125,8 +127,8 @@ def pass_on_excess(ctx: Context, contested: Iterable[tuple[str, int]]) -> None:
             if exceeds(record, ucr):
                 continue
             draft = _DisplacedDraft(RecordContext(ctx.working, ctx.parameters, ctx.time_ms, record))
-            lots = [lot for lot in draft.timeline.lots if lot.booked_g]
-            found = [each for each in excesses(draft, lots) if each.subject == ucr]
+            lots = [lot._replace(mass_g=lot.booked_g) for lot in draft.timeline.lots if lot.booked_g]
+            found = [each for each in excesses(draft, lots, are_abroad=True) if each.subject == ucr]
             if not found:
                 break
             draft.happened_ms = crossing_ms(record)

@@ -7,7 +7,7 @@ from typing import Any
 
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import crossed_at_ms
-from comity.contracts.escort._v5 import amendments, precedence, reports, scales, settlement
+from comity.contracts.escort._v5 import amendments, precedence, reports, scales, settlement, stale_readings
 from comity.contracts.escort._v5.crossing import uncovered_gain
 from comity.contracts.escort._v5.handover import is_late, lapse_of
 from comity.contracts.escort.record import Movement
@@ -55,6 +55,12 @@ class MovementDraft5(MovementDraft):
     def yielded_g(self, declaration: Declaration) -> int:
         return precedence.yielded_g(self, declaration)
 
+    def weighs_this_load(self) -> bool:
+        """The first weighing is taken unchecked, so it must not be of an earlier load."""
+        if self.event != "read" or self.timeline.measure(GRAMS) is not None:
+            return True
+        return not stale_readings.predates_reloading(self, self._ctx.statement.iat_s)
+
     def before_weighing(self, mass_g: int) -> None:
         """The tare of a container type is an upper bound, so the first weighing tells what empty containers weigh."""
         extension, self._lots_before_weighing = self.extension, self.timeline.lots
@@ -66,7 +72,9 @@ class MovementDraft5(MovementDraft):
     def after_reading(self, reading: Reading) -> None:
         timeline, issuer, signed_s = self.timeline, self._ctx.issuer, self._ctx.statement.iat_s
         if timeline.measures is not self.before.measures and self.event not in _RESTATING_THE_LOAD:
-            scales.keep_newer_findings(self, signed_s)
+            stale_readings.keep_newer_findings(self, signed_s)
+        if is_late(self._ctx):
+            stale_readings.date_new_findings(self, signed_s)
         is_counted = self.has_crossed and (self.before.count_is_final or self.before.phase == ENDED)
         if is_counted and _total_g(timeline.lots) < _total_g(self._lots_before_weighing):
             # After a ruling on the count, or after unloading, a first weighing does not show that less has crossed.
@@ -81,6 +89,8 @@ class MovementDraft5(MovementDraft):
             find_violations(self, uncovered_gain(self, crossed_ms))
 
     def before_following(self, finding: Finding) -> bool:
+        if stale_readings.is_superseded(self, finding):
+            return False
         if self.event == "give_up" and finding.authority != self.authority:
             reporter = load_participant(self.working, finding.by)
             if reporter is not None and reporter.authority == self.authority:

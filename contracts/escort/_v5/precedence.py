@@ -14,8 +14,9 @@ from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Plan, load_movement
-from comity.contracts.escort.timeline import Timeline
+from comity.contracts.escort.timeline import UNDER_WAY, Lot, Timeline
 from comity.contracts.escort.v4._draft import MovementDraft
+from comity.contracts.escort.v4._reservations import final_booking
 from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.official_documents._allocation import OVERDRAWN, TOTAL, Allocation, Share, load_allocation
 from comity.contracts.official_documents.record import OfficialDocument, load_document
@@ -76,9 +77,18 @@ def dates_the_crossing(draft: MovementDraft, kind: str = "document") -> bool:
 
 
 def abroad_g(record: Movement, ucr: str) -> int:
-    """Return what a declaration counts for a movement that is with the destination side."""
+    """Return what a declaration counts for a movement's goods that are abroad, wherever the truck is."""
     is_abroad = record.custody.authority == record.plan.destination
-    return sum(lot.booked_g for lot in timeline_of(record).lots if lot.ucr == ucr) if is_abroad else 0
+    lots = [lot for lot in timeline_of(record).lots if lot.ucr == ucr]
+    return sum(lot.booked_g for lot in lots if is_abroad or lot.booked != UNDER_WAY)
+
+
+def lots_abroad(draft: MovementDraft) -> list[Lot]:
+    """Return the lots on a truck that is abroad. If it has come back, return the part of each that stayed."""
+    if draft.has_crossed:
+        return draft.aboard()
+    stayed = (lot._replace(mass_g=final_booking(draft, lot)[1]) for lot in draft.timeline.lots)
+    return [lot for lot in stayed if lot.mass_g]
 
 
 def exceeds(record: Movement, ucr: str) -> bool:

@@ -182,7 +182,8 @@ def breaches_of(draft: MovementDraft, crossed_ms: int | None) -> list[Violation]
     if crossed_at_ms(draft.plan, draft.before) is None:  # what this ruling confirms has changed the load that crossed
         latest_ms = judged_ms + draft.parameters.iat_skew_soft_s * 1000
         seals = [each for each in draft.before.open_findings() if each.kind.startswith("seal_")]
-        number_the_load(draft, with_seals=all(each.happened_ms <= latest_ms for each in seals))
+        with_seals = all(each.happened_ms <= latest_ms for each in seals)
+        number_the_load(draft, with_seals=with_seals, mass_g=sum(lot.mass_g for lot in draft.aboard()) or None)
     return [each for each in obstacles(draft, judged_ms) if each.kind not in ignored]
 
 

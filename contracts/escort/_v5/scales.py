@@ -7,9 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from comity.contracts.escort.timeline import BY_RULE, GRAMS, MISREAD, Finding, Reading
+from comity.contracts.escort._v5.stale_readings import (
+    agrees_with_record,
+    is_weighed,
+    keep_findings_newer_than_confirmed,
+    was_signed_before,
+)
+from comity.contracts.escort.timeline import BY_RULE, MISREAD, Finding, Reading
 from comity.contracts.escort.v4._draft import MovementDraft
-from comity.contracts.escort.v4._readings import _differs_from, answer
+from comity.contracts.escort.v4._readings import answer
 from comity.contracts.kernel.listing import Task
 from comity.contracts.kernel.machine import OFFICER, TERMINAL, Context
 from comity.contracts.kernel.notes import notes_of
@@ -38,35 +44,11 @@ def answer_findings(ctx: Context, draft: MovementDraft) -> None:
     found, verdict = draft.timeline.open_findings(), ctx.payload["verdict"]
     numbers = {*ctx.payload["findings"]}
     if verdict == MISREAD:
-        weighed = [each for each in found if each.kind in ("mass", "excess") and isinstance(each.seen, int)]
+        weighed = [each for each in found if is_weighed(each)]
         misread = {each.statement for each in weighed if each.number in numbers}
         numbers |= {each.number for each in weighed if each.statement in misread}
     answer(draft, [each for each in found if each.number in numbers], verdict)
-
-
-def _agrees(draft: MovementDraft, weighing: Reading) -> bool:
-    goods_g = weighing.goods_g or 0
-    return _differs_from(draft, GRAMS, goods_g, (weighing.mass_g or 0) - goods_g) is None
-
-
-def was_signed_before(signed_s: int, other: Finding | Reading) -> bool:
-    """Return whether a statement is older than a reading on record. Within one second, the ledger's order decides.
-
-    The statement's own `happened_ms` cannot tell: it is the block time, or at least that of the last milestone.
-    """
-    return (signed_s + 1) * 1000 <= other.happened_ms
-
-
-def keep_newer_findings(draft: MovementDraft, signed_s: int) -> None:
-    """A reading does not replace those of findings that are newer, so the record follows these once confirmed."""
-    newer = [each.number for each in draft.before.open_findings() if was_signed_before(signed_s, each)]
-    if not newer:
-        return
-    replaced = {each.unit: each.findings_before for each in draft.before.measures}
-    draft.timeline.measures = tuple(
-        each._replace(findings_before=min(each.findings_before, max(replaced.get(each.unit, 0), min(newer) - 1)))
-        for each in draft.timeline.measures
-    )
+    keep_findings_newer_than_confirmed(draft)
 
 
 def outvote(draft: MovementDraft, reading: Reading, signed_s: int) -> str | None:
@@ -80,7 +62,7 @@ def outvote(draft: MovementDraft, reading: Reading, signed_s: int) -> str | None
     if not masses:
         return None
     # The weighings vote, not the findings: a difference that is open already gets no second finding.
-    votes = [(each, _agrees(draft, each)) for each in timeline.readings if each.goods_g is not None]
+    votes = [(each, agrees_with_record(draft, each)) for each in timeline.readings if each.goods_g is not None]
     since = [(each, agrees) for each, agrees in votes if each.recorded_ms >= masses[0].recorded_ms]
     doubted: list[Finding | Reading] = [*masses]
     doubted += [each for each, agrees in since if not agrees and each.authority == reading.authority]

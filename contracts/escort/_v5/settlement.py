@@ -13,9 +13,9 @@ from dataclasses import replace
 from comity.contracts.declaration._recognised_content import recognised_content
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import CROSSED, account, crossed_at_ms
-from comity.contracts.escort._v5.crossing import DOCUMENT, uncovered_gain
+from comity.contracts.escort._v5.crossing import DOCUMENT, missing_documents, uncovered_gain
 from comity.contracts.escort._v5.documents import Match, matches
-from comity.contracts.escort._v5.precedence import movements_key
+from comity.contracts.escort._v5.precedence import lots_abroad, movements_key
 from comity.contracts.escort.record import Movement, Plan
 from comity.contracts.escort.timeline import (
     ABOARD,
@@ -35,7 +35,7 @@ from comity.contracts.escort.trip_request import DECLINED, Trip
 from comity.contracts.escort.trip_request import PLANNED as REQUEST_PLANNED
 from comity.contracts.escort.v4._commit import new_record, record_progress
 from comity.contracts.escort.v4._draft import MovementDraft
-from comity.contracts.escort.v4._invariants import is_unweighed
+from comity.contracts.escort.v4._invariants import excesses, is_unweighed
 from comity.contracts.escort.v4._quantities import agrees
 from comity.contracts.escort.v4._reservations import book_lots, due_booking, final_booking, update_claims
 from comity.contracts.escort.v4._rulings import record_breaches
@@ -62,6 +62,8 @@ def commit(draft: MovementDraft) -> Movement:
     same_goods = timeline.lots is before.lots and timeline.findings is before.findings
     if not draft.has_crossed:
         number_the_load(draft)
+        if timeline.phase not in JOURNEY:
+            _judge_what_stayed(draft)
     elif not same_goods and before.custody[-1].authority == draft.plan.destination:
         _judge_gain(draft)
     if before.phase == CLOSED:  # a later finding is answered, not undone
@@ -91,8 +93,11 @@ def settle(draft: MovementDraft) -> None:
         _follow_request(draft)
 
 
-def number_the_load(draft: MovementDraft, *, with_seals: bool = True) -> None:
-    """Begin a new load if an inspection could now see something else. A further seal hides nothing."""
+def number_the_load(draft: MovementDraft, *, with_seals: bool = True, mass_g: int | None = None) -> None:
+    """Begin a new load if an inspection could now see something else. A further seal hides nothing.
+
+    `mass_g` is the mass at the time in question, if goods may have left the vehicle since.
+    """
     timeline, before, record = draft.timeline, draft.before, draft.record
     changed = draft.event == "load" or (
         with_seals
@@ -104,8 +109,9 @@ def number_the_load(draft: MovementDraft, *, with_seals: bool = True) -> None:
         changed = any(change[0] in inspected for change in timeline.amendments[-1].changes)
     if not changed and timeline.measures is not before.measures:
         old, new = before.measure(GRAMS), timeline.measure(GRAMS)
-        tare_g = draft.extension.tare_g or 0
-        changed = old is not None and new is not None and not agrees(draft, GRAMS, new.reference, old.reference, tare_g)
+        if old is not None and new is not None:
+            new_g = new.reference if mass_g is None else mass_g
+            changed = not agrees(draft, GRAMS, new_g, old.reference, draft.extension.tare_g or 0)
     if changed:
         timeline.supplement = Supplement(before.supplement.load_number + 1, draft.time_ms, *timeline.supplement[2:])
 
@@ -116,6 +122,25 @@ def _judge_gain(draft: MovementDraft) -> None:
     answered = {each.subject for each in draft.before.open_findings() if each.kind == DOCUMENT} - still_open
     lacking = uncovered_gain(draft, crossed_at_ms(draft.plan, draft.timeline) or draft.time_ms, answered)
     record_breaches(draft, [each for each in lacking if each.subject not in still_open])
+
+
+def _judge_what_stayed(draft: MovementDraft) -> None:
+    """Record a breach if goods of a truck that came back turn out to be abroad, and others have used their cover."""
+    crossed_ms = crossed_at_ms(draft.plan, draft.timeline)
+    if crossed_ms is None:
+        return
+    stayed = lots_abroad(draft)
+    # An open finding books the whole lot as under way again, which does not show that its cover was still there.
+    judges_all = draft.payload.get("lift_breaches")
+    grown = [lot for lot in stayed if lot.mass_g > lot.booked_g or lot.booked == UNDER_WAY or judges_all]
+    if not grown:
+        return
+    masses_g = {lot.ucr: lot.mass_g for lot in stayed}
+    found = [
+        *excesses(draft, stayed, are_abroad=True),
+        *missing_documents(draft, crossed_ms, with_inspections=False, masses_g=masses_g),
+    ]
+    record_breaches(draft, [each for each in found if any(each.subject == lot.ucr for lot in grown)])
 
 
 def _due_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:

@@ -162,6 +162,10 @@ class MovementDraft:
         """Return the mass of a declaration that has crossed on other trucks, and must give way to these goods."""
         return 0
 
+    def weighs_this_load(self) -> bool:
+        """Return whether the statement's weighing is of the goods that are on the vehicle now."""
+        return True
+
     def before_weighing(self, mass_g: int) -> None:
         """Prepare for the comparison of a weighing."""
 

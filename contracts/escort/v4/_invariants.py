@@ -81,7 +81,7 @@ def _is_recognised(draft: MovementDraft, declaration: Declaration, crossed_ms: i
     return declaration.recognised_under_way() if planned else declaration.recognised()
 
 
-def excesses(draft: MovementDraft, lots: list[Lot]) -> Iterator[Violation]:
+def excesses(draft: MovementDraft, lots: list[Lot], *, are_abroad: bool = False) -> Iterator[Violation]:
     """Yield the lots that exceed what is left of their declarations, or the goods on a vehicle without any."""
     parameters, measure = draft.parameters, draft.timeline.measure(GRAMS)
     if not draft.plan.declarations and measure is not None and measure.latest > parameters.empty_tolerance_g:
@@ -91,7 +91,7 @@ def excesses(draft: MovementDraft, lots: list[Lot]) -> Iterator[Violation]:
         if left_g is None or 0 < lot.mass_g <= left_g:
             continue
         declaration = draft.declaration(lot.ucr)
-        if draft.has_crossed:
+        if are_abroad or draft.has_crossed:
             left_g += _still_at_home_g(draft, declaration) + draft.yielded_g(declaration)
         # The scale errs by a share of the whole vehicle, and each lot bears its part of that.
         total_g = sum(each.mass_g for each in lots)

@@ -88,7 +88,7 @@ def read(draft: MovementDraft, *, with_identity: bool = True, compares: bool = T
     compares = compares and timeline.phase != CLOSED
     if compares:
         _take_particulars(draft)
-        if mass_g is not None:
+        if mass_g is not None and draft.weighs_this_load():
             draft.before_weighing(mass_g)
             goods_g = _compare_mass(draft, mass_g)
         for each in payload.get("quantities", ()):

@@ -250,6 +250,12 @@ class Day:
             truck.aboard, truck.destroyed = truck.aboard - spoilt, truck.destroyed + spoilt
         self.decide_on(truck, "amend", terms)
         truck.seal, truck.is_inspected = seal, False
+        if "removed" in terms and self.chance(0.5):  # a scale that was offline reports what it weighed before
+            payload = {"mass_g": (TARE + truck.aboard.total() + 5) * T}
+            self.report("read", SECOND[GATE], truck, payload, self.post.now_ms - 6 * MINUTE * 1000 + 1000)
+            before = self.view(truck)["account"]
+            self.answer_findings()
+            self.expect("newest mass", self.view(truck)["account"] == before, truck.mrn)
 
     def misstate_a_removal(self):
         """A clerk records goods as destroyed on the wrong truck. A gate may weigh it before a ruling corrects that."""
@@ -285,8 +291,19 @@ class Day:
         for _ in range(3):
             if later := self.start_and_drive():
                 self.drive_to_the_far_gate(later)
-        self.rule(truck, "handed_over", happened_ms=truck.crossed_ms, goods_g=truck.crossed.total() * T)
+        if len(truck.aboard) == 1 and not truck.destroyed and self.chance(0.4):
+            self.come_back_on_paper(truck)
+        else:
+            self.rule(truck, "handed_over", happened_ms=truck.crossed_ms, goods_g=truck.crossed.total() * T)
         self.expect("no false breach", not is_lawful or "document" not in self.post.breaches(truck.mrn), truck.mrn)
+
+    def come_back_on_paper(self, truck):
+        """The truck delivers a part of its goods abroad, and brings back the rest."""
+        [ucr] = truck.aboard
+        truck.place, truck.crossed = "home", Counter({ucr: 10})
+        truck.aboard -= truck.crossed
+        removed = [{"ucr": ucr, "mass_g": 10 * T, "fate": "delivered", "abroad": True}]
+        self.rule(truck, "returned", handed_over_ms=truck.crossed_ms, removed=removed, goods_g=truck.aboard[ucr] * T)
 
     def start_and_drive(self):
         if truck := self.start():

@@ -217,6 +217,19 @@ def test_a_ruled_mass_that_was_not_inspected_is_a_breach(tonnes, breaches):
     assert p.breaches(m) == breaches
 
 
+@pytest.mark.parametrize(("result", "goods_t"), [("returned", 20), ("handed_over", 30)])
+def test_goods_that_left_the_truck_abroad_do_not_outdate_the_inspection_of_what_crossed(result, goods_t):
+    p = Border(inspection="all")
+    ucr = p.declare(60)
+    m = p.trip(ucr, "at_border")
+    p.inspect(m, "A", "scan", "conforms")
+    crossed = {"handed_over_ms" if result == "returned" else "happened_ms": p.now_ms}
+    p.wait(HOUR)
+    removed = [{"ucr": ucr, "mass_g": 10 * T, "fate": "delivered", "abroad": True}]
+    p.rule(m, result, goods_g=goods_t * T, removed=removed, **crossed)
+    assert p.breaches(m) == []
+
+
 @pytest.mark.parametrize(("found_after_s", "breaches"), [(0, ["document"]), (HOUR, [])])
 def test_a_seal_outdates_an_inspection_only_if_it_was_found_broken_by_the_ruled_crossing(found_after_s, breaches):
     p, m = inspected()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, MINUTE, WHY, T
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, MINUTE, WHY, T
 from tests.contracts.escort.v5.border_support import PLANTS, Border, a_moment, on_paper
 
 # Weighings.
@@ -63,6 +63,71 @@ def test_a_new_loading_replaces_a_finding_even_if_it_was_signed_before_it():
     assert p.account(truck) == [("loaded", None, 28)]
 
 
+@pytest.mark.parametrize(("age_s", "tonnes"), [(0, 25), (5 * MINUTE, 25), (8 * MINUTE, 30)])
+def test_a_confirmed_weighing_does_not_replace_one_that_is_clearly_newer(age_s, tonnes):
+    p = Border()
+    truck = p.trip(p.declare(), "started")
+    p.wait(20 * MINUTE)
+    p.do("reach_border", GATE, truck)
+    p.do("offer", GATE, truck, p.weighed(truck, 45))
+    p.do("read", GATE, truck, {"mass_g": 40 * T}, age_s=age_s)
+    p.answer(KZ, truck)
+    assert p.account(truck) == [("under_way", None, tonnes)]
+
+
+def test_a_confirmed_weighing_counts_if_only_a_late_or_differing_one_is_newer():
+    p = Border()
+    truck = p.trip(p.declare(), "started")
+    p.wait(40 * MINUTE)
+    p.do("read", GATE, truck, {"mass_g": 45 * T}, age_s=10 * MINUTE)
+    p.do("read", GATE, truck, {"mass_g": 35 * T})
+    p.do("read", GATE, truck, {"mass_g": 40 * T}, age_s=30 * MINUTE)
+    p.do("answer", KZ, truck, {"findings": [2], "verdict": "confirmed", **WHY})
+    assert p.account(truck) == [("under_way", None, 25)]
+
+
+def test_a_confirmed_weighing_from_before_a_removal_does_not_put_the_goods_back():
+    p = Border()
+    ucr = p.declare()
+    truck = p.trip(ucr, "started")
+    p.wait(20 * MINUTE)
+    p.do("amend", KZ, truck, {"removed": [{"ucr": ucr, "mass_g": 5 * T, "fate": "destroyed"}], **WHY})
+    p.do("read", GATE, truck, {"mass_g": 45 * T}, age_s=10 * MINUTE)
+    p.answer(KZ, truck)
+    assert p.account(truck) == [("destroyed", None, 5), ("under_way", None, 25)]
+
+
+@pytest.mark.parametrize("answers", [[[1, 2]], [[1], [2]], [[2], [1]]])
+def test_the_newer_of_two_confirmed_weighings_counts_in_any_order(answers):
+    p = Border()
+    truck, _ = loss_found(p)
+    p.do("read", GATE, truck, {"mass_g": 42 * T}, age_s=8 * MINUTE)
+    for numbers in answers:
+        p.do("answer", KZ, truck, {"findings": numbers, "verdict": "confirmed", **WHY})
+    assert p.account(truck) == [("under_way", None, 25)]
+
+
+def test_the_departure_sides_newer_weighing_does_not_replace_the_receiving_sides():
+    p = Border()
+    truck = p.trip(p.declare(), "at_border")
+    p.wait(20 * MINUTE)
+    p.do("offer", GATE, truck, p.weighed(truck, 45))
+    p.do("read", FAR, truck, {"mass_g": 40 * T}, age_s=10 * MINUTE)
+    p.answer(CN, truck)
+    assert p.account(truck) == [("under_way", None, 25)]
+
+
+@pytest.mark.parametrize(("reloads", "age_s", "goods_g"), [(True, 0, 20 * T), (True, 30, None), (False, 30, 20 * T)])
+def test_a_weighing_from_before_a_reloading_is_not_the_first_of_the_new_load(reloads, age_s, goods_g):
+    p = Border()
+    truck = p.trip(p.declare(), "loaded" if reloads else "planned")
+    p.wait(10 * MINUTE)
+    p.do("load", GATE, truck, {"containers": [], "not_weighed": "no scale", "estimate_g": 30 * T})
+    p.do("read", GATE, truck, {"mass_g": 35 * T, "tare_g": 15 * T}, age_s=age_s)
+    assert p.view(truck)["goods_g"] == goods_g
+    assert p.movement(truck).timeline.readings[-1].mass_g == 35 * T
+
+
 # Crossings.
 
 LOAD = {"goods_g": 30 * T}
@@ -117,6 +182,56 @@ def test_a_corrected_time_moves_an_excess_only_if_the_ruling_lifts_it(lifts):
     p.rule(first, "delivered", **LOAD)
     p.rule(first, "delivered", handed_over_ms=crossed_ms, lift_breaches=lifts)
     assert (bool(p.breaches(first)), bool(p.breaches(second))) == (not lifts, lifts)
+
+
+def stayed(ucr, tonnes=10):
+    return {"goods_g": 30 * T, "removed": [{"ucr": ucr, "mass_g": tonnes * T, "fate": "delivered", "abroad": True}]}
+
+
+@pytest.mark.parametrize(("declared", "breaches", "exported"), [(30, ["excess"], 10), (40, [], 40)])
+def test_goods_that_stayed_abroad_come_before_a_later_truck(declared, breaches, exported):
+    p = Border()
+    ucr = p.declare(declared)
+    first, crossed_ms = on_paper(p, ucr), a_moment(p)
+    second = p.trip(ucr, "discharged")
+    p.rule(first, "returned", handed_over_ms=crossed_ms, **stayed(ucr))
+    assert [p.breaches(first), p.breaches(second), p.exported(ucr)] == [[], breaches, exported]
+
+
+def test_goods_that_stayed_abroad_exceed_what_an_earlier_truck_has_left():
+    p = Border()
+    ucr = p.declare(30)
+    second = on_paper(p, ucr)
+    first, crossed_ms = p.trip(ucr, "discharged"), a_moment(p)
+    p.rule(second, "returned", handed_over_ms=crossed_ms, **stayed(ucr))
+    for _ in range(2):
+        assert [p.breaches(first), p.breaches(second), p.exported(ucr)] == [[], ["excess"], 30]
+        p.rule(second, "returned", lift_breaches=True)
+
+
+def test_a_truck_that_came_back_gives_way_with_what_stayed_abroad():
+    p = Border()
+    ucr = p.declare(40)
+    first, third, first_ms = on_paper(p, ucr), on_paper(p, ucr), a_moment(p)
+    second, second_ms, third_ms = on_paper(p, ucr), a_moment(p), a_moment(p)
+    p.rule(second, "returned", handed_over_ms=second_ms, **stayed(ucr))
+    p.rule(third, "returned", handed_over_ms=third_ms, **stayed(ucr))
+    p.rule(first, "delivered", happened_ms=first_ms, **LOAD)
+    assert [p.breaches(each) for each in (first, second, third)] == [[], [], ["excess"]]
+
+
+@pytest.mark.parametrize("short_of", ["document", "excess"])
+def test_a_loss_abroad_that_is_found_after_the_return_needs_cover_too(short_of):
+    p = Border(phytosanitary="10")
+    p.certificate(30)
+    ucr, other = (p.wheat(30), p.wheat(30)) if short_of == "document" else [p.declare(30)] * 2
+    first = p.trip(ucr, "handed_over")
+    p.do("send_back", CN, first, WHY)
+    p.do("take_back", GATE, first, p.weighed(first, 45))
+    second = p.trip(other, "discharged")
+    p.do("read", GATE, first, {"mass_g": 35 * T})
+    p.answer(KZ, first)
+    assert [p.breaches(first), p.breaches(second), p.exported(other)] == [[short_of], [], 30]
 
 
 def paper_trucks(short_of):
