@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import codecs
 import json
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from hashlib import sha256
@@ -59,13 +59,13 @@ class Identifier:
         ids = message.ids if source.has_unique_ids else message.ids._replace(transport="")
         found = [_identity(each, ids, body) for each in documents]
         whole = _hash([(each.seeds, each.content) for each in found])
-        labels = [each.label for each in found if each.label] if source.has_unique_ids else []
+        contents, labels = {whole: whole}, {}
         if source.has_unique_ids:
-            labels += [f"the {name} id {value!r}" for name, value in ids._asdict().items() if value]
-        contents = {_hash("id", source.name, label): label for label in labels}
-        claims = self._inbox.claim(message, dict.fromkeys((whole, *contents), whole))
-        for key, label in contents.items():
-            if claims[key].content != whole:
+            for key, content, label in _claimed_ids(source, ids, documents, found, whole):
+                contents[key], labels[key] = content, label
+        claims = self._inbox.claim(message, contents)
+        for key, label in labels.items():
+            if claims[key].content != contents[key]:
                 raise _conflict(label, claims[key].name)
         # Also one that signed nothing: its steps might apply to the record as it is now.
         if claims[whole].status == DONE:
@@ -106,6 +106,20 @@ class Identifier:
         return replace(
             identity, seeds=earlier + identity.seeds if message.is_from_format_1 else identity.seeds + earlier
         )
+
+
+def _claimed_ids(
+    source: Input, ids: SenderIds, documents: Sequence[Document], found: Sequence[Identity], whole: bytes
+) -> Iterator[tuple[bytes, bytes, str]]:
+    """Yield the key of each id in a message, the hash of the content that it stands for, and its label."""
+    labels = [each.label for each in found if each.label]
+    labels += [f"the {name} id {value!r}" for name, value in ids._asdict().items() if value]
+    yield from ((_hash("id", source.name, label), whole, label) for label in labels)
+    for document, identity in zip(documents, found, strict=True):
+        # A response has no time, so its numbers are no id. A receipt may come again in a file with other receipts.
+        if isinstance(document, ReceiptFile) and (receipt := document.receipt).time_ms:
+            content = _hash(sorted(receipt.references), receipt.message.split())
+            yield identity.seeds[0], content, f"the receipt {receipt.code} with this number and time"
 
 
 def _conflict(label: str, earlier_name: str) -> BadMessageError:

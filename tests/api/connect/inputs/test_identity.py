@@ -86,6 +86,16 @@ def test_an_id_with_other_content_is_a_conflict(office):
     assert office.send({"result": "RELEASE", "ucr": office.ucr, "serial": "m1"}) == ["release"]
 
 
+def test_a_receipt_with_another_note_is_a_conflict_but_not_one_that_comes_again_among_others(office):
+    assert controlled(office, receipt())
+    assert not controlled(
+        office, receipt().replace(b"<CHANNEL>", b"<NOTE>scan only</NOTE><CHANNEL>"), "folder", "n.xml"
+    )
+    assert office.dead["n.xml"].startswith("conflict: the receipt C with this number and time")
+    assert controlled(office, b"<all>" + receipt() + receipt("11:00:00") + b"</all>")
+    assert list(office.dead) == ["n.xml"]
+
+
 def test_a_webhook_replayed_with_another_unsigned_event_id_is_a_conflict(office):
     sent = [(control(office), "webhook", "m1", {"ce-source": "posts", "ce-id": n}) for n in "12"]
     assert [controlled(office, *each) for each in sent] == [True, False]
