@@ -13,6 +13,7 @@ from comity.api.tables import _movement_rows, _rows
 from comity.api.tables._schema import SOURCE_COLUMNS, TABLES, Row, Table
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.record import Declaration
+from comity.contracts.registry.record import decode_participant, participant_key
 
 _UNUSED_SOURCE = _rows.Source(0, None, 0)
 
@@ -34,6 +35,9 @@ def migrate_rows(database: Database) -> None:
     for record, source in _records(database, "declarations", "declaration"):
         database.write(TABLES["trade"], (row | source for row in _rows.of_trade(record, _UNUSED_SOURCE)))
         _migrate_imports(database, record, source)
+    for (participant,) in database.sql.execute("SELECT participant FROM participants").fetchall():
+        expiry = _rows.keys_expire_at(decode_participant(database.state(participant_key(participant)) or b""))
+        database.sql.execute("UPDATE participants SET keys_expire_at = ? WHERE participant = ?", (expiry, participant))
 
 
 def _records(database: Database, table: str, contract: str) -> Iterator[tuple[Any, Row]]:

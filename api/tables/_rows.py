@@ -11,7 +11,7 @@ from comity.contracts.declaration.goods_list import LISTED
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.official_documents.record import OfficialDocument
 from comity.contracts.queries._figures.trade import import_items, trade_lines
-from comity.contracts.registry.record import Participant
+from comity.contracts.registry.record import ACTIVE, Participant
 from comity.ledger.statement import Statement
 
 Rows = Iterator[tuple[str, Row]]
@@ -163,6 +163,13 @@ def of_document(record: OfficialDocument, source: Source) -> Rows:
     )
 
 
+def keys_expire_at(record: Participant) -> str | None:
+    """Return when the last active key expires, or None if there is none or one never does."""
+    ends_ms = [key.valid_until_ms for key in record.keys if key.state == ACTIVE]
+    known_ms = [each for each in ends_ms if each is not None]
+    return time_text(max(known_ms)) if known_ms and known_ms == ends_ms else None
+
+
 def of_participant(record: Participant, source: Source) -> Rows:
     yield (
         "participants",
@@ -173,6 +180,7 @@ def of_participant(record: Participant, source: Source) -> Rows:
             "description": record.description or None,
             "post": record.post or None,
             "valid_keys": sum(key.usable(source.time_ms) for key in record.keys),
+            "keys_expire_at": keys_expire_at(record),
             "enrolled_by": record.enrolled_by,
             "enrolled_at": time_text(record.enrolled_ms),
             **source.columns(),

@@ -164,7 +164,7 @@ TABLES = {
             "an enrolled person, firm or device",
             "participant",
             "",
-            "authority roles description post valid_keys enrolled_by enrolled_at",
+            "authority roles description post valid_keys keys_expire_at enrolled_by enrolled_at",
         ),
     )
 }

@@ -15,10 +15,14 @@ from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
 from tests.api.tables.log_support import QUERIES, archive, built, entries_of, everything, lodged, played
+from tests.api.tales import key_of
 from tests.contracts.escort.v4.post_support import CN, FAR, KZ, WHY
 from tests.contracts.timelines_support import ChainedPost, eventful_day
 from tests.ledger.archives import edit, flip
+from tests.nodes.everything_support import Playing
 
 
 @pytest.fixture(scope="module")
@@ -137,6 +141,24 @@ def test_tables_of_the_first_layout_keep_their_rows_and_get_the_account(entries,
         assert (everything(database), database.position) == (tables, position)
         assert database.setting("instance") != instance
     assert any(row["crossed_g"] for row in tables["loads"])
+
+
+def test_a_participant_has_the_time_at_which_its_last_key_expires_also_after_a_migration(tmp_path):
+    playing = Playing(load_scenario(shipped_scenario("border-day")))
+    soon_ms, later_ms = playing.now_ms + 60_000, playing.now_ms + 120_000
+    for who, *ends_ms in (("kz/one", soon_ms), ("kz/two", later_ms, soon_ms), ("kz/open", soon_ms, None)):
+        for place, end_ms in enumerate(ends_ms):
+            payload = {"key": key_of(f"{who}{place}").public.cose_key} | ({"valid_until_ms": end_ms} if end_ms else {})
+            kind, roles = ("rotate", {}) if place else ("enrol", {"roles": ["declarant"]})
+            assert playing.say(f"registry.{kind}", "kz-kgd/registrar", who, payload | roles) == "accepted"
+    query = "SELECT participant, keys_expire_at FROM participants WHERE keys_expire_at IS NOT NULL ORDER BY 1"
+    expected = [("kz/one", time_text(soon_ms)), ("kz/two", time_text(later_ms))]
+    with built(tmp_path, entries_of(playing)) as database:
+        assert database.sql.execute(query).fetchall() == expected
+        database.sql.execute("ALTER TABLE participants DROP COLUMN keys_expire_at")
+        database.set(layout=1)
+    with closing(TablesDatabase(database.path)) as migrated:
+        assert migrated.sql.execute(query).fetchall() == expected
 
 
 @pytest.mark.parametrize("escort", [3, 4])
