@@ -43,8 +43,8 @@ What remains, and why:
 - The unsealed fields of a rejected declaration: temporarily, in the Raft logs of both authorities' validators.
 - The other authority's copies: only it can delete them, at its own gateway. --ask sends it a signed request.
 - What officers have typed at the console and not signed: in their browsers, until they sign it or press Cancel.
-- What a connector has delivered, and its dead letters: `comity connect copies FILE UCR` lists them. Its tables are
-  cleaned at their next update.
+- What a connector has delivered, its dead letters and its `openings` folder: `comity connect copies FILE UCR` lists
+  them. Its tables are cleaned at their next update.
 - The openings that the declarant keeps, and everything that was fetched, disclosed or backed up before: ask those who
   have it.
 This gateway keeps the hashes, and refuses these files if anybody uploads them again."""

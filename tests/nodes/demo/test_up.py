@@ -1,14 +1,20 @@
-"""The registrar of the demonstration enrols visitors also where the environment names a proxy."""
+"""`comity up` follows its options, and its registrar enrols visitors also where the environment names a proxy."""
 
 from __future__ import annotations
 
 import asyncio
+from contextlib import asynccontextmanager
 from types import SimpleNamespace
 from typing import cast
 
 import pytest
+from click.testing import CliRunner
 
 from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.nodes.cli import comity
+from comity.nodes.demo import up
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.traffic import TrafficGenerator
 from comity.nodes.demo.up import _enrol_visitors
 
@@ -41,3 +47,32 @@ async def test_the_registrar_bypasses_the_proxy(monkeypatch: pytest.MonkeyPatch)
         enrolling.cancel()
         await asyncio.gather(enrolling, return_exceptions=True)
         server.close()
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [([], [2, "traffic", "clerks"]), (["--no-clerks", "--validators", "1"], [1, "traffic"])],
+)
+def test_the_clerks_can_be_left_out_and_the_traffic_goes_on(monkeypatch, options, expected):
+    started = []
+
+    def task(name):
+        async def run():
+            started.append(name)
+
+        return SimpleNamespace(run=run)
+
+    @asynccontextmanager
+    async def demonstration(*_, validators, **__):
+        started.append(validators)
+        yield SimpleNamespace(clients={}, traffic=task("traffic"))
+
+    monkeypatch.setattr(up, "demonstration", demonstration)
+    monkeypatch.setattr(up, "Clerks", lambda *_: task("clerks"))
+    result = CliRunner().invoke(comity, ["up", *options], catch_exceptions=False)
+    assert (result.exit_code, started) == (0, expected), result.output
+
+
+def test_a_kept_network_keeps_its_number_of_validators(tmp_path):
+    scenario = load_scenario(shipped_scenario())
+    assert [len(up._network(tmp_path, scenario, validators=each).validators) for each in (1, 2)] == [2, 2]
