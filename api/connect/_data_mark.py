@@ -10,10 +10,13 @@ import logging
 import os
 import secrets
 import time
+from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import asdict, dataclass
+from hashlib import sha256
 from pathlib import Path
 
-from comity.api.connect._config import ConnectorConfig
+from comity.api.connect._config import ConnectorConfig, Folder, Output
 from comity.api.connect._outputs.outbox import Outbox
 from comity.api.connect._store import Store
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
@@ -26,12 +29,25 @@ _log = logging.getLogger(__name__)
 
 @dataclass(frozen=True, slots=True)
 class _Mark:
-    """`progress` only grows. `resume` has, for each output, the entry before which it had delivered everything."""
+    """`progress` only grows. `resume` has, for each output, the entry before which it had delivered everything.
+
+    `folders` has the settings under which each folder got its files, if they have never changed.
+    """
 
     owner: str
     instance: str
     progress: int
     resume: dict[str, int]
+    folders: dict[str, str]
+
+
+def _folder_settings(output: Output) -> str:
+    """Return a hash of what decides which files go where, or an empty text for another transport."""
+    if not isinstance(output.transport, Folder):
+        return ""
+    path = os.path.abspath(output.transport.path)
+    settings = [path, output.format, sorted(output.kinds), output.subjects, output.side, output.first, output.opens]
+    return sha256(json.dumps(settings).encode()).hexdigest()
 
 
 class DataMark:
@@ -42,6 +58,7 @@ class DataMark:
         self.path = data.parent / f".{data.name}.mark"
         self._config = config
         self._store = store
+        self._found = self._read()  # before the store is read, which a running connector takes further
         self._written: _Mark | None = None
         self._has_warned = False
 
@@ -49,49 +66,78 @@ class DataMark:
         try:
             found = json.loads(self.path.read_bytes())
             resume = {name: int(index) for name, index in found["resume"].items()}
-            return _Mark(found["owner"], found["instance"], int(found["progress"]), resume)
+            return _Mark(found["owner"], found["instance"], int(found["progress"]), resume, dict(found["folders"]))
         except (OSError, ValueError, TypeError, KeyError, AttributeError):
             return None
 
     def _present(self) -> _Mark:
-        store, resume = self._store, {}
+        store, resume, folders = self._store, {}, {}
         with store.snapshot():
             position = store.meta("position", 0)
             for output in self._config.outputs:
+                outbox = Outbox(store, output.name)
+                if settings := store.meta(f"settings/{output.name}"):
+                    folders[output.name] = settings
                 if (first := store.meta(f"first/{output.name}")) is not None:
-                    resume[output.name] = max(first, Outbox(store, output.name).oldest_index(position))
+                    reached = max(outbox.oldest_index(position), outbox.delivered_before)
+                    # After the queue was read: a dead letter is written before its event leaves the queue.
+                    resume[output.name] = max(first, min([reached, *self._dead_indexes(output)]))
                 elif (earlier := store.meta(f"resume/{output.name}")) is not None:
                     resume[output.name] = earlier
             settled = store.value("SELECT total(value) FROM meta WHERE name LIKE 'done/%' OR name LIKE 'dead/%'")
             owner = f"{store.meta('participant')} {store.meta('ledger')}"
-            return _Mark(owner, store.meta("instance", ""), position + int(settled), resume)
+            return _Mark(owner, store.meta("instance", ""), position + int(settled), resume, folders)
 
-    def _unnoticed_loss(self) -> tuple[str, dict[str, int]]:
-        found, present = self._read(), self._present()
+    def _dead_indexes(self, output: Output) -> Iterator[int]:
+        for path in (self._config.dead_letters / output.name).glob("[0-9]*"):
+            with suppress(ValueError):
+                yield int(path.name.partition("-")[0])
+
+    def _unnoticed_loss(self) -> tuple[str, _Mark | None]:
+        found, present = self._found, self._present()
         if found is None or found.owner != present.owner:
-            return "", {}
+            return "", None
         if found.instance == present.instance and found.progress <= present.progress:
-            return "", {}
+            return "", None
         how = "restored from a backup" if found.instance == present.instance else "lost or replaced"
         return (
             f"{self._config.data} was {how} (noticed at {time_text(int(time.time()))}): outputs may repeat messages, "
             "and received messages that were waiting must be sent again"
-        ), found.resume
+        ), found
 
     def notice_loss(self) -> None:
-        """At a start: record a loss, and where the outputs had come to."""
-        loss, resume = self._unnoticed_loss()
-        with self._store.transaction():
-            self._store.set_meta("instance", self._store.meta("instance", secrets.token_hex(16)))
+        """Before anything is queued or the mark is written: record a loss, and where the outputs had come to."""
+        loss, found = self._unnoticed_loss()
+        store = self._store
+        with store.transaction():
+            store.set_meta("instance", store.meta("instance", secrets.token_hex(16)))
+            for output in self._config.outputs:
+                self._note_settings(output)
+                if found is not None and output.name in found.resume:
+                    loss += self._resume(output, found)
             if loss:
-                self._store.set_meta(_LOSS, loss)
-            for name, index in resume.items():
-                if self._store.meta(f"first/{name}") is None:
-                    self._store.set_meta(f"resume/{name}", index)
+                store.set_meta(_LOSS, loss)
         if loss:
-            places = "".join(f"; out.{name} had delivered everything before entry {at}" for name, at in resume.items())
-            _log.warning("%s%s", loss, places)
-        self.write()
+            _log.warning("%s", loss)
+
+    def _note_settings(self, output: Output) -> None:
+        """After a change, the events before the mark are no longer those that the folder has got."""
+        name, settings = f"settings/{output.name}", _folder_settings(output)
+        is_new = self._store.meta(f"first/{output.name}") is None
+        is_unchanged = self._store.meta(name, settings if is_new else "") == settings
+        self._store.set_meta(name, settings if is_unchanged else "")
+
+    def _resume(self, output: Output, found: _Mark) -> str:
+        """Return what to tell the operator about this output."""
+        name, index = output.name, found.resume[output.name]
+        if self._store.meta(f"first/{name}") is None:
+            self._store.set_meta(f"resume/{name}", index)
+        told = f"; out.{name} had delivered everything before entry {index}"
+        if found.folders.get(name) != self._store.meta(f"settings/{name}"):
+            return told
+        # Other receivers drop a repeat by its id. A system that takes files from a folder often cannot.
+        Outbox(self._store, name).skip_before(index)
+        return f"{told}, and writes those files again only after `comity connect replay`"
 
     def loss(self) -> str:
         """Describe a loss that nobody has acknowledged, if there is one."""

@@ -7,6 +7,7 @@ from contextlib import closing
 from functools import partial
 
 from comity.api.connect._config import Folder, Input
+from comity.api.connect._data_mark import DataMark
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.events import RecordEvent
 from comity.api.connect._inputs.decider import Judge
@@ -22,10 +23,12 @@ def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
     """Yield an `action` (send, sign, wait, refuse or none) for each message, with `channel`, `name` and `detail`."""
     config = session.config
     with scratch_store() as store:
+        mark = DataMark(config, store)
         if (config.data / FILE_NAME).exists():
             with closing(Store(config.data)) as real:
                 real.copy_into(store)
         session.claim(store)
+        mark.notice_loss()
         start_outputs(session, store, progress)
         checkpoint = session.ledger.checkpoint()
         for position in session.follower(store, partial(session.route, store)).follow(checkpoint):

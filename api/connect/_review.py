@@ -59,7 +59,10 @@ def replay(
         nonlocal count
         if wanted := session.wanted(output, events, first):
             with store.transaction():
-                count += sum(outbox.put(each) for each in wanted if not only_new or outbox.fate(each) is None)
+                if only_new:
+                    count += sum(outbox.put_new(each) for each in wanted if outbox.fate(each) is None)
+                else:
+                    count += sum(map(outbox.put, wanted))
 
     with scratch_store(store) as scratch:
         read_again(session, store, scratch, queue, progress)

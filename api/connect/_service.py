@@ -113,6 +113,7 @@ class Connector:
             session.claim(self.store)
             mark = DataMark(self._config, self.store)
             mark.notice_loss()
+            mark.write()
             stack.callback(self._keep_house, mark)
             stack.callback(self._stop_workers)
             self._start_ledger_parts(session, once)

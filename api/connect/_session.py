@@ -92,7 +92,7 @@ class Session:
         for output in self.config.outputs:
             outbox = Outbox(store, output.name)
             for event in self.wanted(output, events, store.meta(f"first/{output.name}", 0)):
-                outbox.put(event)
+                outbox.put_new(event)
         links, inbox = Links(store), Inbox(store)
         for ucr, version in {(each.subject, each.version) for each in events if each.contract == "declaration"}:
             if version is not None:

@@ -54,6 +54,29 @@ class Outbox:
             )
         )
 
+    def put_new(self, event: RecordEvent) -> bool:
+        """Queue an event that this store has not had, unless it was delivered before a loss of the data folder."""
+        if event.index >= self.delivered_before:
+            return self.put(event)
+        self._store.run(
+            "INSERT OR IGNORE INTO delivered VALUES (?, ?, ?)", self._output, event.id, Fate.DELIVERED.value
+        )
+        return False
+
+    @property
+    def delivered_before(self) -> int:
+        return int(self._store.meta(f"delivered_before/{self._output}", 0))
+
+    def skip_before(self, index: int) -> None:
+        """Count the events before an entry as delivered: those in the queue, and those that have yet to be read."""
+        with self._store.transaction():
+            if index <= self.delivered_before:  # what is in the queue now was replayed
+                return
+            self._store.set_meta(f"delivered_before/{self._output}", index)
+            rows = self._store.stream("SELECT seq, event FROM outbox WHERE output = ?", self._output)
+            for seq in [seq for seq, raw in rows if RecordEvent.decode(raw).index < index]:
+                self.settle(seq)
+
     def fate(self, event: RecordEvent) -> Fate | None:
         """Return None for an event that was never queued."""
         is_queued = self._store.value("SELECT 1 FROM outbox WHERE output = ? AND id = ?", self._output, event.id)

@@ -281,6 +281,7 @@ def replay(file: Path, output: str, first: int, as_json: bool) -> None:
     They join the end of its queue, and the connector delivers them; it may be running. The log is read again from its
     start, to find the state after each event.
     """
+    from comity.api.connect._data_mark import DataMark
     from comity.api.connect._review import replay as queue_again
 
     config = _load_config(file)
@@ -289,6 +290,7 @@ def replay(file: Path, output: str, first: int, as_json: bool) -> None:
         names = ", ".join(each.name for each in config.outputs) or "none"
         stop(f"expected the name of an output of {file} ({names}), got {output!r}", EXIT_USAGE)
     with _session_and_store(config) as (session, store), progress_bar("entries") as progress:
+        DataMark(config, store).notice_loss()  # or the next start would take these messages for delivered
         count = queue_again(session, store, chosen, first, progress)
     click.echo(json.dumps({"queued": count}) if as_json else f"{output}: {count} messages are queued again")
 

@@ -385,14 +385,19 @@ def test_a_lost_or_restored_data_folder_is_noticed_and_now_does_not_move(world, 
     tables = '[out.events]\nfolder = "out"\nkinds = ["declaration.lodge"]\nfrom = "now"\n'
     home, data = world.connector(tmp_path, KZ_SYSTEM, tables), tmp_path / "data"
     assert '"now" is entry' in home.command("run", "--once").stderr
+    begin, first = world.size(), world.lodged()[0]
+    home.once()
     shutil.copytree(data, tmp_path / "backup")
-    first = world.lodged()[0]
+    world.lodged()
     home.once()
     home.command("reconcile")
+    assert len(home.take()) == 2
     shutil.rmtree(data)
     shutil.copytree(tmp_path / "backup", data)
     assert "restored from a backup" in home.command("reconcile", status=1).stdout
-    assert "restored from a backup" in home.command("run", "--once").stderr
+    assert ": send: " not in home.command("run", "--dry-run").stdout
+    home.command("replay", "events", "--from", begin)
+    assert "restored from a backup" in home.command("run", "--once").stdout
     assert [event.get_subject() for event in cloud_events(home.take())] == [first]
 
     shutil.rmtree(data)
