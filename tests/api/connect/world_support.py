@@ -2,7 +2,6 @@
 
 import json
 import secrets
-import socket
 import time
 from contextlib import contextmanager
 from pathlib import Path
@@ -16,7 +15,7 @@ from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import sign_statement
 from comity.nodes.cli import comity
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, comity_command
-from comity.nodes.provisioning.rehearsal_network import contracts_of, document_statements, init_network
+from comity.nodes.provisioning.rehearsal_network import contracts_of, document_statements, free_ports, init_network
 from tests.api.tales import key_of
 from tests.contracts import corridor as c
 from tests.nodes.network import AUTHORITIES, ORIGIN, PATIENCE_S
@@ -36,9 +35,12 @@ def until(condition, what):
     return found
 
 
+# Not from the system's own range: any outgoing connection could take such a port before its server has started.
+_PORTS = free_ports(None, "127.0.0.1")
+
+
 def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        return taken.getsockname()[1]
+    return next(_PORTS)
 
 
 def responds(url):

@@ -10,15 +10,13 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.demo.processes import Port, is_listening
-from comity.nodes.provisioning.rehearsal_network import free_ports
-from tests.api.connect.world_support import until
-from tests.api.gateway.document_support import free_port
+from tests.api.connect.world_support import free_port, until
 
 
 class Postgres:
     def __init__(self, programs, folder):
         self._programs, self._data = programs, folder / "data"
-        self.port = next(free_ports(None, "127.0.0.1"))  # which a restart finds free again
+        self.port = free_port()  # which a restart finds free again
         self.folder = folder
         self.address = f"postgresql://comity@127.0.0.1:{self.port}/postgres"
         self.user = "nobody" if os.geteuid() == 0 else None  # the server refuses to run as root
