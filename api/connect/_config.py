@@ -94,6 +94,7 @@ class Input:
     carrier: str = ""
     amends: bool = False
     has_unique_ids: bool = True  # whether the sender gives no two messages the same id
+    ignores_unknown_references: bool = False  # if the message also has a subject or a number
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
     sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`

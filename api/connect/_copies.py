@@ -20,7 +20,7 @@ from comity.api.connect._store import Store
 
 @dataclass(frozen=True, slots=True)
 class ContentCopy:
-    """`kind` is `file`, `delivered`, `waiting`, or `unknown` for a message that cannot be tied to a declaration."""
+    """`kind` is `file`, `delivered`, `unconfirmed`, `waiting`, or `unknown` for a message about no known record."""
 
     channel: str
     kind: str
@@ -55,6 +55,8 @@ def _sent(config: ConnectorConfig, output: Output, outbox: Outbox, events: list[
         yield from (ContentCopy(channel, "file", str(path)) for path in paths)
         if outbox.past_fate(event) is Fate.DELIVERED:
             yield ContentCopy(channel, "delivered", f"{event.kind}, with the id {event.id}")
+        elif not isinstance(output.transport, Folder) and outbox.has_failed(event):
+            yield ContentCopy(channel, "unconfirmed", f"{event.kind}, with the id {event.id}")
 
 
 def _received(config: ConnectorConfig, store: Store, ucr: str) -> Iterator[ContentCopy]:

@@ -47,6 +47,7 @@ class DeclarationLink:
     version: int | None = None
     files: tuple[ExportFile, ...] = ()
     shared_versions: tuple[int, ...] = ()  # instead of `version`, if a system has filed several under one reference
+    unknown_reference: str = ""  # one that may be of a file or a draft which is not known yet
 
 
 def _node(reference: str) -> str:
@@ -72,6 +73,13 @@ class Links:
                     "UPDATE inbox SET not_before_s = 0, attempts = 0 WHERE status = 'waiting' AND record = ?", UNLINKED
                 )
 
+    def forget_same_content(self, references: Collection[str], ucr: str, cti: bytes) -> None:
+        """Take back that a file has the content of an earlier statement."""
+        sql = "DELETE FROM links WHERE reference = ? AND other LIKE ?"
+        with self._store.transaction():
+            for name in (*map(_node, references), f"ucr:{ucr}"):
+                self._store.run(sql, name, f"file:{cti.hex()} _ _%")
+
     def add_version(self, ucr: str, version: int) -> None:
         reference = version_reference(ucr, version)
         if (
@@ -83,7 +91,7 @@ class Links:
 
     def resolve(self, references: Collection[str], given: DeclarationLink) -> DeclarationLink:
         """Complete `given` with what the references lead to. Raises BadMessageError if that is ambiguous."""
-        names = {name for each in references for (name,) in self._store.rows(_CLOSURE, _node(each))}
+        names = self._closure(references)
         number = given.number or _only(names, "number")
         if number and not given.ucr and not _only(names, "ucr"):
             names |= self._facts([f"number:{number}"])
@@ -95,6 +103,13 @@ class Links:
         if len(versions) > 1:
             return DeclarationLink(ucr, number, None, files, tuple(versions))
         return DeclarationLink(ucr, number, versions[0] if versions else None, files)
+
+    def are_known(self, references: Collection[str]) -> bool:
+        """Return whether the references themselves lead to a declaration, and not only a number beside them."""
+        return bool(_values(self._closure(references), "ucr"))
+
+    def _closure(self, references: Collection[str]) -> set[str]:
+        return {name for each in references for (name,) in self._store.rows(_CLOSURE, _node(each))}
 
     def received_under(self, references: Collection[str]) -> tuple[list[str], tuple[ExportFile, ...]]:
         """Return the declarations and the files that came with these very references."""

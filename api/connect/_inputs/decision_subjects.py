@@ -14,7 +14,7 @@ from typing import Any
 from comity.api._payload_fields import fields_of
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.records import Intent, Records
-from comity.api.connect._links import DeclarationLink, ExportFile, Links
+from comity.api.connect._links import UNLINKED, DeclarationLink, ExportFile, Links
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload
@@ -59,6 +59,8 @@ def with_subject(
         payload.setdefault("version", version)
     if type(payload.get("version")) is int:
         payload["version"] += own_versions
+    if linked.unknown_reference and _needs_reference(records, record, kind, payload):
+        raise NotYetError(f"no file or draft of {key} has the reference {linked.unknown_reference:.200} yet", UNLINKED)
     statements = statements_of(records, linked.files)
     if statements and record.content_statement is not None:
         (_name_amendment if kind in _ANSWERS else _name_version)(payload, record, statements, key)
@@ -70,6 +72,13 @@ def with_subject(
     if "version" not in fields_of(kind, records.contract_version("declaration")):
         _check_here(record, kind, payload.pop("version", record.version), payload.pop("amendment", None), key)
     return replace(intent, payload=payload, names_version=is_named)
+
+
+def _needs_reference(records: Records, record: Declaration, kind: str, payload: Mapping[str, Any]) -> bool:
+    """Return whether only the reference can say what was decided on. At home, a changed file may be on its way."""
+    if kind in _REPORTS or ("amendment" if kind in _ANSWERS else "version") in payload:
+        return False
+    return record.home == records.authority or record.version > 1
 
 
 def _name_only_version(

@@ -76,6 +76,8 @@ class ExportPlanner:
             return
         payload = result.payload
         if lodged is not None and result.kind == LODGE:
+            # An earlier plan may have compared it with a content that a statement under way has replaced since.
+            self._links.forget_same_content(references, ucr, received.cti)
             different = self._differences(result, lodged)
             if not different:
                 same = received._replace(same_as=_newest_content(lodged)[1] or b"")

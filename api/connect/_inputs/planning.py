@@ -75,11 +75,12 @@ class Planner:
             return self._receipt(source, document, identity)
         return self._decision(source, document, identity)
 
-    def _declaration_of(self, references: Collection[str], given: DeclarationLink) -> DeclarationLink:
+    def _declaration_of(self, source: Input, references: Collection[str], given: DeclarationLink) -> DeclarationLink:
         linked = self._links.resolve(references, given)
         ucr = linked.ucr or self._records.ucr_of(linked.number)
         if ucr:
-            return replace(linked, ucr=ucr)
+            is_known = source.ignores_unknown_references or self._links.are_known(references)
+            return replace(linked, ucr=ucr, unknown_reference="" if is_known else min(references, default=""))
         if not references and not linked.number:
             raise BadMessageError("expected a subject, a reference or a customs number, got none")
         named = ", ".join(filter(None, (linked.number, *sorted(references))))
@@ -96,7 +97,7 @@ class Planner:
         values, linked = decision.values, DeclarationLink(decision.subject)
         if steps and (decision.reference or not decision.subject):
             given = replace(linked, number=str(_canonical(parse_declaration_number, values.get("number", ""))))
-            linked = self._declaration_of([decision.reference] if decision.reference else [], given)
+            linked = self._declaration_of(source, [decision.reference] if decision.reference else [], given)
         return self._steps(source, steps, linked, values, identity)
 
     def _steps(
@@ -122,7 +123,15 @@ class Planner:
                 continue
             if not step.when or step.when in _states(intent, record):
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
+                self._check_number(unbound, values.get("number"))
                 yield with_subject(self._records, self._links, unbound, linked, own_versions, stated)
+
+    def _check_number(self, intent: Intent, number: object) -> None:
+        """Refuse a message that has the number of another declaration, where the contract would not see it."""
+        if intent.kind.startswith("declaration.") and "number" not in intent.payload and number is not None:
+            holder = self._records.ucr_of(str(_canonical(parse_declaration_number, str(number))))
+            if holder not in ("", intent.subject):
+                raise BadMessageError(f"it is about {intent.subject}, but its number is that of {holder}")
 
     # ---- the importing side's procedure
 
@@ -134,7 +143,7 @@ class Planner:
             raise BadMessageError(f"no table of codes says what the receipt {receipt.code} means for {about}")
         if not steps and undecided(file) is not None:
             return
-        linked = self._declaration_of(receipt.references, DeclarationLink(number=receipt.number))
+        linked = self._declaration_of(source, receipt.references, DeclarationLink(number=receipt.number))
         if receipt.decides:
             yield from self._procedure(linked, Group(receipt.number, None, [file]), identity, amend=False)
         yield from self._steps(
@@ -145,7 +154,7 @@ class Planner:
         given = DeclarationLink(file.ucr, file.number)
         self._links.resolve(file.references, given)  # a contradiction must not spoil what is known
         self._links.add(file.references, given)
-        linked = self._declaration_of(file.references, given)
+        linked = self._declaration_of(source, file.references, given)
         if not linked.number and not file.references:
             raise BadMessageError("expected an import declaration with its customs number, or a reference for receipts")
         if not linked.number:

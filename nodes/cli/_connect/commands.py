@@ -35,6 +35,7 @@ _SECRET_BYTES = 32
 _COPY_ADVICE = {
     "file": "delete the file",
     "delivered": "ask the receiver to delete",
+    "unconfirmed": "ask whether the receiver has kept, though it did not confirm",
     "waiting": "kept until it is decided",
     "unknown": "see whether this message is about it",
 }
@@ -334,7 +335,7 @@ def reconcile(file: Path, archive: Path | None, repair: bool, as_json: bool) -> 
 def copies(file: Path, ucr: str, as_json: bool) -> None:
     """List where the connector of FILE has put the sealed content of the declaration UCR, and no erasure reaches it.
 
-    These are files, messages that a receiver took, and received messages that wait or are dead letters. Nothing is
+    These are files, messages that were sent, and received messages that wait or are dead letters. Nothing is
     deleted. Exit status: 0 there is no copy, 1 there may be some, 2 UCR is unknown, 3 something is unavailable.
     """
     from comity.api.connect._copies import find_copies

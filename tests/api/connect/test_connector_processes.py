@@ -422,6 +422,8 @@ def test_reconcile_asks_the_folder_and_the_tables_and_counts_dead_letters(world,
     assert "hook: 1 messages are not delivered" in home.command("reconcile", status=1).stdout
     with receiver(port, lambda _: refusals.pop() if refusals else 204) as taken:
         home.once(status=1)
+        copies = json.loads(home.command("copies", ucr, "--json", status=1).stdout)
+        assert [each["kind"] for each in copies if each["channel"] == "out.hook"] == ["file", "unconfirmed"]
         next((tmp_path / "out").iterdir()).write_bytes(b"")
         with closing(sqlite3.connect(tmp_path / "data/tables.sqlite")) as database, database:
             database.execute("UPDATE declarations SET status = 'released' WHERE ucr = ?", (ucr,))

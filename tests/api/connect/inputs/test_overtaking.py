@@ -97,3 +97,38 @@ def test_an_import_is_recorded_if_the_last_draft_under_its_number_is_the_present
         assert list(office.dead) == [] if events else all("version_differs" in office.dead[code] for code in "LP"), (
             office.dead
         )
+
+
+@pytest.mark.parametrize("by_number", [False, True])
+def test_an_unknown_reference_waits_for_its_file_also_beside_a_subject_or_a_number(office, by_number):
+    about = {"payload": {"number": c.make_kz_number(1)}} if by_number else {"subject": office.ucr}
+    assert office.send({"code": "RELEASE", "reference": reference(3), **about}) == []
+    assert office.send(export_file(2)) == ["request_amendment"]
+    assert office.send({"code": "AMENDED", "reference": reference(3), **about}) == []
+    assert office.send(export_file(3)) == []
+    assert decide(office, "AMENDED", 2) == ["accept_amendment", "request_amendment", "accept_amendment", "release"]
+    assert (office.ledger.record.version, office.dead, office.waiting) == (3, {}, {})
+
+
+@pytest.mark.parametrize(("ignores", "payload"), [(True, {}), (False, {"version": 1})])
+def test_an_unknown_reference_is_ignored_by_a_setting_or_beside_a_version(tmp_path, monkeypatch, ignores, payload):
+    with open_office(tmp_path, monkeypatch, ignores_unknown_references=ignores) as office:
+        message = {"code": "RELEASE", "subject": office.accepted(), "reference": "case 7", "payload": payload}
+        assert office.send(message) == ["release"]
+
+
+def test_a_file_that_goes_back_to_the_first_content_behind_another_amendment_is_an_amendment(office):
+    answers = [{"code": "AMENDED", "reference": reference(each)} for each in (2, 3)]
+    for message in (export_file(2), export_file(3, price=9001), *answers):
+        office.deliver(message)
+    office.work()
+    assert (office.ledger.record.version, office.dead, office.waiting) == (3, {}, {})
+
+
+@pytest.mark.parametrize("by_reference", [False, True])
+def test_a_decision_with_the_number_of_another_declaration_decides_neither(office, by_reference):
+    office.send(export_file(2).replace(b"INV-412", b"INV-413"))
+    other = {"number": c.make_kz_number(2)}
+    assert decide(office, "ACCEPT", 2, **other) == ["register", "accept"]
+    assert decide(office, "RELEASE", 1 if by_reference else None, **other) == []
+    assert "its number is that of" in office.dead["RELEASE"]
