@@ -55,7 +55,8 @@ def _sent(config: ConnectorConfig, output: Output, outbox: Outbox, events: list[
         yield from (ContentCopy(channel, "file", str(path)) for path in paths)
         if outbox.past_fate(event) is Fate.DELIVERED:
             yield ContentCopy(channel, "delivered", f"{event.kind}, with the id {event.id}")
-        elif not isinstance(output.transport, Folder) and outbox.has_failed(event):
+        elif not isinstance(output.transport, Folder) and outbox.fate(event) in (Fate.WAITING, Fate.DEAD):
+            # Also without a recorded attempt: a crash or a broken connection after sending leaves none.
             yield ContentCopy(channel, "unconfirmed", f"{event.kind}, with the id {event.id}")
 
 

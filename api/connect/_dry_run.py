@@ -46,7 +46,10 @@ def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
 
 def _judged(judge: Judge, source: Input, name: str, body: bytes) -> tuple[str, str]:
     try:
-        intent = judge.plan(source, InboxMessage(0, source.name, name), body).next
+        plan = judge.plan(source, InboxMessage(0, source.name, name), body)
+        if plan.unchanged is not None:
+            judge.planner.link(plan.unchanged)
+        intent = plan.next
         if intent is None or judge.sign(intent) is None:
             return "none", "nothing to sign"
     except NotYetError as error:

@@ -73,13 +73,6 @@ class Links:
                     "UPDATE inbox SET not_before_s = 0, attempts = 0 WHERE status = 'waiting' AND record = ?", UNLINKED
                 )
 
-    def forget_same_content(self, references: Collection[str], ucr: str, cti: bytes) -> None:
-        """Take back that a file has the content of an earlier statement."""
-        sql = "DELETE FROM links WHERE reference = ? AND other LIKE ?"
-        with self._store.transaction():
-            for name in (*map(_node, references), f"ucr:{ucr}"):
-                self._store.run(sql, name, f"file:{cti.hex()} _ _%")
-
     def add_version(self, ucr: str, version: int) -> None:
         reference = version_reference(ucr, version)
         if (

@@ -65,7 +65,7 @@ class Judge:
             plan = self.planner.plan(source, document, identity)
             ctis = [*plan.done, *([self.records.cti(plan.next)] if plan.next else [])]
             self.identifier.claim_statements(message, identity, ctis)
-            whole = Plan(plan.next, whole.done + plan.done, plan.subject or whole.subject)
+            whole = Plan(plan.next, whole.done + plan.done, plan.subject or whole.subject, plan.unchanged)
             if plan.next is not None:
                 break
         return whole
@@ -153,11 +153,15 @@ class Decider:
         if plan.done:
             self._forget_final(plan.done)
         self._check_order(message, batch)
+        if plan.unchanged is not None and self._inbox.has_waiting_before(message, plan.unchanged.other_ctis):
+            key = f"declaration/{plan.unchanged.link.ucr}"
+            raise NotYetError(f"an earlier file still waits to amend {key}", key)
+        if intent is not None:
+            self._inbox.add_ctis(message, [self._judge.records.cti(intent)])
         signed = None if intent is None else self._judge.sign(intent)
         if intent is None or signed is None:
-            self._finish(message, plan.done, plan.subject)
+            self._finish(message, plan)
             return
-        self._inbox.add_ctis(message, [signed.statement.cti])
         if signed.openings and source.openings is not None:
             name = plain_file_name(f"{intent.subject}.{signed.statement.id_hex[:16]}.openings")
             replace_file(source.openings / name, signed.openings, PRIVATE_FILE_MODE)
@@ -187,12 +191,16 @@ class Decider:
         for key in self._retry_order.leave(message.seq):
             self._inbox.wake(key)
 
-    def _finish(self, message: InboxMessage, done: list[bytes], subject: str) -> None:
+    def _finish(self, message: InboxMessage, plan: Plan) -> None:
         self._wake_successors(message)
-        if done:
-            self._inbox.add_ctis(message, done)
-        self._inbox.settle(message, DONE)
-        _log.info("%s: %s is done%s", message.input, plain_file_name(message.name), subject and f": {subject}")
+        with self._inbox.transaction():
+            if plan.done:
+                self._inbox.add_ctis(message, plan.done)
+            if plan.unchanged is not None:
+                self._judge.planner.link(plan.unchanged)
+            self._inbox.settle(message, DONE)
+        subject = plan.subject and f": {plan.subject}"
+        _log.info("%s: %s is done%s", message.input, plain_file_name(message.name), subject)
 
     def _submit(self, batch: list[_OutgoingStatement]) -> None:
         raws = [each.signed.statement.raw for each in batch]
@@ -205,7 +213,7 @@ class Decider:
             if isinstance(result, Receipt) or outcome in _ON_THE_LOG:
                 self._in_flight[each.intent.key] = each.intent, time.monotonic() + _RESEND_S
             elif outcome is Outcome.NOTHING_CHANGES:
-                self._finish(each.message, [], each.intent.subject)
+                self._finish(each.message, Plan(subject=each.intent.subject))
             elif outcome is not None:
                 rejection = self._judge.rejection(each.intent, outcome, result.detail)
                 self._put_aside(each.message, rejection, [each.intent.key])

@@ -65,6 +65,8 @@ def with_subject(
     if statements and record.content_statement is not None:
         (_name_amendment if kind in _ANSWERS else _name_version)(payload, record, statements, key)
     if kind in _ANSWERS and "amendment" not in payload:
+        if linked.files and {each.cti for each in linked.files} == {each.cti for each in linked.files if each.same_as}:
+            raise BadMessageError(f"the file that it names asked for no amendment of {key}: it changed nothing")
         _check_only_amendment(records, links, record, key)
     is_named = "version" in payload or "amendment" in payload
     if not is_named and takes_version:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
@@ -41,6 +41,16 @@ _SHOWN_PROBLEMS = 5
 _SHOWN_PARTS = ("field", "path", "line", "message")
 
 
+@dataclass(frozen=True, slots=True)
+class UnchangedFile:
+    """A file with the content that the ledger has. A statement under way may still replace that content, so the link
+    is stored only when the message is done."""
+
+    references: Collection[str]
+    link: DeclarationLink
+    other_ctis: Collection[bytes]  # of the other files of its declaration, which may still wait to amend it
+
+
 class ExportPlanner:
     def __init__(
         self,
@@ -60,7 +70,7 @@ class ExportPlanner:
         self._client = client
         self._ucr_secret = ucr_secret
 
-    def intents(self, source: Input, file: InputFile, identity: Identity) -> Iterator[Intent]:
+    def intents(self, source: Input, file: InputFile, identity: Identity) -> Iterator[Intent | UnchangedFile]:
         result = self._read(source, file)
         lodged = self._lodged(source, result)
         ucr = result.subject if lodged is None else lodged.ucr
@@ -76,12 +86,11 @@ class ExportPlanner:
             return
         payload = result.payload
         if lodged is not None and result.kind == LODGE:
-            # An earlier plan may have compared it with a content that a statement under way has replaced since.
-            self._links.forget_same_content(references, ucr, received.cti)
             different = self._differences(result, lodged)
             if not different:
                 same = received._replace(same_as=_newest_content(lodged)[1] or b"")
-                self._links.add(references, DeclarationLink(ucr, files=(same,)))
+                others = {each.cti for each in self._links.amending_files(ucr)} - {received.cti}
+                yield UnchangedFile(references, DeclarationLink(ucr, files=(same,)), others)
                 return
             if not source.amends:
                 raise BadMessageError(

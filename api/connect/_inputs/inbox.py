@@ -6,6 +6,7 @@ import json
 import re
 import time
 from collections.abc import Iterable, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any, NamedTuple
@@ -157,11 +158,19 @@ class Inbox:
         )
 
     def add_ctis(self, message: InboxMessage, ctis: Iterable[bytes]) -> None:
-        """Note statements that were signed for a message, for the reconciliation."""
+        """Note statements that a message calls for. `settle` keeps those on the log, for the reconciliation."""
         known = split_ctis(self._store.value("SELECT ctis FROM inbox WHERE seq = ?", message.seq))
         self._store.run(
             "UPDATE inbox SET ctis = ? WHERE seq = ?", b"".join(dict.fromkeys((*known, *ctis))), message.seq
         )
+
+    def has_waiting_before(self, message: InboxMessage, ctis: Iterable[bytes]) -> bool:
+        """Return whether an earlier message that calls for one of these statements still waits."""
+        sql = "SELECT 1 FROM inbox INDEXED BY inbox_open WHERE status = ? AND seq < ? AND instr(ctis, ?) LIMIT 1"
+        return any(self._store.value(sql, WAITING, message.seq, cti) for cti in ctis)
+
+    def transaction(self) -> AbstractContextManager[None]:
+        return self._store.transaction()
 
     def settle(self, message: InboxMessage, status: str) -> None:
         """Delete the body, and the reason that may quote it. Of its statements, keep those that reached the log."""

@@ -13,13 +13,14 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from comity.api._payload_fields import fields_of
 from comity.api.connect._config import CodeStep, Input
 from comity.api.connect._errors import BadMessageError, NotYetError
 from comity.api.connect._followers.events import side_of
 from comity.api.connect._followers.records import Intent, Records
 from comity.api.connect._inputs.decision_subjects import makes_version, with_subject
 from comity.api.connect._inputs.documents import Decision, Document, Export
-from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.exports import ExportPlanner, UnchangedFile
 from comity.api.connect._inputs.identity import Identity
 from comity.api.connect._links import UNLINKED, DeclarationLink, Links
 from comity.api.inbound.inputs import DeclarationFile, Group, ReceiptFile
@@ -28,7 +29,7 @@ from comity.contracts.catalogue import contract_of, kind_parts
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.execute import main_state
 from comity.contracts.identify import normalise_identifier
-from comity.contracts.kernel.identifiers import IdentifierError, parse_declaration_number
+from comity.contracts.kernel.identifiers import NATIONAL_NUMBERS, IdentifierError, parse_declaration_number
 from comity.contracts.kernel.schema import Field
 from comity.contracts.payloads import SCHEMAS
 
@@ -43,6 +44,7 @@ class Plan:
     next: Intent | None = None
     done: list[bytes] = field(default_factory=list)
     subject: str = ""  # of its last statement
+    unchanged: UnchangedFile | None = None
 
 
 class Planner:
@@ -56,6 +58,8 @@ class Planner:
     def plan(self, source: Input, document: Document, identity: Identity) -> Plan:
         found = Plan()
         for intent in self._intents(source, document, identity):
+            if isinstance(intent, UnchangedFile):
+                return replace(found, unchanged=intent)
             found.subject = intent.subject
             if self._records.is_signed(intent):
                 found.done.append(self._records.cti(intent))
@@ -66,7 +70,10 @@ class Planner:
                 break
         return found
 
-    def _intents(self, source: Input, document: Document, identity: Identity) -> Iterator[Intent]:
+    def link(self, file: UnchangedFile) -> None:
+        self._links.add(file.references, file.link)
+
+    def _intents(self, source: Input, document: Document, identity: Identity) -> Iterator[Intent | UnchangedFile]:
         if isinstance(document, Export):
             return self._exports.intents(source, document.file, identity)
         if isinstance(document, DeclarationFile):
@@ -123,15 +130,26 @@ class Planner:
                 continue
             if not step.when or step.when in _states(intent, record):
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
-                self._check_number(unbound, values.get("number"))
+                if "number" in values:
+                    self._check_number(unbound, record, str(values["number"]), steps)
                 yield with_subject(self._records, self._links, unbound, linked, own_versions, stated)
 
-    def _check_number(self, intent: Intent, number: object) -> None:
+    def _check_number(self, intent: Intent, record: Any, text: str, steps: Sequence[CodeStep]) -> None:
         """Refuse a message that has the number of another declaration, where the contract would not see it."""
-        if intent.kind.startswith("declaration.") and "number" not in intent.payload and number is not None:
-            holder = self._records.ucr_of(str(_canonical(parse_declaration_number, str(number))))
-            if holder not in ("", intent.subject):
-                raise BadMessageError(f"it is about {intent.subject}, but its number is that of {holder}")
+        if not intent.kind.startswith("declaration.") or "number" in intent.payload:
+            return
+        number = str(_canonical(parse_declaration_number, text))
+        holder = self._records.ucr_of(number)
+        if holder not in ("", intent.subject):
+            raise BadMessageError(f"it is about {intent.subject}, but its number is that of {holder}")
+        if holder or record is None or record.home != self._records.authority or record.number in ("", None, number):
+            return
+        # The other declaration may not be registered yet.
+        gives_number = any("number" in fields_of(step.kind) for step in steps)
+        if not gives_number and _is_national_number(self._records.me.country, number):
+            raise BadMessageError(
+                f"it has the number {number}, but is about {intent.subject}, whose number is {record.number}"
+            )
 
     # ---- the importing side's procedure
 
@@ -184,6 +202,12 @@ def _canonical(parse: Any, value: Any) -> Any:
         return normalise_identifier(parse, value) if isinstance(value, str) else value
     except IdentifierError:
         return value
+
+
+def _is_national_number(country: str, text: str) -> bool:
+    with suppress(IdentifierError):
+        return country in NATIONAL_NUMBERS and NATIONAL_NUMBERS[country](text) is not None
+    return False
 
 
 def _subject(kind: str, text: str) -> str:

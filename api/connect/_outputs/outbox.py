@@ -87,11 +87,6 @@ class Outbox:
         found = self._store.value("SELECT is_dead FROM delivered WHERE output = ? AND id = ?", self._output, event.id)
         return None if found is None else Fate(found)
 
-    def has_failed(self, event: RecordEvent) -> bool:
-        """Return whether the event is a dead letter, or waits after an attempt."""
-        query = "SELECT 1 FROM outbox WHERE output = ? AND id = ? AND attempts > 0"
-        return self.past_fate(event) is Fate.DEAD or self._store.value(query, self._output, event.id) is not None
-
     def oldest_index(self, default: int) -> int:
         """Return the entry of the event that has waited longest."""
         raw = self._store.value("SELECT event FROM outbox WHERE output = ? ORDER BY seq LIMIT 1", self._output)

@@ -35,7 +35,7 @@ _SECRET_BYTES = 32
 _COPY_ADVICE = {
     "file": "delete the file",
     "delivered": "ask the receiver to delete",
-    "unconfirmed": "ask whether the receiver has kept, though it did not confirm",
+    "unconfirmed": "not confirmed, so ask the receiver whether it has",
     "waiting": "kept until it is decided",
     "unknown": "see whether this message is about it",
 }

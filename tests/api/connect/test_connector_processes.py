@@ -420,6 +420,7 @@ def test_reconcile_asks_the_folder_and_the_tables_and_counts_dead_letters(world,
     home.once(status=3)
     assert "failing: out/hook: the receiver cannot be reached" in home.command("status").stdout
     assert "hook: 1 messages are not delivered" in home.command("reconcile", status=1).stdout
+    assert "out.hook: not confirmed" in home.command("copies", ucr, status=1).stdout
     with receiver(port, lambda _: refusals.pop() if refusals else 204) as taken:
         home.once(status=1)
         copies = json.loads(home.command("copies", ucr, "--json", status=1).stdout)

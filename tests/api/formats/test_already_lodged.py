@@ -8,7 +8,9 @@ from nacl.public import PrivateKey as BoxKey
 
 from comity.api.client._fingerprints import find_by_fingerprint
 from comity.api.client.exchange import ProblemError
+from comity.api.connect._followers.records import Intent
 from comity.api.connect._inputs.exports import ExportPlanner
+from comity.api.connect._inputs.identity import Identity
 from comity.api.formats._already_lodged import Candidate, candidate_subjects, is_same_declaration
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.interface import InputFile
@@ -115,5 +117,6 @@ def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(decl
     sides = [SimpleNamespace(name=name, country=name[:2].upper()) for name in KEYS]
     links, genesis = SimpleNamespace(add=lambda *_: None), SimpleNamespace(authorities=sides)
     planner = ExportPlanner(records, links, opener, genesis, CodeTables(), ledger, NEW)
-    source = SimpleNamespace(carrier="", mappings=None, declarants={"*": "kz/agro"})
-    assert len(list(planner.intents(source, InputFile(wheat(), "wheat.xml"), b""))) == statements
+    source = SimpleNamespace(carrier="", mappings=None, has_unique_ids=False, declarants={"*": "kz/agro"})
+    (planned,) = planner.intents(source, InputFile(wheat(), "wheat.xml"), Identity((b"",)))
+    assert isinstance(planned, Intent) == bool(statements)

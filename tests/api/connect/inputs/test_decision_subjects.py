@@ -78,7 +78,10 @@ class Window:
             batch = Batch(self.store, "me")
             batch.changes.update(self.ledger.state.records)
             batch.commit(lambda events: None)
-            intent = self.planner.plan(SOURCE, documents[0], Identity((bytes([self.messages]),))).next
+            plan = self.planner.plan(SOURCE, documents[0], Identity((bytes([self.messages]),)))
+            if plan.unchanged is not None:
+                self.planner.link(plan.unchanged)
+            intent = plan.next
             if intent is None:
                 return self.record
             who = today.DECLARANT if intent.imported else today.PARTNER if "import" in intent.kind else today.SYSTEM

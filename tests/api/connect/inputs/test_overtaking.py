@@ -132,3 +132,33 @@ def test_a_decision_with_the_number_of_another_declaration_decides_neither(offic
     assert decide(office, "ACCEPT", 2, **other) == ["register", "accept"]
     assert decide(office, "RELEASE", 1 if by_reference else None, **other) == []
     assert "its number is that of" in office.dead["RELEASE"]
+
+
+def test_an_early_answer_to_a_file_that_goes_back_does_not_answer_the_amendment_before_it(office):
+    assert decide(office, "AMENDED", 3) == []
+    office.deliver(export_file(2))
+    assert office.send(export_file(3, price=9001)) == ["request_amendment"]
+    assert decide(office, "AMENDED", 2) == ["accept_amendment", "request_amendment", "accept_amendment"]
+    assert (office.dead, office.waiting) == ({}, {})
+
+
+def test_the_answer_to_a_file_that_changed_nothing_does_not_answer_the_next(office):
+    assert office.send(export_file(2, price=9001)) == []
+    assert office.send(export_file(3)) == ["request_amendment"]
+    assert decide(office, "AMENDED", 2) == []
+    assert "asked for no amendment" in office.dead["AMENDED"]
+    assert decide(office, "AMENDED", 3) == ["accept_amendment"]
+
+
+def test_a_decision_with_a_number_that_the_ledger_does_not_have_yet_is_not_about_a_numbered_declaration(office):
+    assert decide(office, "RELEASE", 1, number=c.make_kz_number(2)) == []
+    assert f"whose number is {c.make_kz_number(1)}" in office.dead["RELEASE"]
+    assert decide(office, "RELEASE", number=c.make_kz_number(1)) == ["release"]
+
+
+def test_a_file_that_goes_back_to_the_pending_content_behind_a_waiting_file_is_an_amendment(office):
+    office.send(export_file(2))
+    assert office.send(export_file(3)) == office.send(export_file(4, price=9002)) == []
+    for file in (2, 3, 4):
+        assert decide(office, "AMENDED", file)[:1] == ["accept_amendment"], office.dead
+    assert (office.ledger.record.version, office.dead, office.waiting) == (4, {}, {})
