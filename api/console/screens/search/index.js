@@ -12,7 +12,7 @@ import { kindTitle, useKinds } from "../certificates/kinds.js";
 
 const STEP = 50;
 const FIRMS = ["declarant", "carrier"];
-const MAX_FIRMS = 5;
+const FIRMS_PER_STEP = 5;
 
 /** A page can be short or empty although more follow, if the user may see few of the records. */
 async function lookUp(question, wanted) {
@@ -34,9 +34,8 @@ async function lookUp(question, wanted) {
 async function search(text, wanted) {
   const found = await lookUp({ q: text }, wanted);
   const firms = found.rows.filter(({ contract, category }) => contract === "registry" && FIRMS.includes(category));
-  const ofFirms = await Promise.all(
-    firms.slice(0, MAX_FIRMS).map(({ subject }) => lookUp({ participant: subject }, wanted)),
-  );
+  const followed = firms.slice(0, (wanted / STEP) * FIRMS_PER_STEP);
+  const ofFirms = await Promise.all(followed.map(({ subject }) => lookUp({ participant: subject }, wanted)));
   const all = [found, ...ofFirms];
   const rows = [
     ...Map.groupBy(
@@ -44,7 +43,7 @@ async function search(text, wanted) {
       ({ key }) => key,
     ).values(),
   ].map(([first]) => first);
-  return { rows, hasMore: all.some(({ hasMore }) => hasMore) };
+  return { rows, hasMore: followed.length < firms.length || all.some(({ hasMore }) => hasMore) };
 }
 
 const matchOf = ({ found_by: { kind, identifier } }) => {
