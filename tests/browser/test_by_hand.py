@@ -6,7 +6,7 @@ import time
 from playwright.sync_api import expect
 
 from comity.nodes.demo.pictures import picture
-from tests.browser.console_support import PHONE, give_reason, go, sign
+from tests.browser.console_support import PHONE, downloaded, give_reason, go, sign
 from tests.browser.corridor import CN
 from tests.browser.scenes import address
 
@@ -78,6 +78,7 @@ def test_a_truck_is_moved_from_its_plan_to_its_discharge_in_at_most_25_clicks(co
     expect(cn.locator("#journey")).to_contain_text("Baketu Logistics")
     go(cn, address("search", "zhetysu trans"))
     expect(cn.locator("tr", has_text=trip.mrn)).to_contain_text("Zhetysu Trans")
+    assert trip.mrn in downloaded(cn, ".table-foot button:has-text('CSV')").decode()
 
 
 def test_a_driving_truck_has_its_next_step_as_the_main_button_and_a_position_is_typed_in_degrees(computers, corridor):
@@ -109,16 +110,14 @@ def local_time(moment_s, ahead_h):
     return time.strftime("%Y-%m-%dT%H:%M", time.gmtime(moment_s + ahead_h * 3600))
 
 
-def countersign(page, trip, shown):
-    go(page, address("movement", trip.mrn))
-    page.click("#next-step .primary[data-action='escort.rule']")
+def countersign(page, shown):
     expect(page.locator("#decision .notice")).to_contain_text(shown)
     page.check("[data-name='#terms'][value=theirs]")
     give_reason(page, "checked")
     sign(page)
 
 
-def test_a_joint_ruling_denies_reports_divides_the_load_and_lifts_breaches(computers, corridor):
+def test_a_joint_ruling_denies_reports_divides_the_load_replaces_removals_and_lifts_breaches(computers, corridor):
     trip = corridor.offered()
     kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
     # The truck really crossed two hours before the gate's reports, with more than was declared.
@@ -132,6 +131,12 @@ def test_a_joint_ruling_denies_reports_divides_the_load_and_lifts_breaches(compu
     kz.click("[data-review]")
     expect(kz.locator(".error-summary")).to_contain_text("At least one declaration")
     share.fill("90 t")
+    kz.click("#removals summary")
+    kz.click("[data-add=removed]")
+    kz.fill("[name='removed.0.ucr']", trip.ucr)
+    kz.fill("[name='removed.0.mass_g']", "1 t")
+    kz.check("[data-name='removed.0.fate'][value=destroyed]")
+    kz.check("[data-name='removed.0.abroad'][value=true]")
     sign(kz, "refused")
     expect(kz.locator(".progress")).to_contain_text("mark the report as wrong")
     kz.click("[data-retry]")
@@ -139,13 +144,15 @@ def test_a_joint_ruling_denies_reports_divides_the_load_and_lifts_breaches(compu
     for report in kz.locator("[data-name=denies]").all():
         report.check()
     sign(kz)
-    countersign(cn, trip, re.compile(r"Offered.*90,000\skg|90,000\skg.*Offered"))
+    cn.locator("#work tr", has_text=trip.mrn).locator("[data-action='escort.rule']").click()
+    countersign(cn, re.compile(r"Offered.*90,000\skg|90,000\skg.*Offered"))
     record = corridor.record(trip)
     assert (record["state"], [lot["mass_g"] for lot in record["lots"]]) == ("handed_over", [90_000_000])
     assert [step["void"] for step in record["steps"] if step["what"] == "offered"] == [True]
+    assert [each["mass_g"] for each in record["account"] if each["status"] == "destroyed"] == [1_000_000]
     assert "excess" in {each["kind"] for each in record["breaches"]}
 
-    # Both were wrong: it crossed just now, with what was declared.
+    # Both were wrong: it crossed just now, with what was declared, and nothing was destroyed.
     go(cn, "#/help")
     go(cn, address("sign", "escort.rule", trip.mrn))
     cn.check("[data-name=result][value=handed_over]")
@@ -153,9 +160,14 @@ def test_a_joint_ruling_denies_reports_divides_the_load_and_lifts_breaches(compu
     cn.check("[name='#divided']")
     cn.get_by_role("textbox", name=trip.ucr).fill(str(trip.mass_g // 1000))
     cn.check("[name=lift_breaches]")
+    cn.click("#removals summary")
+    cn.check("[name='#none_removed']")
     give_reason(cn, "data_error")
     sign(cn)
-    countersign(kz, trip, "Lift the breaches")
+    go(kz, address("movement", trip.mrn))
+    kz.click("#next-step .primary[data-action='escort.rule']")
+    countersign(kz, "Lift the breaches")
     record = corridor.record(trip)
     assert (record["breaches"], [lot["mass_g"] for lot in record["lots"]]) == ([], [trip.mass_g])
+    assert [(each["status"], each["mass_g"]) for each in record["account"]] == [("crossed", trip.mass_g)]
     expect(kz.locator("#rulings")).to_contain_text(re.compile("breaches lifted", re.I))

@@ -4,7 +4,6 @@ import base64
 import re
 import time
 
-import pytest
 from playwright.sync_api import expect
 
 from comity.api.attachments.documents import Document
@@ -111,10 +110,10 @@ def test_lanes_and_devices_that_need_a_person_are_in_the_queue(computers, corrid
     expect(page.get_by_text("Весы: ")).to_have_count(0)
 
 
-def test_a_reading_becomes_a_finding_which_is_answered_and_both_sides_rule(computers, corridor):
+def test_a_reading_becomes_a_finding_which_is_answered(computers, corridor):
     trip = corridor.trip()
     corridor.on_the_road(trip)
-    kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
+    kz = computers.enter(corridor)
     go(kz, address("sign", "escort.read", trip.mrn))
     kz.wait_for_selector("input[value=intact]")
     for intact in kz.locator("input[value=intact]").all():
@@ -131,18 +130,6 @@ def test_a_reading_becomes_a_finding_which_is_answered_and_both_sides_rule(compu
     kz.click("[data-sign]")
     expect(kz.locator("#findings")).to_contain_text("Faulty scale")
     assert corridor.record(trip)["state"] == "started"
-
-    go(kz, address("sign", "escort.rule", trip.mrn))
-    kz.check("[data-name=result][value=returned]")
-    kz.fill("[name=happened_ms]", time.strftime("%Y-%m-%dT%H:%M", time.gmtime(time.time() + 5 * 3600)))
-    give_reason(kz, "outage")
-    sign(kz)
-    open_action(cn, trip.mrn, "escort.rule")
-    cn.check("[data-name='#terms'][value=theirs]")
-    give_reason(cn, "checked")
-    sign(cn)
-    assert [each["result"] for each in corridor.record(trip)["rulings"]] == ["returned"]
-    expect(kz.locator("#rulings")).to_contain_text("Checked, no objection")
 
 
 def test_a_certificate_is_issued_by_one_side_and_recognised_by_the_other(computers, corridor):
@@ -346,22 +333,27 @@ def test_a_record_without_a_screen_of_its_own_is_shown_and_acted_on(computers, c
     expect(page.locator("#history")).to_contain_text("See file_17 of aid")
 
 
-@pytest.mark.parametrize("reason", ["", "Kept for order 12"])
-def test_an_officer_carries_out_or_refuses_an_erasure(computers, corridor, reason):
+def test_an_officer_refuses_an_erasure_and_later_carries_it_out(computers, corridor):
     page, trip, asking = computers.enter(corridor), corridor.sealed_and_broken(), f"{CN}/officer"
     with client_of(corridor, asking) as client:
-        key = corridor.running.keys[asking]
+        files, key = client.attachments_about(trip.mrn), corridor.running.keys[asking]
         client.put_erasure(sign_request(key, iss=asking, subject=trip.mrn, authority=KZ, now_s=int(time.time())).raw)
-        files = client.attachments_about(trip.mrn)
         page.locator("#erasures").get_by_role("link", name=trip.mrn).click()
-        if reason:
-            page.click("main summary")
-            page.fill("[name=reason]", reason)
-        page.click("[data-review]" if reason else "#erase")
-        expect(page.locator(".review")).to_be_visible()
-        assert client.attachments_about(trip.mrn) == files, "nothing goes before the review"
-        page.click("[data-sign]")
-        told = f"not erased: {reason}" if reason else f"files deleted here: {len(files)}"
-        expect(page.locator("#history")).to_contain_text(told)
-        assert {each["state"] for each in client.attachments_about(trip.mrn)} == {"kept" if reason else "deleted"}
+
+        def sign_after_seeing(*texts):
+            for text in (trip.mrn, "Kazakhstan", *texts):
+                expect(page.locator(".review")).to_contain_text(text)
+            assert client.attachments_about(trip.mrn) == files, "nothing goes before the review"
+            page.click("[data-sign]")
+
+        page.click("main summary")
+        page.fill("[name=reason]", "Kept for order 12")
+        page.click("[data-review]")
+        sign_after_seeing("Kept for order 12")
+        expect(page.locator("#history")).to_contain_text("not erased: Kept for order 12")
         assert not next(iter(client.erasures(trip.mrn)))["open"]
+
+        page.click("#erase")
+        sign_after_seeing(*(each["sha256"][:16] for each in files))
+        expect(page.locator("#history")).to_contain_text(f"files deleted here: {len(files)}")
+        assert {each["state"] for each in client.attachments_about(trip.mrn)} == {"deleted"}

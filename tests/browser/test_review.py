@@ -9,24 +9,38 @@ import re
 
 import pytest
 
+from comity.api.attachments import erasure
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.reference.json_schema import payload_schema
 
-# Renders each payload as the forms do, and returns the text that a person can see without unfolding anything.
-VISIBLE_TEXTS = """async (statements) => {
-  const [{ render }, { html, StatementSummary }, { contentAids }, { withBytes }, { untranslated }] = await Promise.all(
-    ["vendor/preact", "ui/index", "screens/lodging/review", "screens/lodging/content", "core/i18n"].map(
-      (name) => import(`./${name}.js`)));
+# Renders each payload as its screen does, and returns the text that a person can see without unfolding anything.
+VISIBLE_TEXTS = """async ([statements, screen]) => {
+  const modules = ["vendor/preact", "ui/index", "core/i18n", "screens/lodging/review", "screens/lodging/content",
+    "screens/registrar/enrol", "screens/erasures/index"];
+  const [{ render }, { html, StatementSummary }, { untranslated }, { contentAids }, { withBytes }, { Rows },
+    { Confirmation }] = await Promise.all(modules.map((name) => import(`./${name}.js`)));
+  const screens = {
+    form: (statement, { content }) =>
+      html`<${StatementSummary} statement=${{ ...statement, ...(content && contentAids({ content })) }} />`,
+    list: ({ subject }, payload) =>
+      html`<${Rows} rows=${[{ row: 1, id: subject, kid: payload.key.hex, payload, status: "new", problems: {} }]} />`,
+    erasure: (statement) => html`<${Confirmation} statement=${statement} files=${[]} />`,
+  };
   const box = document.body.appendChild(document.createElement("div"));
   untranslated.clear();
   const texts = JSON.parse(statements).map(([kind, json]) => {
-    const aids = json.content && contentAids({ content: json.content });
-    render(html`<${StatementSummary} statement=${{ kind, subject: "S", payload: withBytes(json), ...aids }} />`, box);
+    render(screens[screen]({ kind, subject: "S", payload: withBytes(json) }, json), box);
     return box.innerText;
   });
   box.remove();
   return { texts, untranslated: [...untranslated] };
 }"""
+# Erasures are signed outside the ledger, so no contract has their schemas.
+ERASURE_FIELDS = {
+    "authority": {"type": "string"},
+    "reason": {"type": "string"},
+    "sha256": {"type": "array", "items": {"contentEncoding": "base16", "maxLength": 64}},
+}
 
 
 def two_values(name, schema):
@@ -67,24 +81,43 @@ def changed(value, path, other):
     return result
 
 
-def test_changing_any_field_of_any_payload_changes_what_the_review_shows(offline):
+def newest(contract):
+    return CONTRACTS[max(key for key in CONTRACTS if key[0] == contract)]
+
+
+def check_that_no_field_is_hidden(page, screen, schemas):
+    """Change each field of each kind's schema, and return how many there are."""
     statements, cases, seen = [], [], set()
-    for (name, _), contract in sorted(CONTRACTS.items(), reverse=True):
-        for event in contract.schemas:
-            kind, (payload, others) = f"{name}.{event}", sample(payload_schema(contract, event))
-            # Four kinds have a declaration's content, and all show it with one component.
-            keys = {path: (name if path[0] == "content" else kind, path) for path, _ in others}
-            others = [(path, other) for path, other in others if keys[path] not in seen]
-            seen |= set(keys.values())
-            base = len(statements)
-            statements += [(kind, payload)] if others else []
-            for path, other in others:
-                cases.append((f"{kind}: {'.'.join(map(str, path))}", base, len(statements)))
-                statements.append((kind, changed(payload, path, other)))
-    shown = offline.evaluate(VISIBLE_TEXTS, json.dumps(statements))
-    assert len(cases) > 600
+    for kind, schema in schemas:
+        payload, others = sample(schema)
+        # Four kinds have a declaration's content, and all show it with one component.
+        keys = {path: (kind.partition(".")[0] if path[0] == "content" else kind, path) for path, _ in others}
+        others = [(path, other) for path, other in others if keys[path] not in seen]
+        seen |= set(keys.values())
+        base = len(statements)
+        statements += [(kind, payload)] if others else []
+        for path, other in others:
+            cases.append((f"{kind}: {'.'.join(map(str, path))}", base, len(statements)))
+            statements.append((kind, changed(payload, path, other)))
+    shown = page.evaluate(VISIBLE_TEXTS, [json.dumps(statements), screen])
     assert [field for field, one, other in cases if shown["texts"][one] == shown["texts"][other]] == []
-    assert [key for key in shown["untranslated"] if key.startswith("field.")] == []
+    assert [key for key in shown["untranslated"] if key.startswith(("field.", "erasure."))] == []
+    return len(cases)
+
+
+def test_changing_any_field_of_any_payload_changes_what_the_review_shows(offline):
+    schemas = [
+        (f"{name}.{event}", payload_schema(contract, event))
+        for (name, _), contract in sorted(CONTRACTS.items(), reverse=True)
+        for event in contract.schemas
+    ]
+    assert check_that_no_field_is_hidden(offline, "form", schemas) > 600
+
+    enrolment = [("registry.enrol", payload_schema(newest("registry"), "enrol"))]
+    assert check_that_no_field_is_hidden(offline, "list", enrolment) > 5
+    for kind, screen in ((erasure.DONE, "erasure"), (erasure.REFUSE, "form")):
+        schema = {"type": "object", "properties": {name: ERASURE_FIELDS[name] for name in erasure._MEMBERS[kind]}}
+        assert check_that_no_field_is_hidden(offline, screen, [(kind, schema)]) == 2
 
 
 def item(name, kg=1000, usd=500, **more):
@@ -112,8 +145,7 @@ def test_a_removed_item_is_one_change_and_a_new_order_is_noticed(call):
 
 
 def test_every_changed_field_of_a_content_is_reported_with_its_new_value(call):
-    newest = CONTRACTS[max(key for key in CONTRACTS if key[0] == "declaration")]
-    before, others = sample(payload_schema(newest, "lodge")["properties"]["content"])
+    before, others = sample(payload_schema(newest("declaration"), "lodge")["properties"]["content"])
     compare = ["en", "screens/clearance/differences", "changesOf", before]
     found = call([[*compare, changed(before, path, other)] for path, other in others])
     afters = [json.dumps([change.get("after") for change in each]) for each in found]

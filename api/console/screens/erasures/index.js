@@ -1,11 +1,12 @@
 // The other authority's requests to erase what is about a person.
 
+import { hex } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
 import { getAll } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { authorityName } from "../../core/terms.js";
+import { actionName, authorityName } from "../../core/terms.js";
 import {
   Button,
   Card,
@@ -16,13 +17,17 @@ import {
   Notice,
   Page,
   Review,
+  StatementSummary,
   Table,
   TextField,
   Time,
   useForm,
+  Value,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { erase, fetchErasure, refuse, remaining } from "./requests.js";
+import { confirmationOf, erase, fetchErasure, refusalOf, remaining, send } from "./requests.js";
+
+const FILES_PER_PAGE = 10;
 
 export const mayErase = ({ isOfficer, isRegistrar }) => isOfficer || isRegistrar;
 const requester = ({ by }) => `${authorityName(by.split("/")[0])} (${by})`;
@@ -78,6 +83,22 @@ function Statement({ statement }) {
   return html`<li><strong>${requester(statement)}</strong><span>${text}</span><span class="small muted"><${Time} ms=${time_ms} /></span></li>`;
 }
 
+/** The statement that the files are gone. A truck can have thousands, so they are listed by the page. */
+export function Confirmation({ statement, files }) {
+  const known = new Map(files.map((file) => [file.sha256, file]));
+  const origin = (hash) => {
+    const { kind, about } = known.get(hex(hash)) ?? {};
+    return html`${word("erasure.kind", kind ?? "unknown")}<span class="subline">${about}</span>`;
+  };
+  const columns = [
+    { title: t("erasure.kind"), cell: origin },
+    { title: t("field.sha256"), cell: (hash) => html`<${Value} name="sha256" value=${hash} />` },
+  ];
+  const rows = statement.payload.sha256;
+  const table = html`<${Table} plain=${rows.length <= FILES_PER_PAGE} pageSize=${FILES_PER_PAGE} label=${t("erasure.files")} columns=${columns} rows=${rows} />`;
+  return html`<${StatementSummary} statement=${{ ...statement, opened: rows.length ? { sha256: table } : {} }} />`;
+}
+
 function Answer({ subject, erasure, onAnswered }) {
   const form = useForm();
   const [step, setStep] = useState("");
@@ -94,16 +115,17 @@ function Answer({ subject, erasure, onAnswered }) {
   if (step === "erase") {
     return html`
       <${Review} danger action=${eraseLabel} onSign=${signing(() => erase(subject, erasure, setDone))} onBack=${() => setStep("")}>
-        <p>${count ? t("erasure.sure", { n: count }) : eraseLabel}</p>
+        <${Confirmation} statement=${confirmationOf(subject, erasure.files)} files=${erasure.files} />
+        ${count > 0 && html`<${Notice} tone="danger">${t("erasure.sure", { n: count })}<//>`}
         ${done !== null && html`<p role="status">${t("erasure.progress", { n: done, all: count })}</p>`}
       <//>
     `;
   }
   if (step === "refuse") {
-    const reason = form.values.reason.trim();
+    const statement = refusalOf(subject, form.values.reason.trim());
     return html`
-      <${Review} action=${t("erasure.decline")} onSign=${signing(() => refuse(subject, reason))} onBack=${() => setStep("")}>
-        <p>${t("erasure.refused", { text: reason })}</p>
+      <${Review} action=${actionName(statement.kind)} onSign=${signing(() => send(statement))} onBack=${() => setStep("")}>
+        <${StatementSummary} statement=${statement} />
       <//>
     `;
   }

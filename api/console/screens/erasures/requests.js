@@ -43,12 +43,21 @@ export async function fetchErasure(subject) {
   return { statements, holds: inForce, subjects, files: [...files.values()], related: [...related.values()] };
 }
 
-async function answer(kind, subject, fields) {
-  const { raw } = await sign({ kind, subject, payload: { authority: health.value.status.authority, ...fields } });
+const answer = (kind, subject, fields) => ({
+  kind,
+  subject,
+  payload: { authority: health.value.status.authority, ...fields },
+});
+
+export const refusalOf = (subject, reason) => answer("erasure.refuse", subject, { reason });
+
+export const confirmationOf = (subject, files) =>
+  answer("erasure.done", subject, { sha256: files.map(({ sha256 }) => fromHex(sha256)) });
+
+export async function send(statement) {
+  const { raw } = await sign(statement);
   await request("v1/erasures", { method: "POST", body: raw, type: "application/cose" });
 }
-
-export const refuse = (subject, reason) => answer("erasure.refuse", subject, { reason });
 
 export const remaining = (files) => files.filter(({ state }) => state !== "deleted");
 
@@ -59,8 +68,7 @@ export async function erase(subject, { subjects, files }, onProgress) {
     await request(`v1/attachments/${sha256}?absent=true`, { method: "DELETE" });
   }
   await removeDraftsAbout(subjects);
-  const hashes = files.map(({ sha256 }) => fromHex(sha256));
-  for (let from = 0; from === 0 || from < hashes.length; from += FILES_PER_RECORD) {
-    await answer("erasure.done", subject, { sha256: hashes.slice(from, from + FILES_PER_RECORD) });
+  for (let from = 0; from === 0 || from < files.length; from += FILES_PER_RECORD) {
+    await send(confirmationOf(subject, files.slice(from, from + FILES_PER_RECORD)));
   }
 }

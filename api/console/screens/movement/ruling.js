@@ -16,6 +16,8 @@ import {
   useCheck,
   valueName,
 } from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
+import { SchemaField } from "../records/schema-fields.js";
 import { datedReports, spelledTerms, termsOf } from "./describe.js";
 
 const theirRuling = ({ record, caller }) =>
@@ -54,9 +56,21 @@ function Shares(context) {
   return lotsOf(record).map(share);
 }
 
-const hasRemovals = ({ schema, record }) =>
-  "removed" in schema.properties &&
-  record.amendments.some(({ changes }) => changes.some(({ field }) => field === "removed_g"));
+/** Either list replaces the one on record, so the ledger wants the mass with it. */
+const statesRemovals = ({ form }) => Boolean(form.get("#none_removed") || form.get("removed")?.length);
+
+function Removals({ form, schema }) {
+  const [isOpen] = useState(statesRemovals({ form }));
+  return html`
+    <details class="more" id="removals" open=${isOpen || undefined}>
+      <summary>${t("field.removed")}</summary>
+      <div class="form">
+        <${CheckboxField} form=${form} name="#none_removed" label=${t("ruling.none_removed")} hint=${t("ruling.removed.hint")} />
+        ${!form.get("#none_removed") && html`<${SchemaField} form=${form} name="removed" schema=${schema.properties.removed} optional />`}
+      </div>
+    </details>
+  `;
+}
 
 /** A form leaves out an empty list, but here it says that nothing was removed. */
 async function withEmptyRemovals(payload, context) {
@@ -70,16 +84,16 @@ function OwnTerms(context) {
   const { form, schema, record } = context;
   const results = schema.properties.result.enum.map((value) => ({ value, label: valueName("result", value) }));
   const reports = schema.properties.denies ? datedReports(record) : [];
-  const total = html`<${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} min=${1} optional />`;
+  const total = html`<${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} min=${1} optional=${!statesRemovals(context)} />`;
   return html`
     <${RadioField} form=${form} name="result" label=${t("ruling.result")} options=${results} />
     <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
     ${mayDivide(context) && html`<${CheckboxField} form=${form} name="#divided" label=${t("ruling.divided")} />`}
     ${isDivided(context) ? html`<${Shares} ...${context} />` : total}
-    ${hasRemovals(context) && html`<${CheckboxField} form=${form} name="#none_removed" label=${t("ruling.none_removed")} />`}
     ${reports.length > 0 && html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${reports} optional />`}
     ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
+    ${schema.properties.removed && html`<${Removals} ...${context} />`}
   `;
 }
 
@@ -108,7 +122,7 @@ function Terms(context) {
 /** @type {import("../records/profiles.js").FormDesign} */
 export const RULING = {
   fields: { result: Terms, reason: {} },
-  omit: ["happened_ms", "goods_g", "denies", "shares", "lift_breaches"],
+  omit: ["happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed"],
   fixed(context) {
     if (isCountersigning(context)) return theirTerms(context);
     return isDivided(context) ? { shares: sharesOf(context) } : {};

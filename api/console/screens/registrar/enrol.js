@@ -24,6 +24,7 @@ import {
   messageSentence,
   Notice,
   Page,
+  Payload,
   Review,
   SelectField,
   Stat,
@@ -165,7 +166,15 @@ function Start({ onRows }) {
   `;
 }
 
-function Rows({ rows }) {
+/** Has every field of a row's payload that has no column, so that the review hides none. */
+function Participant({ id, payload: { key: _key, roles: _roles, valid_until_ms: _until, description, ...others } }) {
+  return html`
+    <strong class="nowrap">${id || "—"}</strong><span class="subline">${description}</span>
+    <${Payload} value=${others} contract="registry" />
+  `;
+}
+
+export function Rows({ rows }) {
   const faults = ({ problems, problem_messages: messages }) =>
     Object.entries(problems).map(([column, text]) => [
       t("enrol.check_column", { what: t(COLUMN_NAMES[column] ?? column) }),
@@ -180,8 +189,7 @@ function Rows({ rows }) {
     {
       title: t("keys.who"),
       value: ({ id }) => id,
-      cell: ({ id, payload }) =>
-        html`<strong class="nowrap">${id || "—"}</strong><span class="subline">${[payload.description, payload.post].filter(Boolean).join(" · ")}</span>`,
+      cell: ({ id, payload }) => html`<${Participant} id=${id} payload=${payload} />`,
     },
     { title: t("enrol.row"), type: "number", value: ({ row }) => row },
     { title: t("keys.roles"), value: ({ payload }) => rolesOf(payload) },
