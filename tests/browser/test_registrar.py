@@ -57,23 +57,24 @@ def test_a_registrar_makes_reads_approves_and_rejects_proposals(corridor, comput
     expect(theirs.locator("main")).to_contain_text("Clean the scales")
 
 
-def test_a_registrar_enrols_200_trucks_finds_one_and_revokes_its_key(corridor, computers):
-    keys = [PrivateKey.generate(ES256).public for _ in range(201)]
-    rows = [f"kz/truck/batch-{number};{key.cose_key.hex()};Batch 7" for number, key in enumerate(keys[:200])]
+def test_a_registrar_enrols_a_list_of_trucks_finds_one_and_revokes_its_key(corridor, computers):
+    # The page sends 50 statements at a time.
+    keys = [PrivateKey.generate(ES256).public for _ in range(61)]
+    rows = [f"kz/truck/batch-{number};{key.cose_key.hex()};Batch 7" for number, key in enumerate(keys[:60])]
     sheet = "\n".join(["Участник;Открытый ключ;Описание", *rows, "kz/truck/batch-x;0123;"]).encode("cp1251")
     page = computers.enter(corridor, REGISTRAR, link={"to": "enrol"})
     upload(page, "#list", "trucks.csv", sheet)
-    expect(page.locator(".stat-value")).to_have_text(["200", "0", "1"])
+    expect(page.locator(".stat-value")).to_have_text(["60", "0", "1"])
     expect(page.locator("tbody tr").first).to_contain_text("Check: Public key")
     page.click("[data-review]")
     page.click("[data-sign]")
-    expect(page.locator(".stat-value").first).to_have_text("200 / 200")
+    expect(page.locator(".stat-value").first).to_have_text("60 / 60")
     page.click("[data-again]")
     upload(page, "#list", "trucks.csv", sheet)
-    expect(page.locator(".stat-value")).to_have_text(["0", "200", "1"])
+    expect(page.locator(".stat-value")).to_have_text(["0", "60", "1"])
     page.click("[data-again]")
     page.fill("[name=id]", "kz/truck/single")
-    upload(page, "[name=file]", "single.pub", keys[200].cose_key)
+    upload(page, "[name=file]", "single.pub", keys[60].cose_key)
     page.click("button:has-text('Check the key')")
     page.click("[data-review]")
     page.click("[data-sign]")
@@ -81,8 +82,8 @@ def test_a_registrar_enrols_200_trucks_finds_one_and_revokes_its_key(corridor, c
 
     go(page, "#/keys")
     page.fill("[name=filter]", "batch 7")
-    expect(page.locator(".tabs .count")).to_have_text(["200", "0"])
-    page.fill("[name=filter]", "batch-199")
+    expect(page.locator(".tabs .count")).to_have_text(["60", "0"])
+    page.fill("[name=filter]", "batch-59")
     page.click("#participants .record-link")
     page.click("[data-do=revoke]")
     page.fill("[name=reason]", "Computer stolen")
@@ -92,7 +93,7 @@ def test_a_registrar_enrols_200_trucks_finds_one_and_revokes_its_key(corridor, c
     expect(page.locator("#keys [data-do]")).to_have_count(0)
     expect(page.locator("#history tbody tr")).to_have_count(2)
     go(page, "#/keys?state=revoked&role=truck&q=batch")
-    expect(page.locator("#participants .record-link")).to_have_text(["kz/truck/batch-199"])
+    expect(page.locator("#participants .record-link")).to_have_text(["kz/truck/batch-59"])
 
 
 def test_a_list_of_trucks_enrols_a_role_of_customs_only_after_its_own_confirmation(corridor, computers):
