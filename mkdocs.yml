@@ -47,6 +47,7 @@ nav:
       - upgrade.md
       - configuration.md
       - gateways.md
+      - shared-storage.md
       - monitoring.md
       - repair.md
       - members.md

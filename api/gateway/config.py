@@ -68,8 +68,8 @@ class AttachmentLimits:
     """The attachments folder, its quotas and its retention times. With `shared`, nothing is stored in the folder."""
 
     directory: Path
-    quota_bytes: int = 8 * 1024**3
-    participant_quota_bytes: int = 512 * 1024**2
+    quota_bytes: int = 256 * 1024**3  # the tracks of 100 trucks that drive for all of `telemetry_days`
+    participant_quota_bytes: int = 4 * 1024**3
     telemetry_days: int = 400
     envelope_days: int = 5 * 366
     shared: SharedStorage | None = None

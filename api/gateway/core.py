@@ -144,7 +144,8 @@ class Gateway:
             self.erasing.open_requests,
             self.attended.counts,
         )
-        export_backup_times(folder, self.metrics.registry)
+        stamps = folder if store is None or store.shared is None else store.shared
+        self.metrics.read_backup_times = export_backup_times(stamps, self.metrics.registry)
         self.copier = self._create_copier(store)
         self.attaching = AttachmentService(
             store, authority=config.authority, pool=pool, access=access, holds=self.holding, copier=self.copier

@@ -42,6 +42,7 @@ class GatewayMetrics:
         self._unbound = unbound_tokens
         self._open_erasures = erasures_asked
         self._count_gate_alerts = gate_alerts
+        self.read_backup_times: Callable[[], None] = lambda: None
         self.registry = CollectorRegistry()
         self._endings = endings
         self._ending_gauges = ExpiryGauges("comity_gateway", self.registry)
@@ -186,6 +187,7 @@ class GatewayMetrics:
                 self._storage_up.labels(part).set(is_up)
 
     def _read_database(self) -> None:
+        self.read_backup_times()
         self._erasures_asked.set(self._open_erasures())
         for kind, number in self._count_gate_alerts().items():
             self._gate_alerts.labels(kind).set(number)

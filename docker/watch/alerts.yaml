@@ -236,6 +236,31 @@ groups:
             Raise quota_bytes or participant_quota_bytes under [attachments] in gateway.toml, or give it a larger disk.
             Senders keep what they have, and send it again.
           runbook: docs/configuration.md#attachments
+      - alert: ComityAttachmentsFillUp
+        # Without a day of history, the first hours' traffic would be taken for the trend.
+        expr: |
+          predict_linear(comity_gateway_attachments_free_bytes[3d], 31 * 86400) < 0
+          and comity_gateway_attachments_free_bytes offset 1d
+          or comity_gateway_attachments_free_bytes == 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: >-
+            The space for attachments at {{ $labels.instance }} will be full within a month
+          description: >-
+            Raise quota_bytes under [attachments] in gateway.toml, and enlarge the disk or the bucket's store.
+          runbook: docs/gateways.md#disk-space
+      - alert: ComityStorageDown
+        # An average, so that a server that answers only now and then counts too.
+        expr: avg_over_time(comity_gateway_storage_up[2m]) < 0.5
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot use the shared {{ $labels.part }}
+          description: >-
+            Requests that need it get 503. The log event storage_unavailable has the reason; run comity doctor.
+          runbook: docs/shared-storage.md#outages
       - alert: ComityErasureAsked
         expr: comity_gateway_erasures_asked > 0
         labels: {severity: ticket}

@@ -6,8 +6,8 @@ import asyncio
 import json
 import ssl
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import closing, suppress
 from email.utils import parsedate_to_datetime
 from pathlib import Path
 from typing import Any
@@ -16,7 +16,8 @@ import grpc
 import httpx
 
 from comity.api.gateway._backup_times import BACKUPS, last_backup_s
-from comity.api.gateway.config import CopySource, GatewayConfig, TlsPaths, ValidatorEndpoint
+from comity.api.gateway.config import AttachmentLimits, CopySource, GatewayConfig, TlsPaths, ValidatorEndpoint
+from comity.api.gateway.files._storage.interfaces import Database
 from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.api.runtime.connection_errors import detail_of, explain_connection_error
@@ -46,8 +47,7 @@ async def check_gateway(path: Path, report: Callable[[Finding], None]) -> dict[s
             report(machine.check_port(f"listen.{setting}", address, running=running))
     report(machine.check_open_files(node_http.open_files_limit(metrics)))
     if config.attachments is not None:
-        folder = config.attachments.directory
-        for finding in (*machine.check_disk(folder), *(_check_backup(folder, what) for what in BACKUPS)):
+        for finding in _check_storage(config.attachments, config.authority):
             report(finding)
     if status is not None:
         report(node_http.judge_readiness(status.get("ready") is True, str(status.get("state"))))
@@ -97,8 +97,26 @@ def _check_corridor(config: GatewayConfig, http: Address, status: dict[str, Any]
     return [warning("corridor", "", gap, advice) for gap in gaps] or [ok("corridor", "", detail)]
 
 
-def _check_backup(folder: Path, what: str) -> Finding:
-    last_s = last_backup_s(folder, what)
+def _check_storage(limits: AttachmentLimits, authority: str) -> Iterator[Finding]:
+    if limits.shared is None:
+        yield from machine.check_disk(limits.directory)
+        yield from (_check_backup(limits.directory, what) for what in BACKUPS)
+        return
+    from comity.api.gateway.files._transfer.shared_state import SharedState
+    from comity.nodes._doctor import shared_storage
+
+    with closing(SharedState(limits.shared)) as shared:
+        yield (database := shared_storage.check_database(shared))
+        if database.verdict != "failed":
+            yield from shared_storage.check_contents(shared, limits.directory, authority)
+            yield from (_check_backup(shared.database, what) for what in BACKUPS)
+
+
+def _check_backup(place: Path | Database, what: str) -> Finding:
+    try:
+        last_s = last_backup_s(place, what)
+    except OSError as error:
+        return failed("backup", what, str(error.strerror), "Check the database, and run this again.")
     age_s = time.time() - last_s
     detail = f"{age_s / 3600:.1f} hours old" if last_s else "there is none yet"
     if age_s <= BACKUP_STALE_S:

@@ -1,9 +1,11 @@
-"""Reads `[attachments.database]` and `[attachments.bucket]` of `gateway.toml`."""
+"""Reads and writes `[attachments.database]` and `[attachments.bucket]` of `gateway.toml`."""
 
 from __future__ import annotations
 
 import re
-from urllib.parse import parse_qs, quote, urlsplit
+from pathlib import Path
+from typing import Any
+from urllib.parse import parse_qs, quote, unquote, urlsplit
 
 from comity.api.gateway._shared_storage import BucketSettings, SharedStorage
 from comity.api.runtime.proxies import is_loopback
@@ -34,6 +36,14 @@ def _require_tls(table: ConfigTable, key: str, url: str, has_tls: bool, how: str
         raise table.fault(key, f"use TLS ({how}), or set plaintext = true on a protected network")
 
 
+def _database_has_tls(url: str) -> bool:
+    return parse_qs(urlsplit(url).query).get("sslmode", [""])[-1] in _TLS_MODES
+
+
+def _bucket_has_tls(endpoint: str) -> bool:
+    return endpoint.lower().startswith("https:")
+
+
 def _database_address(table: ConfigTable) -> str:
     url = table.text("address")
     try:
@@ -45,7 +55,7 @@ def _database_address(table: ConfigTable) -> str:
     if not is_valid or "password" in options or parts.fragment:
         # The URL is not repeated: it may have a password.
         raise table.fault("address", "expected postgresql://USER@HOST:PORT/NAME, with the password in password_file")
-    _require_tls(table, "address", url, options.get("sslmode", [""])[-1] in _TLS_MODES, "?sslmode=verify-full")
+    _require_tls(table, "address", url, _database_has_tls(url), "?sslmode=verify-full")
     files = {"password": table.secret("password_file")} if "password_file" in table else {}
     files |= {"sslrootcert": str(table.file("ca_certificate"))} if "ca_certificate" in table else {}
     added = "&".join(f"{name}={quote(value, safe='')}" for name, value in files.items())
@@ -54,7 +64,7 @@ def _database_address(table: ConfigTable) -> str:
 
 def _bucket(table: ConfigTable) -> BucketSettings:
     endpoint = read_url(table, "endpoint", "https://", "http://")
-    _require_tls(table, "endpoint", endpoint, endpoint.lower().startswith("https:"), "https://")
+    _require_tls(table, "endpoint", endpoint, _bucket_has_tls(endpoint), "https://")
     name, prefix = table.text("name"), table.text("prefix") if "prefix" in table else ""
     if not re.fullmatch(r"[a-z0-9][a-z0-9.-]{1,62}", name):
         raise table.fault("name", f"expected a bucket's name of a-z, 0-9, dots and hyphens, got {name!r}")
@@ -71,3 +81,38 @@ def _bucket(table: ConfigTable) -> BucketSettings:
     )
     table.end()
     return settings
+
+
+def shared_storage_tables(storage: SharedStorage) -> tuple[dict[str, dict[str, Any]], dict[str, str | Path]]:
+    """Return the tables that `read_shared_storage` reads as `storage`, and the text or source of each file in them."""
+    files: dict[str, str | Path] = {}
+
+    def beside(name: str, content: str | Path) -> str:
+        files[name] = content
+        return name
+
+    url, _, query = storage.database.partition("?")
+    database: dict[str, Any] = {"address": url, "schema": storage.schema}
+    kept = []
+    for option in filter(None, query.split("&")):
+        name, _, value = option.partition("=")
+        if name == "password":
+            database["password_file"] = beside("database-password.key", unquote(value))
+        elif name == "sslrootcert" and Path(unquote(value)).is_absolute():
+            database["ca_certificate"] = beside("database-ca.pem", Path(unquote(value)))
+        else:
+            kept.append(option)
+    if kept:
+        database["address"] = f"{url}?{'&'.join(kept)}"
+    given = storage.bucket
+    bucket: dict[str, Any] = {"endpoint": given.endpoint, "name": given.name, "region": given.region}
+    bucket |= {"access_key": given.access_key, "secret_key_file": beside("bucket-secret.key", given.secret_key)}
+    if given.prefix:
+        bucket["prefix"] = given.prefix
+    if given.ca_certificate is not None:
+        bucket["ca_certificate"] = beside("bucket-ca.pem", given.ca_certificate)
+    if not (_database_has_tls(storage.database) or is_loopback(url)):
+        database["plaintext"] = True
+    if not (_bucket_has_tls(given.endpoint) or is_loopback(given.endpoint)):
+        bucket["plaintext"] = True
+    return {"attachments.database": database, "attachments.bucket": bucket}, files

@@ -1,6 +1,6 @@
 """Creates the folder of an additional gateway for a running network, modelled on an existing one of the same authority.
 
-No file is overwritten. The new gateway gets the same limits and reference tables, so both accept and store the same.
+No file is overwritten. The new gateway gets the same limits, reference tables and shared storage.
 The operator must add its name to the validators' configuration.
 """
 
@@ -14,6 +14,7 @@ from typing import Any
 
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits
 from comity.nodes.config import Address, ConfigError
+from comity.nodes.config._shared_storage import shared_storage_tables
 from comity.nodes.provisioning.document_exchange import copier_id, with_copying, with_envelope_keys
 from comity.nodes.provisioning.node_folders import FileContents, gateway_keys, gateway_settings, write_files
 from comity.nodes.provisioning.rehearsal_network import check_node_name
@@ -91,7 +92,7 @@ def _with_documents_like(like: GatewayConfig, files: FileContents, config: Path,
 
 
 def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], FileContents]:
-    """Return the existing gateway's settings other than addresses, and copies of its reference tables."""
+    """Return the existing gateway's settings other than addresses, and copies of the files that they name."""
     given: dict[str, Any] = {
         "unbound_tokens": like.unbound_tokens,
         "console": like.console,
@@ -123,6 +124,11 @@ def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, di
     if like.code_tables is not None:
         chosen[""]["code_tables"] = "codes"
         tables |= {directory / "codes" / path.name: _table(path) for path in sorted(like.code_tables.glob("*.csv"))}
+    if like.attachments is not None and like.attachments.shared is not None:
+        storage, named_files = shared_storage_tables(like.attachments.shared)
+        chosen |= storage
+        for name, content in named_files.items():
+            tables[directory / name] = _table(content) if isinstance(content, Path) else f"{content}\n"
     return chosen, tables
 
 

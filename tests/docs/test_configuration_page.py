@@ -42,6 +42,13 @@ endpoint = "http://127.0.0.1:4318/v1/traces"
 [public_tls]
 certificate = "public.pem"
 certificate_key = "public.key"
+[attachments.database]
+address = "postgresql://comity@127.0.0.1/comity"
+[attachments.bucket]
+endpoint = "http://127.0.0.1:8333"
+name = "files"
+access_key = "gateways"
+secret_key_file = "certificate.key"
 [attachments.copy]
 participant = "kz-kgd/copier"
 key = "../../authorities/kz-kgd/system.key"
@@ -126,7 +133,8 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
             "gateway.toml",
             GATEWAY,
             {"listen", "keys", "validators", "public_tls", "limits", "attachments", "reference", "tracing"}
-            | {"attachments.copy", "attachments.copy.sources", "map", "map.places", "baselines"},
+            | {"attachments.copy", "attachments.copy.sources", "attachments.database", "attachments.bucket"}
+            | {"map", "map.places", "baselines"},
         ),
     ],
 )
@@ -153,7 +161,7 @@ def test_the_page_has_the_other_defaults() -> None:
         assert part["tracing.one_in"][0] == str(TracingTarget("").one_in)
     for each in fields(RequestLimits):
         assert gateway[f"limits.{each.name}"][0] == str(each.default)
-    for each in fields(AttachmentLimits)[1:]:
+    for each in (each for each in fields(AttachmentLimits) if isinstance(each.default, int)):
         assert gateway[f"attachments.{each.name}"][0] == str(each.default)
 
 

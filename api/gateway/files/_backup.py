@@ -29,11 +29,11 @@ from comity.ledger.errors import LedgerError, Misuse
 Progress = Callable[[int, int], None]
 
 # Written last, so that an interrupted first backup is never restored as if it were whole.
-_COMPLETE = "backup-complete"
+COMPLETE = "backup-complete"
 # The same random text in a folder and in its backups. A folder that was started anew lacks it.
-_IDENTITY = "backup-identity"
-_BACKUP_LOCK = "backup-lock"
-_GATEWAY_LOCK = "lock"
+IDENTITY = "backup-identity"
+BACKUP_LOCK = "backup-lock"
+GATEWAY_LOCK = "lock"
 _SQLITE_HEADER = b"SQLite format 3\0"
 _BUSY_TIMEOUT_S = 60.0
 _PREFIXES = tuple(f"{number:02x}" for number in range(256))
@@ -60,10 +60,10 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
         raise Misuse(f"{folder}: no gateway has used this folder yet")
     if backup.resolve().is_relative_to(folder.resolve()):
         raise Misuse(f"{backup}: expected a folder outside {folder}, on another disk")
-    if not (backup / _BACKUP_LOCK).exists() and _has_content(backup):
+    if not (backup / BACKUP_LOCK).exists() and has_content(backup):
         raise Misuse(f"{backup}: is neither empty nor a backup of attachments")
     report = CopyReport()
-    with _locked(backup, _BACKUP_LOCK, "another backup or restore is using it"):
+    with locked(backup, BACKUP_LOCK, "another backup or restore is using it"):
         for number, prefix in enumerate(_PREFIXES):
             _back_up_prefix(folder, backup, prefix, report)
             progress(number + 1, len(_PREFIXES))
@@ -71,13 +71,13 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
             _claim(folder, backup)
             _claim_databases(folder, backup)
             report.databases = _copy_databases(_databases(folder), backup)
-            replace_file(backup / _COMPLETE, b"", PRIVATE_FILE_MODE)
+            replace_file(backup / COMPLETE, b"", PRIVATE_FILE_MODE)
     return report
 
 
 def _identity(root: Path) -> bytes:
     try:
-        return (root / _IDENTITY).read_bytes()
+        return (root / IDENTITY).read_bytes()
     except FileNotFoundError:
         return b""
 
@@ -87,7 +87,7 @@ def _claim(folder: Path, backup: Path) -> None:
     if not _identity(backup):
         identity = _identity(folder) or f"{secrets.token_hex(16)}\n".encode()
         for root in (folder, backup):
-            replace_file(root / _IDENTITY, identity, PRIVATE_FILE_MODE)
+            replace_file(root / IDENTITY, identity, PRIVATE_FILE_MODE)
     elif _identity(folder) != _identity(backup):
         raise Misuse(
             f"{folder}: is not the folder whose holds and erasures are in {backup}: stop the gateway, move the folder "
@@ -121,14 +121,14 @@ def _claim_databases(folder: Path, backup: Path) -> None:
                 database.execute(f"PRAGMA application_id = {secrets.randbelow(2**31 - 1) + 1}")
 
 
-def _remove_unfinished(root: Path, prefix: str) -> None:
+def remove_unfinished(root: Path, prefix: str) -> None:
     """Remove what a killed run was writing. It has no name by which an erasure could find it."""
     for path in (root / prefix).glob(".*.part"):
         path.unlink()
 
 
 def _back_up_prefix(folder: Path, backup: Path, prefix: str, report: CopyReport) -> None:
-    _remove_unfinished(backup, prefix)
+    remove_unfinished(backup, prefix)
     saved, present = _names(backup, prefix), _names(folder, prefix)
     # Read after the listing: the gateway records a deletion before it removes the file.
     deleted = _deleted(folder, prefix)
@@ -148,23 +148,23 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
 
     Files that the folder records as deleted are not restored. Raises Misuse or OSError.
     """
-    if not (backup / _COMPLETE).is_file():
+    if not (backup / COMPLETE).is_file():
         raise Misuse(f"{backup}: is not a complete backup of attachments")
     report = CopyReport()
     with (
-        _locked(folder, _GATEWAY_LOCK, "stop the gateway first"),
-        _locked(backup, _BACKUP_LOCK, "another backup or restore is using it"),
+        locked(folder, GATEWAY_LOCK, "stop the gateway first"),
+        locked(backup, BACKUP_LOCK, "another backup or restore is using it"),
     ):
         if _databases(folder) and not _continues(folder, backup):
             raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
         _refuse_recreated(folder, backup)
-        replace_file(folder / _IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
+        replace_file(folder / IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
         # A database that has survived is newer than the backup's.
         lacking = [path for path in _databases(backup) if not _is_database(folder / path.name)]
         report.databases = _copy_databases(lacking, folder)
         _request_reconciliation(folder)
         for number, prefix in enumerate(_PREFIXES):
-            _remove_unfinished(folder, prefix)
+            remove_unfinished(folder, prefix)
             for name in sorted(_names(backup, prefix) - _names(folder, prefix) - _deleted(folder, prefix)):
                 _copy_file(backup, folder, name, report)
             progress(number + 1, len(_PREFIXES))
@@ -186,12 +186,12 @@ def _continues(folder: Path, backup: Path) -> bool:
     return not has_index or all(_deleted(backup, prefix) <= _deleted(folder, prefix) for prefix in _PREFIXES)
 
 
-def _has_content(folder: Path) -> bool:
-    return folder.is_dir() and any(path.name != "lost+found" for path in folder.iterdir())
+def has_content(folder: Path) -> bool:
+    return folder.is_dir() and any(path.name not in ("lost+found", BACKUP_LOCK) for path in folder.iterdir())
 
 
 @contextmanager
-def _locked(folder: Path, name: str, advice: str) -> Iterator[None]:
+def locked(folder: Path, name: str, advice: str) -> Iterator[None]:
     folder.mkdir(mode=PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
     with (folder / name).open("ab") as lock:
         try:
@@ -220,9 +220,15 @@ def _copy_file(source: Path, target: Path, name: str, report: CopyReport) -> Non
     try:
         with (source / name[:2] / name).open("rb") as file:
             raw = file.read(MAX_STORED_BYTES + 1)
-        _, content = decode_stored(bytes.fromhex(name), raw)
     except FileNotFoundError:
         return  # deleted since the listing
+    save_verified(raw, target, name, report)
+
+
+def save_verified(raw: bytes, target: Path, name: str, report: CopyReport) -> None:
+    """Write a stored file into a folder, or report it as damaged."""
+    try:
+        _, content = decode_stored(bytes.fromhex(name), raw)
     except LedgerError:
         report.damaged.append(name)
         return

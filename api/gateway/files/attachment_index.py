@@ -24,6 +24,7 @@ _PAGE_FILES = 1000
 _TABLES = f"""
 BEGIN;
 CREATE TABLE IF NOT EXISTS deleted (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS pending_deletions (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS deletions (number INTEGER PRIMARY KEY, sha256 BLOB NOT NULL);
 -- The order of deletions. The triggers also work for a release that does not know their tables.
 INSERT INTO deletions (sha256) SELECT sha256 FROM deleted ORDER BY at_s
@@ -97,6 +98,23 @@ class AttachmentIndex:
             db.execute("INSERT INTO deleted VALUES (?, ?) ON CONFLICT DO NOTHING", (sha256, at_s))
             db.execute("DELETE FROM about WHERE sha256 = ?", (sha256,))
             db.execute("DELETE FROM files WHERE sha256 = ?", (sha256,))
+            db.execute("DELETE FROM pending_deletions WHERE sha256 = ?", (sha256,))
+
+    def defer_deletion(self, sha256: bytes, at_s: int) -> None:
+        """Record that a file is to be deleted as soon as no hold covers it."""
+        with self._database.transaction() as db:
+            db.execute("INSERT INTO pending_deletions VALUES (?, ?) ON CONFLICT DO NOTHING", (sha256, at_s))
+
+    def pending_deletions(self) -> Iterator[bytes]:
+        sql, after = "SELECT sha256 FROM pending_deletions WHERE sha256 > ? ORDER BY sha256 LIMIT ?", b""
+        while page := self._rows(sql, after, _PAGE_FILES):
+            yield from (row[0] for row in page)
+            after = page[-1][0]
+
+    def may_lack_holds(self) -> bool:
+        """Return whether the database was restored, and the operator has not confirmed that later holds are back."""
+        with self._database.transaction() as db:
+            return settings.get_setting(db, settings.RESTORED_S) is not None
 
     def deletions(self, after: int, limit: int) -> list[tuple[int, bytes]]:
         """Return the numbered deletions after a number, oldest first."""

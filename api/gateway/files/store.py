@@ -271,12 +271,18 @@ class AttachmentStore:
     def sweep(
         self, agreed_s: float, held: Callable[[bytes], bool] = lambda _: False, *, guard: _Guard = nullcontext
     ) -> int:
-        """Delete the files whose retention time has passed, except `held` ones, and return how many were deleted.
+        """Delete the files that have expired or whose deletion is pending, except `held` ones. Return their number.
 
         A file must have expired by both the local clock and `agreed_s`, a time that the cosigners confirm. This
         prevents one clock that jumps ahead from destroying files.
         """
+        if self._index.may_lack_holds():
+            log.warning("expiry_paused_after_restore")
+            return 0
         now_s, deleted = int(min(self._clock(), agreed_s)), 0
+        for sha256 in self._index.pending_deletions():
+            # One that is not stored yet has no known sender, so a hold on that sender would be overlooked.
+            deleted += self._index.find(sha256) is not None and not held(sha256) and self.delete(sha256, guard=guard)
         for kind in KINDS.values():
             for sha256 in self._index.stored_until(kind.name, now_s - self._retention_s(kind)):
                 deleted += not held(sha256) and self.delete(sha256, guard=guard)

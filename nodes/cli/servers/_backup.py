@@ -14,13 +14,16 @@ import click
 
 from comity.ledger.errors import Misuse
 from comity.ledger.keys.loader import KeyLocation
+from comity.ledger.time_format import time_text
 from comity.nodes.cli.connection import gateway_option, signer_options
 from comity.nodes.cli.offline import progress_bar, stop
-from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity.nodes.cli.servers._move_in import exit_on_error, print_move_report
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity.api.gateway.config import GatewayConfig
     from comity.api.gateway.files._backup import CopyReport
+    from comity.api.gateway.files._transfer.shared_state import SharedState
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _directory_argument = click.argument("directory", type=click.Path(path_type=Path, file_okay=False))
@@ -35,29 +38,42 @@ def backup() -> None:
     Run these on a gateway's machine, as its user. The gateway exports the time of each successful backup, for the alert
     ComityBackupStale. `comity restore` restores the ledger.
 
-    Exit status: 0 success, 1 data is damaged or lost, 2 usage error, 3 a disk or the gateway is unavailable.
+    Exit status: 0 success, 1 data is damaged or lost, 2 usage error, 3 a disk or a server is unavailable.
     """
 
 
 @contextmanager
-def _exit_on_error() -> Iterator[None]:
-    from comity.nodes.config import ConfigError
-
-    try:
-        yield
-    except (ConfigError, Misuse) as error:
-        stop(str(error), EXIT_USAGE)
-    except OSError as error:
-        stop(f"{error.filename}: {error.strerror or error}", EXIT_UNAVAILABLE)
-
-
-def _load(config_path: Path) -> tuple[GatewayConfig, Path]:
+def _opened(config_path: Path) -> Iterator[tuple[GatewayConfig, Path | SharedState]]:
+    """Yield a gateway's configuration, and its shared storage or else its attachments folder."""
     from comity.nodes.config import load_gateway_config
 
     config = load_gateway_config(config_path)
     if config.attachments is None:
         raise Misuse(f"{config_path}: this gateway has no [attachments]; for an archive alone, use comity mirror")
-    return config, config.attachments.directory
+    if config.attachments.shared is None:
+        yield config, config.attachments.directory
+        return
+    from comity.api.gateway.files._transfer.shared_state import SharedState
+
+    with closing(SharedState(config.attachments.shared)) as shared:
+        yield config, shared
+
+
+def _record_success(place: Path | SharedState, what: str, began_s: int) -> None:
+    from comity.api.gateway._backup_times import record_backup
+
+    record_backup(place if isinstance(place, Path) else place.database, what, began_s)
+
+
+def _unconfirmed_restore(place: Path | SharedState) -> str | None:
+    """Return what the operator must still do after a restore, if anything."""
+    from comity.api.gateway.files._storage.settings import RESTORED_S
+
+    restored_s = None if isinstance(place, Path) else place.setting(RESTORED_S)
+    if restored_s is None:
+        return None
+    since = time_text(int(restored_s))
+    return f"nothing expires until you repeat the holds and erasures since {since} and run comity backup confirm"
 
 
 @backup.command("archive")
@@ -80,13 +96,11 @@ def backup_archive(
 
     By default it reads from the gateway's own address, as the participant in `[attachments.copy]`.
     """
-    from comity.api.gateway._backup_times import record_backup
     from comity.nodes._doctor.machine import local_address
     from comity.nodes.cli.archives.mirror import _Mirror, _StopRequest
     from comity.nodes.config import Address
 
-    with _exit_on_error():
-        config, folder = _load(config_path)
+    with exit_on_error(), _opened(config_path) as (config, place):
         policy_path = policy_path or config.policy
         if policy_path is None:
             raise Misuse(f"{config_path} names no policy: pass your trust file with --policy")
@@ -103,7 +117,7 @@ def backup_archive(
             mirror.run(stop_request, every_s=0, once=True)
         if stop_request.stop:
             stop("interrupted: the archive is consistent, but not up to date", EXIT_UNAVAILABLE)
-        record_backup(folder, "archive", began_s)
+        _record_success(place, "archive", began_s)
 
 
 @backup.command("attachments")
@@ -115,43 +129,77 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool) -> Non
 
     Files that the gateway has erased or expired are removed from the backup. Files that it has lost stay there.
     """
-    from comity.api.gateway._backup_times import record_backup
     from comity.api.gateway.files._backup import back_up
 
-    with _exit_on_error():
-        _, folder = _load(config_path)
+    with exit_on_error(), _opened(config_path) as (config, place):
         began_s = int(time.time())
         with progress_bar("folders") as progress:
-            report = back_up(folder, directory, progress)
+            if isinstance(place, Path):
+                report = back_up(place, directory, progress)
+            else:
+                from comity.api.gateway.files._transfer import backup as shared_backup
+
+                report = shared_backup.back_up(place, directory, config.authority, progress)
         _print(report, as_json)
+        source, action = (place, "Stop the gateway and run") if isinstance(place, Path) else ("the bucket", "Run")
         if report.lost:
             stop(
-                f"{folder} has lost {len(report.lost)} files or erasures that the backup has, such as "
-                f"{report.lost[0]}. Stop the gateway and run comity backup restore",
+                f"{source} has lost {len(report.lost)} files or erasures that the backup has, such as "
+                f"{report.lost[0]}. {action} comity backup restore",
                 EXIT_FAILED,
             )
-        _exit_if_damaged(report, folder, "Check the disk; the gateway sets such a file aside when it is next read")
-        record_backup(folder, "attachments", began_s)
+        _exit_if_damaged(report, source, "Check the disk; the gateway sets such a file aside when it is next read")
+        # Without a recorded success, the alert about stale backups reminds the operator.
+        if (advice := _unconfirmed_restore(place)) is not None:
+            stop(f"the backup is up to date, but {advice}", EXIT_FAILED)
+        _record_success(place, "attachments", began_s)
 
 
 @backup.command("restore")
 @_directory_argument
 @_config_option
+@click.option(
+    "--accept-loss",
+    is_flag=True,
+    help="Restore shared storage although its database has lost the holds and erasures since the backup.",
+)
 @_json_option
-def backup_restore(directory: Path, config_path: Path, as_json: bool) -> None:
-    """Restore a stopped gateway's attachments from the backup in DIRECTORY.
+def backup_restore(directory: Path, config_path: Path, as_json: bool, accept_loss: bool = False) -> None:
+    """Restore a stopped gateway's attachments, or shared storage, from the backup in DIRECTORY.
 
     An empty folder gets everything. A folder in use gets only the files that it has lost, and none that it has erased.
-    After a full restore, repeat the erasures and legal holds since the backup.
+    After a full restore, repeat the erasures and legal holds since the backup. The same holds for shared storage.
     """
     from comity.api.gateway.files._backup import restore
 
-    with _exit_on_error():
-        _, folder = _load(config_path)
+    with exit_on_error(), _opened(config_path) as (config, place):
+        if isinstance(place, Path):
+            with progress_bar("folders") as progress:
+                report = restore(directory, place, progress)
+            _print(report, as_json)
+            _exit_if_damaged(report, directory, "Copy them from the other authority with comity attachment mirror")
+            return
+        from comity.api.gateway.files._transfer import backup as shared_backup
+
         with progress_bar("folders") as progress:
-            report = restore(directory, folder, progress)
-    _print(report, as_json)
-    _exit_if_damaged(report, directory, "Copy them from the other authority with comity attachment mirror")
+            moved = shared_backup.restore(directory, place, config.authority, progress, accept_loss=accept_loss)
+        if (advice := _unconfirmed_restore(place)) is not None:
+            click.echo(f"warning: {advice}", err=True)
+        print_move_report(moved, as_json)
+
+
+@backup.command("confirm")
+@_config_option
+def backup_confirm(config_path: Path) -> None:
+    """Let files expire again after `restore --accept-loss`, once the lost holds and erasures have been repeated."""
+    from comity.api.gateway.files._storage.settings import RESTORED_S
+
+    with exit_on_error(), _opened(config_path) as (_, place):
+        if isinstance(place, Path) or _unconfirmed_restore(place) is None:
+            click.echo("no restore awaits confirmation")
+            return
+        place.set_setting(RESTORED_S, None)
+    click.echo("confirmed: files expire again")
 
 
 def _print(report: CopyReport, as_json: bool) -> None:
@@ -164,7 +212,7 @@ def _print(report: CopyReport, as_json: bool) -> None:
         )
 
 
-def _exit_if_damaged(report: CopyReport, source: Path, advice: str) -> None:
+def _exit_if_damaged(report: CopyReport, source: Path | str, advice: str) -> None:
     if report.damaged:
         count, example = len(report.damaged), report.damaged[0]
         stop(f"{source}: {count} files are damaged and were not copied, such as {example}. {advice}", EXIT_FAILED)

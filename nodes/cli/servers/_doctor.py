@@ -39,7 +39,8 @@ def doctor(config_path: Path, wait_s: float, bundle_path: Path | None, log_path:
     """Check a validator or a gateway, before or after it starts. Run it on the node's machine, as its user.
 
     It checks configuration, keys, certificates, ports, open files, and the disk's sync time and space. For each peer of
-    a validator it checks both directions of dialling, round trip, rate and clock. Each failure says what to do.
+    a validator it checks both directions of dialling, round trip, rate and clock. For a gateway with shared storage it
+    checks the database, the bucket, and that no version of an erased file is left. Each failure says what to do.
 
     Before the first start, run it on all validators at about the same time, with --wait 300: the doctors answer each
     other. A support archive contains no keys and no personal data; it does name machines and addresses.

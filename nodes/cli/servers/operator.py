@@ -12,6 +12,7 @@ import click
 
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.keys import token_option
+from comity.nodes.cli.servers._move_in import gateway_move_in
 from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
@@ -254,6 +255,9 @@ def gateway() -> None:
     """Run a gateway, or set up another one."""
 
 
+gateway.add_command(gateway_move_in)
+
+
 @gateway.command("init")
 @click.argument("directory", type=click.Path(path_type=Path, file_okay=False))
 @click.option("--name", required=True, help="Name of the new gateway.")
@@ -261,8 +265,8 @@ def gateway() -> None:
     "--like",
     required=True,
     type=click.Path(path_type=Path, dir_okay=False),
-    help="gateway.toml of another gateway of this authority. The log's name, validators, limits and reference "
-    "tables are copied from it.",
+    help="gateway.toml of another gateway of this authority. The log's name, validators, limits, shared storage and "
+    "reference tables are copied from it.",
 )
 @click.option(
     "--ca",

@@ -45,7 +45,7 @@ async def start(tmp_path: Path) -> AsyncIterator[Start]:
 
 
 def link(tmp_path: Path, name: str, to: str) -> None:
-    """Link the shared folders as docs/gateways.md describes. tests/nodes/provisioning runs that page's command."""
+    """Link the shared folders of two gateways on one machine."""
     (tmp_path / name).mkdir()
     (tmp_path / name / SHARED).symlink_to(Path("..") / to / SHARED)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -27,7 +27,7 @@ def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_the_documented_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
-    words, link = documented_commands(PAGE)
+    (words,) = documented_commands(PAGE)
     made = run(*words[1:])
     assert made.exit_code == EXIT_OK, made.output
     assert 'add "kz-kgd-gateway-2" to `gateways` in validator.toml of kz-kgd-1' in made.output
@@ -39,10 +39,10 @@ def test_the_documented_command_creates_a_gateway_that_validators_accept(border:
     directory = PeerDirectory({second.name: "kz-kgd"}, {"kz-kgd": ca})
     assert second.tls is not None
     assert directory.identify_certificate(second.tls.certificate.read_bytes()) == second.name
-    # The second one shows who has asked the first.
-    subprocess.run(link, check=True, timeout=60)
+    # With a link, the second one shows who has asked the first.
     assert first.attachments is not None
     assert second.attachments is not None
+    (second.attachments.directory / "shared").symlink_to("../../kz-kgd-gateway-1/attachments/shared")
     person = PrivateKey.generate(ES256).public
     EnrolmentQueue(notices=NoticeStore(first.attachments.directory, "kz-kgd")).ask(
         "kz-kgd/officer", person, ("auditor",), None, ""
@@ -88,3 +88,29 @@ def test_a_ca_that_its_validators_do_not_trust_is_refused(border: Path) -> None:
     refused = run("gateway", "init", border / "g2", *options)
     assert (refused.exit_code, "is not the CA of kz-kgd" in refused.output) == (EXIT_USAGE, True)
     assert not (border / "g2").exists()
+
+
+@pytest.mark.parametrize(
+    ("database", "bucket"),
+    [
+        ('"postgresql://u@db.example/d?sslmode=verify-full"', '"https://s3.example"'),
+        ('"postgresql://u@db.example/d"\nplaintext = true', '"http://s3.example"\nplaintext = true'),
+    ],
+)
+def test_it_gets_the_shared_storage_with_secrets_that_only_its_user_can_read(border, database, bucket):
+    like, made = border / "gateways/kz-kgd-gateway-1/gateway.toml", border / "g2/gateway.toml"
+    like.with_name("secret").write_text("p&ss=w?rd 100%\n")
+    like.write_text(
+        f'{like.read_text()}[attachments.database]\naddress = {database}\nschema = "kz"\npassword_file = "secret"\n'
+        f'ca_certificate = "ca.pem"\n[attachments.bucket]\nendpoint = {bucket}\nname = "files"\nprefix = "kz"\n'
+        'region = "kz-1"\naccess_key = "a"\nsecret_key_file = "secret"\nca_certificate = "ca.pem"\n'
+    )
+    options = ("--name", "g2", "--like", like, "--ca", border / "authorities/kz-kgd")
+    assert run("gateway", "init", made.parent, *options).exit_code == EXIT_OK
+    first, second = (load_gateway_config(each).attachments.shared for each in (like, made))
+    assert second.database.partition("sslrootcert")[0] == first.database.partition("sslrootcert")[0]
+    assert second.database.endswith("g2%2Fdatabase-ca.pem")
+    assert second.bucket == replace(first.bucket, ca_certificate=made.with_name("bucket-ca.pem"))
+    assert (second.schema, second.owner) == (first.schema, first.owner)
+    secret = {path.name: path.stat().st_mode & 0o777 for path in made.parent.glob("*.*") if "p&ss" in path.read_text()}
+    assert secret == {"database-password.key": 0o600, "bucket-secret.key": 0o600}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import secrets
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -67,10 +68,10 @@ class S3BlobStore:
         return f"{self._prefix}{DAMAGED}/{name}"
 
     @contextmanager
-    def _requests(self) -> Iterator[None]:
+    def _requests(self, *, paired: bool = True) -> Iterator[None]:
         with self._breaker.attempt():
             try:
-                if not self._is_paired:
+                if paired and not self._is_paired:
                     self._pair()
                 yield
             except ClientError as error:  # it may concern one object, so the others are still served
@@ -186,3 +187,40 @@ class S3BlobStore:
     def remove_quarantined(self, name: str) -> None:
         with self._requests():
             self._delete_versions(self._quarantine_key(name))
+
+    # ---- for the operator's commands
+
+    def identity(self) -> str | None:
+        """Return the identity of the database that the bucket is paired with, whichever that is."""
+        with self._requests(paired=False):
+            found = self._get(self._prefix + IDENTITY_OBJECT, 0, 64)
+        return None if found is None else found.data.decode(errors="replace")
+
+    def set_identity(self, identity: str) -> None:
+        with self._requests(paired=False):
+            self._client.put_object(Bucket=self._bucket, Key=self._prefix + IDENTITY_OBJECT, Body=identity.encode())
+
+    def probe(self) -> None:
+        """Write an object twice, read it and erase it. Raises StorageUnavailable if that fails or leaves a version."""
+        key = f"{self._prefix}probe/{secrets.token_hex(16)}"
+        with self._requests():
+            for body in (b"first", b"second"):
+                self._client.put_object(Bucket=self._bucket, Key=key, Body=body)
+            found = self._get(key, 0, 64)
+            self._delete_versions(key)
+            if found is None or found.data != b"second" or self._get(key, 0, 64) is not None:
+                raise self._breaker.report("a read does not show the latest write or deletion")
+
+    def hashes_with_versions(self, first_byte: int) -> set[bytes]:
+        """Return the blobs of which any version exists, current or not."""
+        prefix = f"{self._prefix}{first_byte:02x}/"
+        with self._requests():
+            try:
+                pages = self._client.get_paginator("list_object_versions").paginate(Bucket=self._bucket, Prefix=prefix)
+                return {
+                    hash_in(each["Key"].removeprefix(prefix)) for page in pages for each in page.get("Versions", ())
+                }
+            except ClientError as error:
+                if _code(error) != "NotImplemented":
+                    raise
+        return set(self.hashes(first_byte))

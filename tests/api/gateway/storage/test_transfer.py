@@ -1,0 +1,423 @@
+"""Moving folders into shared storage, backing it up, restoring it and checking it, through the command line."""
+
+import hashlib
+import json
+import re
+import shutil
+import sqlite3
+import time
+from contextlib import ExitStack, closing, contextmanager
+from itertools import count
+from pathlib import Path
+
+import pytest
+from prometheus_client import CollectorRegistry
+
+from comity.api.attachments.erasure import sign_done, sign_request
+from comity.api.attachments.holds import sign_hold, sign_lift
+from comity.api.attachments.kinds import PHOTO
+from comity.api.gateway._backup_times import export_backup_times
+from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.enrolments import EnrolmentQueue
+from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
+from comity.api.gateway.files._storage.postgres import _PostgresTransaction
+from comity.api.gateway.files._storage.s3 import S3BlobStore
+from comity.api.gateway.files._transfer import backup, move_in
+from comity.api.gateway.files.notices import NoticeStore
+from comity.api.gateway.files.signed_records import SignedRecords
+from comity.api.gateway.files.store import AttachmentStore
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.nodes._doctor import gateway as doctor
+from comity.nodes._doctor import shared_storage as checks
+from comity.nodes.config import load_gateway_config
+from tests.api.gateway.document_support import free_port
+from tests.docs.documented_commands_support import documented_commands
+from tests.nodes.cli_support import run
+
+PAGE = Path(__file__).resolve().parents[4] / "docs" / "shared-storage.md"
+KEY = PrivateKey.generate(EDDSA)
+OWN, GATE = "kz-kgd", "kz/terminal/gate-1"
+# Their hashes begin with the first four bytes, so that a test need not list the bucket 256 times.
+FEW_BYTES = range(4)
+PHOTOS = [data for n in range(1500) if hashlib.sha256(data := b"\xff\xd8\xff%d" % n).digest()[0] in FEW_BYTES]
+A, B, C, D = PHOTOS[:4]
+CONFIG = Path("border/gateways/kz-kgd-gateway-1/gateway.toml")
+
+
+def sha(data):
+    return hashlib.sha256(data).digest()
+
+
+def path_of(folder, data):
+    return Path(folder, sha(data).hex()[:2], sha(data).hex())
+
+
+class Gateway:
+    """A gateway's stores, in a folder or shared."""
+
+    def __init__(self, limits, stack, now_s):
+        def opened(store):
+            return stack.enter_context(closing(store))
+
+        self.store = opened(AttachmentStore(limits, lambda: now_s))
+        shared, folder = self.store.shared, limits.directory
+        self.holds, self.erasures = (opened(SignedRecords(shared or folder / n, n)) for n in ("holds", "erasures"))
+        self.log = opened(OpeningLog(shared or folder / "openings.sqlite"))
+        self.notices = opened(NoticeStore(folder, OWN, shared))
+        self.now_s = now_s
+
+    def put(self, *photos, by=GATE, about=None):
+        for data in photos:
+            self.store.put(sha(data), PHOTO, by, data, about)
+
+    def erase(self, data):
+        self.store.delete(sha(data), absent=True)
+
+    def sign(self, how, subject, authority=OWN, **more):
+        return how(KEY, iss="kz-kgd/officer", subject=subject, authority=authority, now_s=self.now_s, **more)
+
+    def add(self, records, statement, done=False):
+        records.add(statement.id, statement.sub, done, self.now_s, statement.raw)
+        return statement
+
+    def hold(self, subject, reason="a court order", **more):
+        return self.add(self.holds, self.sign(sign_hold, subject, reason=reason, **more))
+
+    def lift(self, hold):
+        self.add(self.holds, self.sign(sign_lift, hold.sub, reason="closed", lifts=[hold.id]), done=True)
+
+    def open_for(self, reader):
+        self.log.append(LoggedOpening(self.now_s * 1000, reader, b"kid", "UCR1", "names", None, "a\0check"))
+
+    def state(self):
+        return {
+            "files": {data for data in PHOTOS[:8] if self.store.get(sha(data)) == data},
+            "deleted": {data for data in PHOTOS[:8] if self.store.is_deleted(sha(data))},
+            "holds": {each.signed for each in self.holds.open()},
+            "readers": [each.reader for _, each in self.log.page("", 0, 100)],
+        }
+
+
+@contextmanager
+def gateway(folder=None, now_s=1000):
+    limits = load_gateway_config(CONFIG).attachments if folder is None else AttachmentLimits(Path(folder))
+    with ExitStack() as stack:
+        yield Gateway(limits, stack, now_s)
+
+
+def state():
+    with gateway() as shared:
+        return shared.state()
+
+
+def comity(*arguments, status=0):
+    result = run(*arguments, "--config", CONFIG)
+    assert result.exit_code == status, result.output
+    return json.loads(result.stdout) if "--json" in arguments else result.output
+
+
+def moved(*folders, status=0):
+    return comity("gateway", "move-in", *folders, "--json", status=status)
+
+
+def lose(setting):
+    """Replace the database (`schema`) or the bucket (`prefix`) with an empty one."""
+    CONFIG.write_text(re.sub(rf'(?m)^({setting} = "\w+)', r"\1x", CONFIG.read_text()))
+
+
+def faults():
+    found = doctor._check_storage(load_gateway_config(CONFIG).attachments, OWN)
+    return {each.check: each.detail for each in found if each.verdict == "failed"}
+
+
+@pytest.fixture(autouse=True)
+def _network(tmp_path, monkeypatch, shared):
+    monkeypatch.chdir(tmp_path)
+    assert run("network", "init", "border", "--validators", "1").exit_code == 0
+    CONFIG.with_name("database-password.key").write_text("unused")
+    CONFIG.with_name("bucket-secret.key").write_text(shared.bucket.secret_key)
+    tables = re.search(r"(?s)```toml\n(.*?)```", PAGE.read_text())[1]
+    tables = re.sub('"postgresql://.*"', f'"{shared.database}"\nschema = "{shared.schema}"', tables)
+    tables = tables.replace("https://s3.example", shared.bucket.endpoint)
+    tables = tables.replace('"comity-kz-kgd"', f'"{shared.bucket.name}"\nprefix = "{shared.schema}"')
+    assert ".example" not in tables
+    CONFIG.write_text(f"{CONFIG.read_text()}\n{tables}")
+
+
+@pytest.fixture
+def _few_bytes(monkeypatch):
+    for module in (move_in, backup, checks):
+        monkeypatch.setattr(module, "FIRST_BYTES", FEW_BYTES)
+    real = S3BlobStore.hashes
+    monkeypatch.setattr(S3BlobStore, "hashes", lambda self, byte: real(self, byte) if byte in FEW_BYTES else iter(()))
+
+
+quick = pytest.mark.usefixtures("_few_bytes")
+
+
+def test_the_commands_of_the_manual():
+    first, second = (f"border/gateways/kz-kgd-gateway-{n}/attachments" for n in (1, 2))
+    last = next(data for n in count() if sha(data := b"\xff\xd8\xff%d" % n)[0] == 255)
+    with gateway(first) as one, gateway(second) as two:
+        one.put(A)
+        two.put(B, last)
+    assert "move-in" in faults()
+    for words in documented_commands(PAGE):
+        if words[1] == "doctor":  # it also dials the validator, which does not run
+            findings = json.loads(run(*words[1:], "--json").stdout)["findings"]
+            verdicts = {each["check"]: each["verdict"] for each in findings}
+            assert (verdicts["bucket"], verdicts["erased files"], "move-in" in verdicts) == ("ok", "ok", False)
+            continue
+        if "--accept-loss" in words:
+            lose("schema")
+        result = run(*words[1:])
+        assert result.exit_code == 0, (words, result.output)
+    with gateway() as shared:
+        assert (shared.state()["files"], shared.store.get(sha(last))) == ({A, B}, last)
+    third = load_gateway_config(Path("border/gateways/kz-kgd-gateway-3/gateway.toml"))
+    assert third.attachments.shared.bucket == load_gateway_config(CONFIG).attachments.shared.bucket
+
+
+def two_folders():
+    """Return the state that merging `one` and `two` must give, and the first one's cursor key."""
+    with gateway("one", 2000) as one, gateway("two", 1000) as two:
+        one.put(A, C, by="kz-kgd/copier")
+        two.put(A, B, C, about="UCR1")
+        one.erase(C)
+        two.erase(D)
+        standing = two.hold("UCR1", "placed earlier, and never lifted")
+        one.lift(one.hold("UCR1"))
+        for each in (one, two, two):
+            each.open_for(f"reader at {each.now_s}")
+        EnrolmentQueue(notices=two.notices).ask("kz-kgd/new", KEY.public, ("auditor",), None, "")
+        readers = ["reader at 1000", "reader at 1000", "reader at 2000"]
+        return {"files": {A, B, C}, "deleted": {D}, "holds": {standing.raw}, "readers": readers}, one.notices.cursor_key
+
+
+@quick
+def test_folders_are_merged_and_left_unchanged_and_a_second_run_adds_nothing():
+    expected, cursor_key = two_folders()
+    files = [path for name in ("one", "two") for path in Path(name).rglob("*") if path.is_file()]
+    before = [path.read_bytes() for path in files]
+    with gateway() as early:
+        early.notices.load_cursor_key()
+    report = moved("one", "two")
+    assert (report["copied"], report["pending_deletions"], report["cursor_key_replaced"]) == (3, [sha(C).hex()], True)
+    with gateway() as shared:
+        assert shared.state() == expected
+        assert (shared.store.entry(sha(A)).by, shared.store.subjects(sha(A))) == (GATE, {"UCR1"})
+        queue = EnrolmentQueue(notices=shared.notices)
+        assert [each.participant for each in queue.waiting()] == ["kz-kgd/new"]
+        queue.settle(KEY.public.kid)
+        again = moved("two", "one")
+        assert {name for name, value in again.items() if value} == {"pending_deletions"}
+        shared.notices.load_cursor_key()
+        assert (shared.notices.cursor_key, queue.waiting()) == (cursor_key, [])
+        # The gateway decides about the file that one had erased: it stays while it is held.
+        assert (shared.store.sweep(1000, lambda _: True), shared.store.sweep(1000)) == (0, 1)
+    moved("two")
+    assert state() == expected | {"files": {A, B}, "deleted": {C, D}}
+    assert [path.read_bytes() for path in files] == before
+
+
+@quick
+def test_runs_that_are_interrupted_at_each_write_in_turn_end_in_the_same_state(monkeypatch):
+    expected, _ = two_folders()
+    left = [0]
+
+    def interrupt(target, method, is_write):
+        real = getattr(target, method)
+
+        def interrupted(self, *arguments):
+            result = real(self, *arguments)
+            if is_write(*arguments):
+                left[0] -= 1
+                if left[0] == 0:
+                    raise OSError(5, "interrupted")
+            return result
+
+        monkeypatch.setattr(target, method, interrupted)
+
+    interrupt(S3BlobStore, "write", lambda *_: True)
+    for method in ("execute", "executemany"):
+        interrupt(_PostgresTransaction, method, lambda sql, *_: sql.split()[0] != "SELECT" and "settings" not in sql)
+    for attempt in count(1):
+        left[0] = attempt
+        result = run("gateway", "move-in", "one", "two", "--config", CONFIG)
+        if result.exit_code == 0:
+            break
+        assert (result.exit_code, "interrupted" in result.output) == (3, True), result.output
+    left[0] = -1
+    assert attempt > 5
+    assert state() == expected
+
+
+@quick
+def test_without_holds_an_erasure_at_one_gateway_wins_in_either_order(seaweed, shared):
+    with gateway("one") as one, gateway("two", 2000) as two:
+        one.put(A, B, about="UCR1")
+        two.erase(A)
+        request = two.add(two.erasures, two.sign(sign_request, "UCR1"))
+        two.add(two.erasures, two.sign(sign_done, "UCR1", erased=[sha(A)])[0], done=True)
+        unanswered = one.add(one.erasures, one.sign(sign_request, "UCR1"))
+    assert request.id != unanswered.id
+    moved("one")
+    assert moved("two")["incomplete_erasures"] == ["UCR1"]
+    moved("one")
+    with gateway() as merged:
+        assert (merged.state()["files"], merged.state()["deleted"]) == ({B}, {A})
+        assert [each.signed for each in merged.erasures.open()] == [unanswered.raw]
+    assert not [key for key in seaweed.versions(shared.bucket.name, shared.bucket.prefix) if sha(A).hex() in key]
+
+
+@quick
+def test_a_late_folder_whose_holds_may_cover_erased_files_is_refused():
+    with gateway("one") as one, gateway("two") as two:
+        one.erase(A)
+        two.put(A, B)
+        two.hold("UCR1")
+    moved("one")
+    before = state()
+    assert sha(A).hex() in comity("gateway", "move-in", "two", status=2)
+    assert state() == before
+    moved("two", "--skip-erased")
+    assert state()["files"] == {B}
+
+
+@quick
+def test_earlier_layouts_are_read_and_damage_is_reported():
+    with gateway("first") as first, gateway("second") as second:
+        first.put(A, B, C)
+        second.put(B, D)
+    for path in Path("first").iterdir():  # release 0.1.0 had no databases
+        if not path.is_dir() and path.name != "lock":
+            path.unlink()
+    shutil.rmtree("first/shared")
+    Path("second/openings.sqlite").unlink()
+    with closing(sqlite3.connect("second/index.sqlite")) as index:  # as in 0.2.0
+        for table in ("deletions", "pending_deletions", "unsettled", "usage", "settings"):
+            index.execute(f"DROP TABLE {table}")
+    for data in (B, C):
+        path_of("first", data).write_bytes(path_of("first", data).read_bytes()[:-1] + b"!")
+    path_of("second", D).unlink()
+    report = moved("first", "second", status=1)
+    assert (report["damaged"], report["missing"], state()["files"]) == ([sha(C).hex()], [sha(D).hex()], {A, B})
+
+
+@quick
+def test_a_folder_that_is_in_use_foreign_or_unreadable_changes_nothing():
+    with gateway("one") as one, gateway("other") as other:
+        one.put(A)
+        other.hold("UCR1", authority="cn-gacc")
+        assert "stop its gateway" in comity("gateway", "move-in", "one", status=3)
+    assert "got one of cn-gacc" in comity("gateway", "move-in", "one", "other", status=2)
+    assert "expected the attachments folder" in comity("gateway", "move-in", "one", "border", status=2)
+    Path("one/index.sqlite").write_bytes(b"x" * 4096)
+    assert "index.sqlite" in comity("gateway", "move-in", "one", status=3)
+    assert (state()["files"], state()["holds"]) == (set(), set())
+
+
+@pytest.fixture
+def histories(_few_bytes):
+    """The shared state at the backup, and after an erasure, a hold, an upload and an opening that followed it."""
+    with gateway() as shared:
+        shared.notices.load_cursor_key()
+        shared.put(A, B, D, about="UCR1")
+        shared.hold("UCR1")
+        shared.open_for("early")
+        comity("backup", "attachments", "saved")
+        shared.erase(D)
+        assert comity("backup", "attachments", "saved", "--json")["removed"] == 1
+        at_backup = shared.state()
+        shared.erase(B)
+        shared.hold("UCR2")
+        shared.put(C)
+        shared.open_for("late")
+        return at_backup, shared.state()
+
+
+def test_a_lost_bucket_is_refilled_without_what_was_erased_since(histories):
+    lose("prefix")
+    assert "bucket" in faults()
+    comity("backup", "attachments", "saved", status=3)
+    assert comity("backup", "restore", "saved", "--json", status=1)["missing"] == [sha(C).hex()]
+    assert (state(), faults()) == (histories[1] | {"files": {A}}, {})
+    comity("backup", "attachments", "saved")
+    assert not path_of("saved", B).exists()
+
+
+@pytest.mark.parametrize("has_bucket", [True, False])
+def test_a_lost_database_is_restored_only_with_consent_and_nothing_expires_until_it_is_confirmed(histories, has_bucket):
+    at_backup, latest = histories
+    lose("schema")
+    if not has_bucket:
+        lose("prefix")
+    assert "started anew" in comity("backup", "attachments", "saved", status=2)
+    assert ("will come back" in comity("backup", "restore", "saved", status=2)) != has_bucket
+    assert "comity backup confirm" in comity("backup", "restore", "saved", "--accept-loss")
+    assert state() == at_backup | ({"files": latest["files"], "deleted": latest["deleted"]} if has_bucket else {})
+    assert list(faults()) == ["restore"]
+    assert "confirm" in comity("backup", "attachments", "saved", status=1)
+    with gateway(now_s=10**10) as shared, closing(NoticeStore(Path("saved"), OWN)) as saved:
+        shared.notices.load_cursor_key()
+        assert (shared.store.subjects(sha(A)), shared.notices.cursor_key) == ({"UCR1"}, saved.cursor_key)
+        assert shared.store.sweep(10**10) == 0
+        comity("backup", "confirm")
+        assert shared.store.sweep(10**10) == 2
+    comity("backup", "attachments", "saved")
+
+
+def test_what_a_refilled_bucket_lacks_of_a_newer_backup_is_not_taken_for_erased(histories):
+    comity("backup", "attachments", "newer")
+    lose("schema")
+    lose("prefix")
+    for name in ("saved", "newer"):
+        comity("backup", "restore", name, "--accept-loss")
+    with gateway() as shared:
+        shared.store.sweep(1000)
+        comity("backup", "confirm")
+        shared.store.sweep(1000)
+    assert state() == histories[1]
+
+
+def test_a_file_that_the_bucket_has_lost_fails_the_backup_and_is_restored(histories, seaweed, shared):
+    seaweed.client.delete_object(Bucket=shared.bucket.name, Key=str(path_of(shared.bucket.prefix, A)))
+    assert comity("backup", "attachments", "saved", "--json", status=1)["lost"] == [sha(A).hex()]
+    lose("schema")
+    comity("backup", "restore", "saved", "--accept-loss")
+    assert state() == histories[1]
+
+
+def test_a_backup_is_stamped_in_the_database_and_can_become_a_folder_again(histories):
+    registry, began_s = CollectorRegistry(), int(time.time())
+    comity("backup", "attachments", "saved")
+    with gateway() as shared:
+        export_backup_times(shared.store.shared, registry)()
+    assert registry.get_sample_value("comity_gateway_backup_last_success_seconds", {"what": "attachments"}) >= began_s
+    CONFIG.write_text(CONFIG.read_text().partition("[attachments.database]")[0])
+    comity("backup", "restore", "saved")
+    assert state() == histories[1]
+
+
+@quick
+@pytest.mark.parametrize("latest", [0, 100])
+def test_doctor_fails_for_a_hidden_version_of_an_erased_file(seaweed, shared, monkeypatch, latest):
+    monkeypatch.setattr(checks, "_LATEST_DELETIONS", latest)
+    monkeypatch.setattr(checks, "_SCAN_S", -1 if latest else 300)
+    with gateway() as one:
+        one.put(A, B)
+        one.erase(A)
+    assert faults() == {}
+    place = {"Bucket": shared.bucket.name, "Key": str(path_of(shared.bucket.prefix, A))}
+    seaweed.client.put_object(**place, Body=A)
+    seaweed.client.delete_object(**place)
+    assert sha(A).hex() in faults()["erased files"]
+
+
+@quick
+def test_doctor_names_the_server_that_does_not_answer(postgres, seaweed):
+    text = CONFIG.read_text()
+    CONFIG.write_text(text.replace(seaweed.endpoint, f"http://127.0.0.1:{free_port()}"))
+    assert list(faults()) == ["bucket"]
+    CONFIG.write_text(text.replace(f":{postgres.port}/", f":{free_port()}/"))
+    assert list(faults()) == ["database"]
