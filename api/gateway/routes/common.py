@@ -117,7 +117,9 @@ def validate_identifier(parse: Callable[[str], object], text: str) -> str:
 def problems(*codes: str) -> dict[int | str, dict[str, Any]]:
     """Return the OpenAPI description of these problem responses, with an example of each."""
     by_status: dict[int | str, dict[str, Any]] = {}
-    for code in codes:
+    # An operation that needs stored files or records also needs the storage to be up.
+    implied = ("storage_unavailable",) if "attachments_not_kept" in codes else ()
+    for code in dict.fromkeys((*codes, *implied)):
         row = PROBLEMS[code]
         response = by_status.setdefault(
             row.status, {"description": "", "content": {CONTENT_TYPE: {"schema": PROBLEM_SCHEMA, "examples": {}}}}

@@ -90,6 +90,7 @@ _SUBMIT_PROBLEMS = (
     "goods_list_missing",
     "goods_list_differs",
     "envelope_of_other_subject",
+    "storage_unavailable",
     "too_large",
     "body_too_slow",
     "too_many",

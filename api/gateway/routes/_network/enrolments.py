@@ -74,7 +74,7 @@ _THUMBPRINT: Hex32 = "6f1c2f6b0c9d7a3e5b8d4f20a1c3e5f7092b4d6f8a1c3e5072b4d6f809
     },
     responses={
         200: example({"thumbprint": _THUMBPRINT}),
-        **problems("bad_request", "bad_identifier", "too_large", "body_too_slow", "overloaded"),
+        **problems("bad_request", "bad_identifier", "too_large", "body_too_slow", "overloaded", "storage_unavailable"),
     },
 )
 async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
@@ -112,7 +112,7 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
         200: example(
             {"asked": [{**_REQUEST, "thumbprint": _THUMBPRINT, "since_ms": 1_795_312_800_123, "enrolled": False}]}
         ),
-        **problems(*AUTHENTICATION, "not_found", "overloaded", "validators_unreachable"),
+        **problems(*AUTHENTICATION, "not_found", "overloaded", "storage_unavailable", "validators_unreachable"),
     },
 )
 async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Response:

@@ -401,6 +401,7 @@ async def _list_formats() -> Response:
             "unsupported_media_type",
             "overloaded",
             "index_incomplete",
+            "storage_unavailable",
             "validators_unreachable",
         ),
     },

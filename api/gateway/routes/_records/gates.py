@@ -130,7 +130,15 @@ def _is_truck(gateway: Gateway, caller: Principal) -> bool:
     response_model=Told,
     responses={
         200: example({"told": True}),
-        **problems("bad_request", *AUTHENTICATION, "not_found", "too_large", "body_too_slow", "overloaded"),
+        **problems(
+            "bad_request",
+            *AUTHENTICATION,
+            "not_found",
+            "too_large",
+            "body_too_slow",
+            "overloaded",
+            "storage_unavailable",
+        ),
     },
 )
 async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
@@ -153,7 +161,10 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
     summary="Report that a lane no longer needs a person",
     description="For the terminal or truck that has asked for a person.",
     response_model=Told,
-    responses={200: example({"told": True}), **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded")},
+    responses={
+        200: example({"told": True}),
+        **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
+    },
 )
 async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
     await in_storage_thread(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
