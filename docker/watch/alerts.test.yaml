@@ -198,6 +198,10 @@ tests:
         values: 0+0x180
       - series: 'comity_gateway_attachments_damaged{job="comity-gateway", instance="g"}'
         values: 1+0x180
+      - series: 'comity_gateway_attachments_free_bytes{job="comity-gateway", instance="g", storage="shared"}'
+        values: 0+0x180
+      - series: 'comity_gateway_storage_up{job="comity-gateway", instance="g", part="bucket"}'
+        values: 0+0x180
       - series: 'comity_gateway_erasures_asked{job="comity-gateway", instance="g"}'
         values: 1+0x180
       - series: 'comity_ends_timestamp_seconds{job="comity-validator", instance="v", what="certificate of kz-kgd-1"}'
@@ -319,6 +323,10 @@ tests:
           - labels: '{alertname="ComityAttachmentsNotCopied"}'
             value: 1
           - labels: '{alertname="ComityAttachmentsFull"}'
+            value: 1
+          - labels: '{alertname="ComityAttachmentsFillUp"}'
+            value: 1
+          - labels: '{alertname="ComityStorageDown"}'
             value: 1
           - labels: '{alertname="ComityErasureAsked"}'
             value: 1
@@ -514,3 +522,18 @@ tests:
               summary: No backup of the archive has succeeded for three hours
               description: Enable the timer comity-backup-archive@NAME, or read the journal of its service.
               runbook: docs/repair.md#scheduled-backups
+
+  - name: an outage of the database or the bucket pages, and one failed scrape does not
+    interval: 1m
+    input_series:
+      - series: 'comity_gateway_storage_up{instance="g", part="database"}'
+        values: 1x9 0x9 1x20
+      - series: 'comity_gateway_storage_up{instance="g", part="bucket"}'
+        values: 1x9 0 1x8 0x20
+    promql_expr_test:
+      - expr: count by (part) (ALERTS{alertstate="firing", alertname="ComityStorageDown"})
+        eval_time: 14m
+        exp_samples: [{labels: '{part="database"}', value: 1}]
+      - expr: count by (part) (ALERTS{alertstate="firing", alertname="ComityStorageDown"})
+        eval_time: 25m
+        exp_samples: [{labels: '{part="bucket"}', value: 1}]
