@@ -5,7 +5,7 @@
 #   docker compose -f docker/compose.yaml up --build
 #
 # Running both sides from one file is for trials. In production, each authority runs its half on its
-# own machines.
+# own machines. compose.shared.yaml adds a second gateway on shared storage.
 name: comity
 
 x-node: &node

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import shlex
+import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import pytest
 import yaml
 
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, init_network
+from tests.nodes.cli_support import run
 
 DOCKER = Path(__file__).resolve().parents[2] / "docker"
 
@@ -107,3 +111,24 @@ def test_the_builder_gets_what_the_dockerfile_copies_and_nothing_else() -> None:
 def test_git_ignores_the_keys_of_the_compose_network() -> None:
     key = "docker/network/authorities/kz-kgd/log.key"
     assert subprocess.run(["git", "check-ignore", "--quiet", key], cwd=DOCKER.parent, check=False).returncode == 0
+
+
+def test_the_commands_for_shared_storage_make_the_gateways_that_its_services_expect(tmp_path, monkeypatch):
+    text = (DOCKER / "compose.shared.yaml").read_text()
+    services = yaml.safe_load(text)["services"]
+    monkeypatch.chdir(tmp_path)
+    assert run("network", "init", "docker/network", "--host", "{name}", "--base-port", "7000").exit_code == 0
+    shutil.copytree(DOCKER / "shared", "docker/shared")
+    first, *commands = (line[4:] for line in text.splitlines() if line.startswith("#   "))
+    for command in commands[:-2]:  # the last two need root and Docker
+        words = shlex.split(command.replace("$first", first.partition("=")[2]))
+        if words[0] == "comity":
+            assert run(*words[1:]).exit_code == 0
+        else:
+            subprocess.run(["sh", "-ec", f"{first}; {command}"], check=True, timeout=60)
+    for name in ("kz-kgd-gateway-1", "kz-kgd-gateway-2"):
+        config = load_gateway_config(Path(f"docker/network/gateways/{name}/gateway.toml"))
+        assert f"server {name}:{config.http_port};" in (DOCKER / "shared" / "nginx.conf").read_text()
+        assert name in load_validator_config(Path("docker/network/validators/kz-kgd-2/validator.toml")).gateways
+        for url in (config.attachments.shared.database, config.attachments.shared.bucket.endpoint):
+            assert set(services[urlsplit(url).hostname]["networks"]) <= set(services[name]["networks"])

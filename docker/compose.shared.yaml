@@ -1,0 +1,67 @@
+# Adds shared storage to compose.yaml for kz-kgd: PostgreSQL, SeaweedFS, a second gateway, and a load balancer
+# at http://127.0.0.1:8084. For a new trial network, after `comity network init`:
+#   first=docker/network/gateways/kz-kgd-gateway-1
+#   cat docker/shared/storage.toml >> $first/gateway.toml
+#   (umask 077; openssl rand -hex 24 > $first/database-password.key; openssl rand -hex 24 > $first/bucket-secret.key)
+#   comity gateway init docker/network/gateways/kz-kgd-gateway-2 --name kz-kgd-gateway-2 --like $first/gateway.toml --ca docker/network/authorities/kz-kgd --host kz-kgd-gateway-2 --listen-host 0.0.0.0 --base-port 7006
+#   sed -i 's/^gateways = \[/&"kz-kgd-gateway-2", /' docker/network/validators/kz-kgd-*/validator.toml
+#   export DATABASE_PASSWORD=$(cat $first/database-password.key) BUCKET_SECRET=$(cat $first/bucket-secret.key)
+#   chown -R 10001:10001 docker/network/validators docker/network/gateways
+#   docker compose -f docker/compose.yaml -f docker/compose.shared.yaml up --build
+#
+# Each server runs once here. In production, replicate both (docs/shared-storage.md).
+services:
+  kz-kgd-gateway-1:
+    networks: [kz-kgd-storage]
+  kz-kgd-gateway-2:
+    image: comity
+    pull_policy: never
+    restart: "no"
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    tmpfs: [/tmp]
+    ulimits:
+      nofile: 65536
+    command: [gateway, run, --config, /network/gateway.toml]
+    volumes: ["./network/gateways/kz-kgd-gateway-2:/network:ro"]
+    networks: [kz-kgd, kz-kgd-storage]
+    depends_on: [kz-kgd-1, kz-kgd-2]
+  kz-kgd-balancer:
+    image: nginx:stable
+    volumes: ["./shared/nginx.conf:/etc/nginx/conf.d/default.conf:ro"]
+    networks: [kz-kgd]
+    ports: ["127.0.0.1:8084:8080"]
+    depends_on: [kz-kgd-gateway-1, kz-kgd-gateway-2]
+  kz-kgd-database:
+    image: postgres:17
+    environment:
+      POSTGRES_USER: comity
+      POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?see the top of compose.shared.yaml}
+    volumes: ["kz-kgd-database:/var/lib/postgresql/data"]
+    networks: [kz-kgd-storage]
+  kz-kgd-bucket:
+    image: chrislusf/seaweedfs:4.18
+    command: [server, -dir=/data, -ip=kz-kgd-bucket, -s3, -master.telemetry=false]
+    environment:
+      AWS_ACCESS_KEY_ID: gateways
+      AWS_SECRET_ACCESS_KEY: ${BUCKET_SECRET:?see the top of compose.shared.yaml}
+    volumes: ["kz-kgd-bucket:/data"]
+    networks: [kz-kgd-storage]
+  kz-kgd-create-bucket:
+    image: chrislusf/seaweedfs:4.18
+    entrypoint: [sh, -c]
+    command:
+      - |
+        until printf 's3.bucket.create -name comity\ns3.bucket.list\n' |
+          weed shell -master kz-kgd-bucket:9333 | grep -q 'comity.*size:'; do sleep 2; done
+    networks: [kz-kgd-storage]
+    depends_on: [kz-kgd-bucket]
+
+networks:
+  kz-kgd-storage:
+    internal: true
+
+volumes:
+  kz-kgd-database: {}
+  kz-kgd-bucket: {}
