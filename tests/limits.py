@@ -97,7 +97,8 @@ SUBJECTS: dict[str, str] = {
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
     "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
     " nodes.config._table:MAX_CONFIG_BYTES ledger.parsing.*",
-    "between gateways": "api.gateway.files.copying",
+    "between gateways": "api.gateway.files.copying api.gateway.files._partial_files",
+    "stored attachment": "api.gateway.files._storage.file_format:MAX_HEADER_BYTES,MAX_STORED_BYTES",
     "between validators": "nodes.transport._link:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
     "connector": "api.connect.* nodes.config._connect",
 }
@@ -106,6 +107,7 @@ INTERNAL = """
     api.bridge._drivers.mqtt api.bridge._fleet.fleet api.bridge._fleet.intervals api.bridge._fleet.runner
     api.bridge._lane.pictures api.bridge.counters api.certificates.* api.client.* api.formats.tabular._totals
     api.gateway._records.lists api.gateway.cache.* api.gateway.files._copy_queue api.gateway.files.store
+    api.gateway.files._storage.threads api.gateway.files.legal_holds
     api.gateway.reference_check api.gateway.routes._log.events api.gateway.routes._log.log
     api.gateway.routes._network.governance api.gateway.upstream.* api.runtime.* contracts.escort.record_extension
     contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.proofs.file_verifier
@@ -123,6 +125,7 @@ INTERNAL = """
 _LABELS = {
     "MAX_REQUESTS": "open requests",
     "MAX_REQUESTS_PER_ADDRESS": "open requests of one address",
+    "MAX_STORED_BYTES": "with its header",
     "MAX_ERASED": "files in one erasure",
     "OPEN_MAX": "open erasure requests",
     "REQUESTS_MAX": "open requests",
