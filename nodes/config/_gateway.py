@@ -43,7 +43,7 @@ def _attachment_settings(table: ConfigTable, owner: str) -> dict[str, Any]:
     from comity.api.gateway.config import AttachmentLimits
     from comity.nodes.config._shared_storage import read_shared_storage
 
-    numbers = [item.name for item in fields(AttachmentLimits) if item.name in table and isinstance(item.default, int)]
+    numbers = [item.name for item in fields(AttachmentLimits) if isinstance(item.default, int) and item.name in table]
     limits = AttachmentLimits(
         table.file("directory"),
         shared=read_shared_storage(table, owner),
