@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from comity.ledger.errors import Misuse
+
 
 @dataclass(frozen=True, slots=True)
 class BucketSettings:
@@ -17,6 +19,11 @@ class BucketSettings:
     region: str = "us-east-1"
     prefix: str = ""
     ca_certificate: Path | None = None
+
+    def __post_init__(self) -> None:
+        # The client would fill a gap with Amazon's public endpoint, or with the machine's own credentials.
+        if not (self.endpoint and self.region and self.access_key and self.secret_key):
+            raise Misuse("a bucket needs an endpoint, a region, an access key and its secret")
 
 
 @dataclass(frozen=True, slots=True)

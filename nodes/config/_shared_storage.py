@@ -64,18 +64,27 @@ def _database_address(table: ConfigTable) -> str:
 
 def _bucket(table: ConfigTable) -> BucketSettings:
     endpoint = read_url(table, "endpoint", "https://", "http://")
+    parts = urlsplit(endpoint)
+    if not re.fullmatch(r"[A-Za-z0-9.:\[\]-]+", parts.netloc) or parts.query or parts.fragment:
+        # The URL is not repeated: it may have a secret.
+        raise table.fault("endpoint", "expected https://HOST:PORT, with only letters, digits, . and - in the host")
     _require_tls(table, "endpoint", endpoint, _bucket_has_tls(endpoint), "https://")
     name, prefix = table.text("name"), table.text("prefix") if "prefix" in table else ""
     if not re.fullmatch(r"[a-z0-9][a-z0-9.-]{1,62}", name):
         raise table.fault("name", f"expected a bucket's name of a-z, 0-9, dots and hyphens, got {name!r}")
     if not re.fullmatch(r"([A-Za-z0-9_-]+(/|$))*", prefix):
         raise table.fault("prefix", f"expected folder names of letters, digits, - and _, got {prefix!r}")
+    region, secret = table.text("region", "us-east-1"), table.secret("secret_key_file")
+    if not re.fullmatch(r"[A-Za-z][A-Za-z0-9-]{0,61}[A-Za-z0-9]", region):
+        raise table.fault("region", f"expected a name such as us-east-1, got {region!r}")
+    if not secret:
+        raise table.fault("secret_key_file", "the file is empty")
     settings = BucketSettings(
         endpoint,
         name,
         table.text("access_key"),
-        table.secret("secret_key_file"),
-        table.text("region", "us-east-1"),
+        secret,
+        region,
         prefix and f"{prefix.removesuffix('/')}/",
         table.file("ca_certificate") if "ca_certificate" in table else None,
     )

@@ -30,6 +30,8 @@ _CONFIG = Config(
     # Not every store knows the newer checksums. The signature covers the body, and readers verify the hash.
     request_checksum_calculation="when_required",
     response_checksum_validation="when_required",
+    # A proxy that the environment names for other traffic must not see the files.
+    proxies={},
 )
 
 
@@ -217,9 +219,8 @@ class S3BlobStore:
         with self._requests():
             try:
                 pages = self._client.get_paginator("list_object_versions").paginate(Bucket=self._bucket, Prefix=prefix)
-                return {
-                    hash_in(each["Key"].removeprefix(prefix)) for page in pages for each in page.get("Versions", ())
-                }
+                names = (each["Key"].removeprefix(prefix) for page in pages for each in page.get("Versions", ()))
+                return set(filter(None, map(hash_in, names)))
             except ClientError as error:
                 if _code(error) != "NotImplemented":
                     raise

@@ -1,0 +1,108 @@
+"""The S3 client talks only to the configured endpoint, with the configured key."""
+
+import socket
+import threading
+from contextlib import closing, contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+
+from comity.api.gateway._shared_storage import BucketSettings
+from comity.api.gateway.files._storage.interfaces import StorageUnavailable
+from comity.api.gateway.files._storage.s3 import S3BlobStore
+from comity.ledger.errors import Misuse
+from comity.nodes.config import ConfigError, load_gateway_config
+from comity.nodes.provisioning.rehearsal_network import init_network
+
+TABLES = """
+[attachments.database]
+address = "postgresql://comity@127.0.0.1/comity"
+
+[attachments.bucket]
+endpoint = "http://127.0.0.1:9000"
+name = "files"
+region = "us-east-1"
+access_key = "gateways"
+secret_key_file = "bucket-secret.key"
+"""
+
+
+@contextmanager
+def serving(status, headers):
+    """Yield the URL of a server that always gives one response, and the `Authorization` of its requests."""
+    seen = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def respond(self):
+            seen.append(self.headers.get("Authorization"))
+            self.send_response(status)
+            for name, value in (headers | {"Content-Length": "0"}).items():
+                self.send_header(name, value)
+            self.end_headers()
+
+        do_GET = do_HEAD = do_PUT = respond
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}", seen
+        finally:
+            server.shutdown()
+
+
+@pytest.mark.parametrize("status", [403, 301])
+def test_neither_the_environment_nor_a_redirect_leads_to_another_server(monkeypatch, status):
+    resolve = socket.getaddrinfo
+
+    def only_loopback(host, *arguments):
+        if host != "127.0.0.1":
+            pytest.fail(f"the client wanted to reach {host}")
+        return resolve(host, *arguments)
+
+    monkeypatch.setattr(socket, "getaddrinfo", only_loopback)
+    with (
+        serving(404, {}) as (other, strays),
+        serving(status, {"Location": other, "x-amz-bucket-region": "eu-west-1"}) as (endpoint, seen),
+    ):
+        for name in ("AWS_ENDPOINT_URL", "AWS_EC2_METADATA_SERVICE_ENDPOINT", "AWS_CONTAINER_CREDENTIALS_FULL_URI"):
+            monkeypatch.setenv(name, other)
+        for name, value in {"http_proxy": other, "no_proxy": "", "AWS_DEFAULTS_MODE": "auto"}.items():
+            monkeypatch.setenv(name, value)
+        settings = BucketSettings(endpoint, "files", "gateways", "secret")
+        with closing(S3BlobStore(settings, None)) as blobs, pytest.raises(StorageUnavailable):
+            blobs.identity()
+    assert strays == []
+    assert {each.partition("/")[0] for each in seen} == {"AWS4-HMAC-SHA256 Credential=gateways"}
+
+
+@pytest.mark.parametrize("gap", ["endpoint", "region", "access_key", "secret_key"])
+def test_no_setting_is_left_to_the_defaults_of_the_client(gap):
+    whole = {"endpoint": "http://127.0.0.1:9000", "name": "files", "access_key": "gateways", "secret_key": "secret"}
+    with pytest.raises(Misuse):
+        BucketSettings(**whole | {gap: ""})
+
+
+def test_a_faulty_setting_is_named_and_no_secret_is_repeated(tmp_path):
+    network = init_network(
+        tmp_path / "net", origin="comity.example/t", authorities=[("kz-kgd", "KZ"), ("cn-gacc", "CN")]
+    )
+    path = network.gateways[0].config
+    text = path.read_text() + TABLES
+    path.with_name("bucket-secret.key").write_text("hunter2\n")
+    path.with_name("empty.key").write_text("\n")
+    for key, good, bad in [
+        ("endpoint", 'endpoint = "http://127.0.0.1:9000"', ""),
+        ("endpoint", "http://127.0.0.1:9000", ""),
+        ("endpoint", "http://127.0.0.1:9000", "http://s3.example"),
+        ("endpoint", "http://127.0.0.1:9000", "https://s3_1.example"),
+        ("endpoint", "http://127.0.0.1:9000", "http://gateways:hunter2@127.0.0.1:9000"),
+        ("region", "us-east-1", "us east"),
+        ("access_key", '"gateways"\nsecret', '""\nsecret'),
+        ("secret_key_file", "bucket-secret.key", "empty.key"),
+        ("address", "comity@127.0.0.1", "comity:hunter2@127.0.0.1"),
+        ("address", "comity@127.0.0.1", "comity@db.example"),
+    ]:
+        path.write_text(text.replace(good, bad))
+        with pytest.raises(ConfigError, match=key) as refused:
+            load_gateway_config(path)
+        assert "hunter2" not in str(refused.value)
