@@ -40,23 +40,28 @@ services:
       POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?see the top of compose.shared.yaml}
     volumes: ["kz-kgd-database:/var/lib/postgresql/data"]
     networks: [kz-kgd-storage]
+  # SeaweedFS asks for a key only on its S3 port. So it listens on loopback, and this proxy passes on that port alone.
   kz-kgd-bucket:
+    image: nginx:stable
+    volumes: ["./shared/bucket.conf:/etc/nginx/conf.d/default.conf:ro"]
+    networks: [kz-kgd-storage]
+  kz-kgd-seaweedfs:
     image: chrislusf/seaweedfs:4.18
-    command: [server, -dir=/data, -ip=kz-kgd-bucket, -s3, -master.telemetry=false]
+    command: [server, -dir=/data, -ip=127.0.0.1, -ip.bind=127.0.0.1, -s3, -master.telemetry=false]
     environment:
       AWS_ACCESS_KEY_ID: gateways
       AWS_SECRET_ACCESS_KEY: ${BUCKET_SECRET:?see the top of compose.shared.yaml}
     volumes: ["kz-kgd-bucket:/data"]
-    networks: [kz-kgd-storage]
+    network_mode: service:kz-kgd-bucket
   kz-kgd-create-bucket:
     image: chrislusf/seaweedfs:4.18
     entrypoint: [sh, -c]
     command:
       - |
         until printf 's3.bucket.create -name comity\ns3.bucket.list\n' |
-          weed shell -master kz-kgd-bucket:9333 | grep -q 'comity.*size:'; do sleep 2; done
-    networks: [kz-kgd-storage]
-    depends_on: [kz-kgd-bucket]
+          weed shell -master 127.0.0.1:9333 | grep -q 'comity.*size:'; do sleep 2; done
+    network_mode: service:kz-kgd-bucket
+    depends_on: [kz-kgd-seaweedfs]
 
 networks:
   kz-kgd-storage:

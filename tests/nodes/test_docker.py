@@ -132,3 +132,12 @@ def test_the_commands_for_shared_storage_make_the_gateways_that_its_services_exp
         assert name in load_validator_config(Path("docker/network/validators/kz-kgd-2/validator.toml")).gateways
         for url in (config.attachments.shared.database, config.attachments.shared.bucket.endpoint):
             assert set(services[urlsplit(url).hostname]["networks"]) <= set(services[name]["networks"])
+
+
+def test_seaweedfs_listens_only_on_loopback_and_sends_no_telemetry():
+    compose = yaml.safe_load((DOCKER / "compose.shared.yaml").read_text())
+    seaweed, proxy = (compose["services"][name] for name in ("kz-kgd-seaweedfs", "kz-kgd-bucket"))
+    assert {"-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false"} <= set(seaweed["command"])
+    assert seaweed["network_mode"] == "service:kz-kgd-bucket"
+    assert "ports" not in proxy
+    assert all(compose["networks"][name]["internal"] for name in proxy["networks"])
