@@ -15,7 +15,7 @@ from comity.nodes.metrics import Metrics
 DOCS = Path(__file__).parents[2] / "docs"
 # Part of a longer name in a sentence about several.
 PREFIXES = {"comity_catch_up_", "comity_connect_"}
-NOT_METRICS = {"comity_progress"}  # a table in PostgreSQL
+NOT_METRICS = {"comity_progress", "comity_gateway"}  # a table and a schema in PostgreSQL
 
 
 def exposed() -> set[str]:
