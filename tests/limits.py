@@ -53,7 +53,7 @@ SUBJECTS: dict[str, str] = {
     "heavy requests (customs have as many imports and documents again)": "api.gateway._work_queues",
     "token": "api.tokens",
     "queries": "api.gateway.routes._records.records api.gateway.routes._network.reference"
-    " api.gateway.routes._records.contracts api.gateway.routes._reports.statistics contracts.identify",
+    " api.gateway.routes._records.contracts contracts.identify",
     "boards and downloads of the console": "api.gateway.routes._records.fleet api.gateway.routes._proofs.bundles"
     " api.gateway.routes._reports.filters api.gateway.routes._log.browser api.gateway.routes._files.sealing",
     "list of participants to enrol": "api.formats._enrolment_list",
