@@ -13,6 +13,9 @@ from comity.api.attachments.kinds import KINDS
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files._copy_queue import CopyQueue
 from comity.api.gateway.files._opening_log import OpeningLog
+from comity.api.gateway.files._storage.file_format import decode_stored
+from comity.api.gateway.files._transfer.source_folder import locked_folder
+from comity.api.gateway.files._transfer.tables import FIRST_BYTES
 from comity.api.gateway.files.notices import NoticeStore
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.api.gateway.files.store import BLOCK_BYTES, DAY_S, AttachmentDeleted, AttachmentStore
@@ -73,6 +76,15 @@ def test_the_folder_of_a_release_opens_whole(tmp_path, release):
     request = pickle.dumps((release, modules, str(folder), NOW_S, SENDER, files))
     subprocess.run([sys.executable, "-c", WRITE], input=request, **sources_in(program), check=True)
     erased, kept = (files[:1], files[1:]) if release >= 2 else ([], files)
+
+    with locked_folder(folder, "kz-kgd") as source:  # as a move-in reads it, before any upgrade
+        stored = [decode_stored(each, source.read(each))[1] for byte in FIRST_BYTES for each in source.hashes(byte)]
+        assert sorted(stored) == sorted(data for _, data in kept)
+        assert [each for byte in FIRST_BYTES for each in source.deleted(byte)] == [sha(data) for _, data in erased]
+        for name in ("holds", "erasures"):
+            assert [row.signed for row in source.signed(name)] == ([name.encode()] if release >= 2 else [])
+        assert [each.reader for each in source.openings()] == (["a reader"] if release >= 3 else [])
+        assert source.cursor_key() == ((tmp_path / "key").read_bytes() if release >= 3 else None)
 
     for _ in range(2):  # the first start completes the index
         with closing(AttachmentStore(AttachmentLimits(folder), lambda: NOW_S + 400 * DAY_S)) as store:
