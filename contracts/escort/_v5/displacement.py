@@ -127,7 +127,7 @@ def pass_on_excess(ctx: Context, contested: Iterable[tuple[str, int]]) -> None:
             if exceeds(record, ucr):
                 continue
             draft = _DisplacedDraft(RecordContext(ctx.working, ctx.parameters, ctx.time_ms, record))
-            lots = [lot._replace(mass_g=lot.booked_g) for lot in draft.timeline.lots if lot.booked_g]
+            lots = [lot._replace(mass_g=lot.booked_g) for lot in draft.timeline.lots]
             found = [each for each in excesses(draft, lots, are_abroad=True) if each.subject == ucr]
             if not found:
                 break

@@ -84,9 +84,7 @@ def abroad_g(record: Movement, ucr: str) -> int:
 
 
 def lots_abroad(draft: MovementDraft) -> list[Lot]:
-    """Return the lots on a truck that is abroad. If it has come back, return the part of each that stayed."""
-    if draft.has_crossed:
-        return draft.aboard()
+    """Return the lots that are abroad. If the truck has come back, return the part of each that stayed."""
     stayed = (lot._replace(mass_g=final_booking(draft, lot)[1]) for lot in draft.timeline.lots)
     return [lot for lot in stayed if lot.mass_g]
 

@@ -126,21 +126,13 @@ def _judge_gain(draft: MovementDraft) -> None:
 
 def _judge_what_stayed(draft: MovementDraft) -> None:
     """Record a breach if goods of a truck that came back turn out to be abroad, and others have used their cover."""
-    crossed_ms = crossed_at_ms(draft.plan, draft.timeline)
-    if crossed_ms is None:
-        return
-    stayed = lots_abroad(draft)
+    crossed_ms, stayed = crossed_at_ms(draft.plan, draft.timeline), lots_abroad(draft)
     # An open finding books the whole lot as under way again, which does not show that its cover was still there.
     judges_all = draft.payload.get("lift_breaches")
-    grown = [lot for lot in stayed if lot.mass_g > lot.booked_g or lot.booked == UNDER_WAY or judges_all]
-    if not grown:
-        return
-    masses_g = {lot.ucr: lot.mass_g for lot in stayed}
-    found = [
-        *excesses(draft, stayed, are_abroad=True),
-        *missing_documents(draft, crossed_ms, with_inspections=False, masses_g=masses_g),
-    ]
-    record_breaches(draft, [each for each in found if any(each.subject == lot.ucr for lot in grown)])
+    if any(lot.mass_g > lot.booked_g or lot.booked == UNDER_WAY or judges_all for lot in stayed):
+        masses_g = {lot.ucr: lot.mass_g for lot in stayed}
+        lacking = missing_documents(draft, crossed_ms, with_inspections=False, masses_g=masses_g)
+        record_breaches(draft, [*excesses(draft, stayed, are_abroad=True), *lacking])
 
 
 def _due_booking(draft: MovementDraft, lot: Lot) -> tuple[str, int]:

@@ -53,10 +53,9 @@ def keep_newer_findings(draft: MovementDraft, signed_s: int) -> None:
 
 
 def keep_findings_newer_than_confirmed(draft: MovementDraft) -> None:
-    """The same for the late weighings that this statement has confirmed."""
+    """The same for the weighings that this statement has confirmed."""
     for each in draft.timeline.findings:
-        is_late = each.happened_ms < each.recorded_ms
-        if is_late and is_weighed(each) and (each.verdict, each.answer_statement) == (CONFIRMED, draft.statement):
+        if is_weighed(each) and (each.verdict, each.answer_statement) == (CONFIRMED, draft.statement):
             keep_newer_findings(draft, each.happened_ms // 1000)
 
 
@@ -66,8 +65,10 @@ def is_superseded(draft: MovementDraft, finding: Finding) -> bool:
     As with readings that arrive in order, the departure side's weighing does not replace the receiving side's.
     """
     timeline, destination = draft.timeline, draft.plan.destination
-    if not is_weighed(finding) or timeline.measure(GRAMS) is None:
+    if not is_weighed(finding):
         return False
+    if timeline.measure(GRAMS) is None:
+        return predates_reloading(draft, finding.happened_ms // 1000)
     later: list[Amendment | Reading] = [
         each for each in timeline.amendments if any(change[0] == "removed_g" for change in each.changes)
     ]

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, MINUTE, WHY, T
-from tests.contracts.escort.v5.border_support import PLANTS, Border, a_moment, on_paper
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, MINUTE, WHY, T, bolt
+from tests.contracts.escort.v5.border_support import EMPTY, PLANTS, Border, a_moment, on_paper
 
 # Weighings.
 
@@ -126,6 +126,115 @@ def test_a_weighing_from_before_a_reloading_is_not_the_first_of_the_new_load(rel
     p.do("read", GATE, truck, {"mass_g": 35 * T, "tare_g": 15 * T}, age_s=age_s)
     assert p.view(truck)["goods_g"] == goods_g
     assert p.movement(truck).timeline.readings[-1].mass_g == 35 * T
+
+
+def reloaded(p, **mass):
+    truck = p.trip(p.declare(), "loaded")
+    p.wait(10 * MINUTE)
+    p.do("load", GATE, truck, {"containers": [], **(mass or {"not_weighed": "no scale", "estimate_g": 30 * T})})
+    return truck
+
+
+def test_a_weighing_from_before_a_reloading_is_compared_if_the_new_load_has_a_mass():
+    p = Border()
+    truck = reloaded(p, mass_g=40 * T, tare_g=15 * T)
+    p.do("read", GATE, truck, {"mass_g": 45 * T}, age_s=30)
+    assert p.open(truck) == ["mass"]
+
+
+def test_a_late_loading_gives_the_mass_of_its_own_load():
+    p = Border()
+    truck = reloaded(p)
+    p.do("load", GATE, truck, {"containers": [], "mass_g": 35 * T, "tare_g": 15 * T}, age_s=30)
+    assert p.view(truck)["goods_g"] == 20 * T
+
+
+def test_a_late_weighing_of_the_new_load_is_its_first_whatever_else_was_read_since():
+    p = Border()
+    truck = reloaded(p)
+    p.wait(10 * MINUTE)
+    p.do("read", GATE, truck, {"quantities": [{"unit": "H87", "amount": "5"}]})
+    p.do("read", GATE, truck, {"mass_g": 35 * T, "tare_g": 15 * T}, age_s=30)
+    assert p.view(truck)["goods_g"] == 20 * T
+
+
+def test_an_amendment_that_removes_nothing_does_not_replace_a_weighing():
+    p = Border()
+    truck = p.trip(p.declare(), "started")
+    p.wait(20 * MINUTE)
+    p.do("amend", KZ, truck, {"vehicle": "KZ/222BBB02", **WHY})
+    p.do("read", GATE, truck, {"mass_g": 40 * T}, age_s=10 * MINUTE)
+    p.answer(KZ, truck)
+    assert p.account(truck) == [("under_way", None, 25)]
+
+
+def test_a_newer_weighing_does_not_mend_a_broken_seal():
+    p = Border()
+    truck = p.trip(p.declare(), "started", seals=[bolt("S1")])
+    p.do("read", GATE, truck, {"seals": [{"id": "S1", "state": "broken"}]})
+    p.wait(20 * MINUTE)
+    p.do("read", GATE, truck, {"mass_g": 45 * T})
+    p.answer(KZ, truck)
+    assert not p.movement(truck).seals_in_force()
+
+
+def test_the_receiving_sides_newer_weighing_replaces_its_own():
+    p = Border()
+    truck = p.trip(p.declare(), "handed_over")
+    p.wait(20 * MINUTE)
+    p.do("read", FAR, truck, {"mass_g": 45 * T})
+    p.do("read", FAR, truck, {"mass_g": 40 * T}, age_s=10 * MINUTE)
+    p.answer(CN, truck)
+    assert p.view(truck)["goods_g"] == 30 * T
+
+
+@pytest.mark.parametrize(
+    ("first", "together"), [({"seals": [{"id": "S1", "state": "broken"}]}, True), ({"mass_g": 42 * T}, False)]
+)
+def test_an_older_finding_does_not_let_a_weighing_replace_a_newer_one(first, together):
+    p = Border()
+    p.govern("second_scale", 0)
+    truck = p.trip(p.declare(), "started", seals=[bolt("S1")])
+    for reading in (first, {"mass_g": 40 * T}, {"mass_g": 35 * T}):
+        p.wait(30)
+        p.do("read", GATE, truck, reading)
+    for numbers in [[1, 3], [2]] if together else [[1], [3], [2]]:
+        p.do("answer", KZ, truck, {"findings": numbers, "verdict": "confirmed", **WHY})
+    assert p.account(truck) == [("under_way", None, 20)]
+
+
+def test_only_a_weighing_is_dated_before_the_last_milestone():
+    p = Border()
+    truck = p.trip(p.declare(), "started", seals=[bolt("S1")])
+    p.wait(20 * MINUTE)
+    p.do("reach_border", GATE, truck)
+    reached_ms = p.movement(truck).timeline.steps[-1].happened_ms
+    p.do("read", GATE, truck, {"mass_g": 40 * T, "seals": [{"id": "S1", "state": "broken"}]}, age_s=10 * MINUTE)
+    is_earlier = {each.kind: each.happened_ms < reached_ms for each in p.movement(truck).timeline.findings}
+    assert is_earlier == {"mass": True, "seal_broken": False}
+
+
+def test_a_newer_reading_without_a_mass_does_not_show_that_a_truck_is_empty():
+    p = Border()
+    truck, plan = p.plan([], tare_g=15 * T, **EMPTY)
+    p.do("plan", KZ, truck, plan)
+    p.do("load", GATE, truck, {"containers": [], "mass_g": 15 * T})
+    p.do("start", KZ, truck)
+    p.do("read", GATE, truck, {"mass_g": 25 * T})
+    p.wait(20 * MINUTE)
+    p.do("read", GATE, truck, {"quantities": [{"unit": "H87", "amount": "5"}]})
+    p.answer(KZ, truck)
+    assert p.view(truck)["goods_g"] == 10 * T
+
+
+def test_a_confirmed_weighing_of_an_earlier_load_is_not_the_mass_of_a_load_without_a_scale():
+    p = Border()
+    truck = p.trip(p.declare(), "loaded")
+    p.do("read", GATE, truck, {"mass_g": 40 * T})
+    p.wait(20 * MINUTE)
+    p.do("load", GATE, truck, {"containers": [], "not_weighed": "no scale", "estimate_g": 30 * T})
+    p.answer(KZ, truck)
+    assert p.view(truck)["goods_g"] is None
 
 
 # Crossings.
