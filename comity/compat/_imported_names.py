@@ -16,8 +16,15 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
     },
     "api.certificates.pdf": {
+        "CHINESE": "api.certificates.typography:CHINESE",
         "CourseHistory": "contracts.proofs._recorded_history:RecordedHistory",
+        "FONT": "api.certificates.typography:FONT",
+        "FOOT": "api.certificates.graphics:FOOT",
+        "HEIGHT": "api.certificates.graphics:HEIGHT",
+        "MARGIN": "api.certificates.graphics:MARGIN",
+        "Misuse": "ledger.errors:Misuse",
         "course_sections": "api.certificates._timeline_sections:timeline_sections",
+        "register_fonts": "api.certificates.typography:register_fonts",
     },
     "api.formats.exporting": {
         "Draft": "api.formats.interface:Draft",
@@ -41,6 +48,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "api.gateway.routes._proofs.certificates": {
         "CourseSelector": "contracts.proofs.certificate_selection:CourseSelector",
+    },
+    "api.gateway.routes._records.work": {
+        "listed_page": "api.gateway._records.lists:listed_page",
     },
     "api.gateway.routes._reports.statistics": {
         "IdentifierError": "contracts.kernel.identifiers:IdentifierError",
@@ -121,6 +131,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "nodes.cli.declarations.imports": {
         "LodgedDeclaration": "api.formats._already_lodged:Candidate",
+    },
+    "nodes.cli.official_documents.reading": {
+        "printable": "nodes.cli.files.envelope:printable",
     },
     "nodes.cli.proofs.verify": {
         "policy_option": "nodes.cli.offline:policy_option",
