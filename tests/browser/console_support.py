@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shutil
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -53,7 +54,9 @@ class Computers:
 
     def open(self, url: str, language: str = "en", **options: Any) -> Page:
         """Open a page on a new computer. `options` are those of Playwright's `new_context`."""
-        context = self._browser.new_context(**{"viewport": DESKTOP, "locale": language, **options})
+        # Without a graphics card, an animation keeps a processor busy for as long as a screen loads.
+        defaults = {"viewport": DESKTOP, "locale": language, "reduced_motion": "reduce"}
+        context = self._browser.new_context(**{**defaults, **options})
         context.set_default_timeout(TIMEOUT_MS)
         context.on("weberror", lambda error: self.problems.append(error.error.stack or error.error.message))
         context.on("console", self._note_policy_violation)
@@ -103,6 +106,20 @@ def go(page: Page, address: str) -> None:
         address,
     )
     settled(page)
+
+
+_ARE_CACHED = """async (keys) => {
+  const { recall } = await import("./core/data.js");
+  return keys.every((key) => recall(key) && !recall(key).isPartial);
+}"""
+
+
+def wait_until_cached(page: Page, *keys: str) -> None:
+    """Wait until the console has loaded this data in advance."""
+    deadline = time.monotonic() + TIMEOUT_MS / 1000
+    while not page.evaluate(_ARE_CACHED, list(keys)):
+        assert time.monotonic() < deadline, f"never loaded: {keys}"
+        page.wait_for_timeout(200)
 
 
 def speak(page: Page, language: str) -> None:

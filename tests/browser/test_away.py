@@ -8,14 +8,9 @@ from playwright.sync_api import expect
 
 from comity.api.client.http import RejectedStatement
 from tests.browser import scenes
-from tests.browser.console_support import give_reason, go, sign, speak
+from tests.browser.console_support import give_reason, go, sign, speak, wait_until_cached
 from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, record_of, say
-
-IS_PRELOADED = """async (paths) => {
-  const { recall } = await import("./core/data.js");
-  return paths.every((path) => recall(path) && !recall(path).isPartial);
-}"""
 
 
 def expect_all_final(page, count):
@@ -27,10 +22,10 @@ def test_forms_that_were_never_opened_are_signed_offline_and_sent_later(computer
     trip, ucr = corridor.sealed_and_broken(), scenes.lodge_wheat(corridor, f"KZ26-OFFLINE-{corridor.serial()}")
     page = computers.enter(corridor)
     needed = [f"v1/view/escort/{trip.mrn}", f"v1/declarations/{trip.ucr}", f"v1/view/declaration/{ucr}"]
-    while not page.evaluate(IS_PRELOADED, needed):
-        page.wait_for_event("requestfinished")
+    wait_until_cached(page, *needed)
     page.context.set_offline(True)
     expect(page.locator("#notice")).to_contain_text(re.compile("No connection.*Last updated at"))
+    expect(page.locator("#notice")).to_contain_text("Do not close or reload this tab")
 
     page.locator("#work tr", has_text=ucr).locator("[data-action]").click()
     expect(page.locator("#goods")).to_contain_text("1001990000")

@@ -4,14 +4,10 @@ import re
 
 from playwright.sync_api import expect
 
-from tests.browser.console_support import give_reason, go, settled, sign
+from tests.browser.console_support import give_reason, go, settled, sign, wait_until_cached
 from tests.browser.corridor import KZ
 from tests.browser.scenes import address
 
-IS_CACHED = """async (key) => {
-  const { recall } = await import("./core/data.js");
-  return Boolean(recall(key)) && !recall(key).isPartial;
-}"""
 MAKE_OLD = """async (key) => {
   const { recall, remember } = await import("./core/data.js");
   const now = Date.now;
@@ -19,11 +15,6 @@ MAKE_OLD = """async (key) => {
   remember(key, recall(key));
   Date.now = now;
 }"""
-
-
-def wait_until_cached(page, key):
-    while not page.evaluate(IS_CACHED, key):
-        page.wait_for_event("requestfinished")
 
 
 class HeldRequests:
@@ -105,8 +96,8 @@ def test_the_next_user_sees_nothing_that_was_loaded_for_the_previous_one(compute
 
 
 LATE_ANSWERS = """async () => {
-  const [{ cached, preload, recall }, { session }] = await Promise.all(
-    ["data", "session"].map((name) => import(`./core/${name}.js`)));
+  const [{ cached, preload, recall, remember }, { session }, { health }] = await Promise.all(
+    ["data", "session", "gateway"].map((name) => import(`./core/${name}.js`)));
   const ask = (start) => {
     const { promise, resolve } = Promise.withResolvers();
     const asking = start(() => promise);
@@ -124,6 +115,10 @@ LATE_ANSWERS = """async () => {
   const [first, second] = [1, 2].map(() => ask((load) => preload({ key: "shared", load })));
   seen.shared = await Promise.all([first("first"), second("second")]);
 
+  health.update({ away: false });
+  remember("row", { isPartial: true });
+  seen.afterRow = await preload({ key: "row", load: async () => "record" });
+
   const ofDay = ask((load) => preload({ key: "secret", load }));
   become("night");
   const ofNight = ask((load) => preload({ key: "secret", load }));
@@ -139,5 +134,6 @@ def test_late_answers_replace_no_newer_data_and_reach_no_other_user(computers, c
     assert page.evaluate(LATE_ANSWERS) == {
         "reordered": "new",
         "shared": ["first", "first"],
+        "afterRow": "record",
         "afterChange": [None, None, "night"],
     }

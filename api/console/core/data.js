@@ -106,7 +106,9 @@ function loadInto(key, load) {
  */
 export async function cached(key, load, maxAge_ms = 0) {
   const known = cache.get(key);
-  if (known && (health.value.away || Date.now() - known.at_ms < maxAge_ms)) return known.data;
+  // A list's row only stands in for its record, however recent it is.
+  const isFresh = known && !known.data?.isPartial && Date.now() - known.at_ms < maxAge_ms;
+  if (known && (health.value.away || isFresh)) return known.data;
   try {
     return await loadInto(key, load);
   } catch (error) {
