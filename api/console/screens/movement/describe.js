@@ -69,15 +69,15 @@ export function datedReports({ steps, readings, finding_details: findings, depar
   return [...new Map(reports.filter(({ statement }) => statement).map(option)).values()];
 }
 
-/** A ruling's terms for reading: each denied report is named, instead of being given by its hash. */
-export function spelledTerms(terms, record) {
-  if (!terms.denies) return terms;
-  const reports = datedReports(record);
+/** A ruling's terms for reading: the result comes first, a denied report is named, and an empty list is explained. */
+export function spelledTerms({ result, happened_ms, ...others }, record) {
+  const reports = others.denies ? datedReports(record) : [];
   const name = (statement) => {
     const report = reports.find(({ value }) => value === (typeof statement === "string" ? statement : hex(statement)));
     return report ? `${report.label}, ${report.hint}` : statement;
   };
-  return { ...terms, denies: terms.denies.map(name) };
+  const removed = others.removed?.length === 0 ? t("ruling.removals_cancelled") : others.removed;
+  return { result, happened_ms, ...others, denies: others.denies?.map(name), removed };
 }
 
 /** Translate a difference as versions 1 to 3 word it, such as "seal X broken". Returns "" for a person's own words. */

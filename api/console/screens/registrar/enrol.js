@@ -198,7 +198,7 @@ export function Rows({ rows }) {
       title: t("keys.ends"),
       type: "time",
       value: ({ payload }) => payload.valid_until_ms,
-      cell: ({ payload }) => dateTime(payload.valid_until_ms) || t("keys.never"),
+      cell: ({ payload }) => html`<span class="nowrap">${dateTime(payload.valid_until_ms) || t("keys.never")}</span>`,
     },
     {
       title: t("declaration.status"),
