@@ -152,6 +152,7 @@ def test_everybody_sees_every_value_that_they_sign(computers, corridor):
     change = re.compile(r"№\s2 · Value\s*6,900\.55\sUSD\s*9,000\.00\sUSD")
     flags = ("add up to 15,000.00 USD, but the invoice total is 12,900.55 USD", "0.58 USD to 0.76 USD (+30%)")
     request = sign_what_is_shown(declarant, corridor, change, *flags)
+    declarant.close()  # An open page keeps polling.
 
     envelope = request.payload["content"]["envelope_sha256"].hex()
     with client_of(corridor, f"{CN}/officer", CN) as client:
@@ -169,6 +170,8 @@ def test_everybody_sees_every_value_that_they_sign(computers, corridor):
         with client_of(corridor, f"{side}/officer", side) as client:
             readers = {each["by"] for each in client.openings(ucr) if each["sha256"] == envelope}
         assert officer in readers
+    kz.close()
+    cn.close()
 
     carrier = computers.enter(corridor, "carrier", link={"as": trip.carrier, "to": "request"})
     carrier.check(f"[data-name=declarations][value='{ucr}']")
