@@ -190,8 +190,10 @@ class AttachmentCopier:
                 await source.client.close()
 
     def _can_copy(self) -> bool:
-        has_source = not self._sources or any(source.is_up for source in self._sources)
-        return has_source and self._pool.best_status() is not None
+        """A gateway of the own authority does not count as a source: on shared storage it has nothing more."""
+        sources = zip(self._sources, self._settings.sources, strict=True)
+        are_up = [source.is_up for source, each in sources if each.authority != self._config.authority]
+        return (not are_up or any(are_up)) and self._pool.best_status() is not None
 
     async def request(self, sha256: bytes, kind: AttachmentKind, subject: str) -> None:
         """Fetch a file next, because a reader is waiting for it. A final statement about `subject` names it."""
