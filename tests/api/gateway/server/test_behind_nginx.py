@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import datetime
-import os
 import re
 import shutil
 import socket
@@ -22,25 +21,10 @@ from comity.api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
 from comity.nodes.transport.certificates import create_authority, issue
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.api.gateway.nginx_support import start_nginx
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "gateways.md"
 TRUCK = "kz/truck/t-001"
-MAIN = """
-daemon off;
-pid {folder}/pid;
-error_log {folder}/error.log;
-{user}
-events {{}}
-http {{
-    access_log off;
-    client_body_temp_path {folder}/body;
-    proxy_temp_path {folder}/proxy;
-    fastcgi_temp_path {folder}/fastcgi;
-    uwsgi_temp_path {folder}/uwsgi;
-    scgi_temp_path {folder}/scgi;
-    include {folder}/site;
-}}
-"""
 
 pytestmark = pytest.mark.skipif(shutil.which("nginx") is None, reason="there is no nginx here")
 
@@ -74,10 +58,7 @@ async def nginx(running: Running, tmp_path: Path) -> AsyncIterator[tuple[Serve, 
         ):
             assert before in site
             site = site.replace(before, after)
-        (tmp_path / "site").write_text(site)
-        user = "user root;" if os.geteuid() == 0 else ""
-        (tmp_path / "main").write_text(MAIN.format(folder=tmp_path, user=user))
-        started.append(subprocess.Popen(["nginx", "-p", str(tmp_path), "-c", str(tmp_path / "main")]))
+        started.append(start_nginx(tmp_path, site))
         return address
 
     yield serve, ca.certificate_pem

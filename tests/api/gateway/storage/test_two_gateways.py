@@ -1,0 +1,352 @@
+"""Whole gateways of one authority on PostgreSQL and S3: any of them answers, and an outage costs only what needs it."""
+
+import asyncio
+import threading
+import time
+from collections import Counter
+from contextlib import AsyncExitStack
+from dataclasses import replace
+
+import pytest
+
+from comity.api.attachments.holds import sign_hold, sign_lift
+from comity.api.attachments.kinds import PHOTO
+from comity.api.client.async_http import AsyncClient
+from comity.api.gateway._server import maintenance, serve
+from comity.api.gateway.config import CopySettings, CopySource
+from comity.api.gateway.files import copying, legal_holds, service
+from comity.api.gateway.files._storage import leases, threads
+from comity.api.gateway.upstream import _read_barrier, pool
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from tests.api.conftest import until
+from tests.api.fakes import signed_statement
+from tests.api.gateway.document_support import (
+    CN,
+    CN_OFFICER,
+    DECLARANT,
+    INVOICE,
+    KZ,
+    KZ_OFFICER,
+    Corridor,
+    corridor,
+    home,
+    problem,
+    sha,
+)
+from tests.api.gateway.storage.relay_support import relay_to
+from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
+
+__all__ = ["corridor", "home"]  # fixtures
+COSE = {"content-type": "application/cose"}
+GATE, PICTURE = "kz/terminal/gate-1", b"\xff\xd8\xff the seal"
+NEED = {"since_ms": 5, "why": "incomplete", "detail": "", "movement": MRNS[0], "there": [], "missing": ["mass"]}
+UNAVAILABLE = (503, "storage_unavailable")
+YEARS_S = 3_650 * 86_400
+
+
+def sharing(corridor, shared, number, authority=KZ, **settings):
+    return corridor.gateway(authority, name=f"{authority}-gateway-{number}", limits={"shared": shared}, **settings)
+
+
+@pytest.fixture(autouse=True)
+def patience(short_times, monkeypatch):
+    """A busy machine must not make a validator seem dead."""
+    monkeypatch.setattr(pool, "HEALTH_TIMEOUT_S", 60)
+    monkeypatch.setattr(_read_barrier, "TIMEOUT_S", 60)
+
+
+@pytest.fixture
+async def pair(corridor, shared):
+    async with sharing(corridor, shared, 1) as one, sharing(corridor, shared, 2) as two:
+        yield one, two
+
+
+@pytest.fixture
+async def relayed(shared):
+    """Shared storage that is reached through relays, and these by the part's name."""
+    async with relay_to(shared.database) as database, relay_to(shared.bucket.endpoint) as bucket:
+        settings = replace(shared, database=database.url, bucket=replace(shared.bucket, endpoint=bucket.url))
+        yield settings, {"database": database, "bucket": bucket}
+
+
+def signed(side, sign, subject=UCR, reason="order 12", **more):
+    said = {"iss": KZ_OFFICER, "subject": subject, "authority": KZ, "reason": reason, "now_s": int(time.time())}
+    return sign(side.corridor.people[KZ_OFFICER], **said, **more)
+
+
+async def say(side, statement):
+    return await side.http.post("/v1/holds", content=statement.raw, headers=side.auth(KZ_OFFICER) | COSE)
+
+
+async def delete(side, data):
+    return await side.http.delete(f"/v1/attachments/{sha(data)}", headers=side.auth(KZ_OFFICER))
+
+
+async def submit(side, statement):
+    return await side.http.post("/v1/statements", content=statement.raw, headers=COSE)
+
+
+async def alert(side):
+    return await side.http.put("/v1/gates/2", json=NEED, headers=side.auth(GATE))
+
+
+async def listed(side, name, who=KZ_OFFICER):
+    return (await side.get(who, f"/v1/{name}")).json()["asked" if name == "enrolments" else name]
+
+
+async def eventually(request, accept=lambda response: response.status_code < 300):
+    async with asyncio.timeout(120):
+        while not accept(response := await request()):  # noqa: ASYNC110
+            await asyncio.sleep(0.05)
+    return response
+
+
+async def storage_up(side):
+    await side.gateway.metrics.scrape()
+    return {part: side.metric("storage_up", part=part) for part in ("database", "bucket")}
+
+
+async def test_what_one_gateway_took_the_other_has_and_neither_keeps_on_its_disk(corridor, pair):
+    one, two = pair
+    lodged = corridor.prepare()
+    await one.upload(lodged)
+    assert (await submit(two, lodged.statement)).status_code == 200
+    corridor.commit(lodged)
+    for side in (two, one, two):
+        assert (await side.get(KZ_OFFICER, lodged.path())).content == INVOICE.data
+    first = (await one.get(KZ_OFFICER, "/v1/openings?limit=2")).json()
+    rest = (await two.get(KZ_OFFICER, f"/v1/openings?limit=2&cursor={first['next']}")).json()
+    assert (len(first["openings"]), len(rest["openings"]), rest["next"]) == (2, 1, None)
+
+    await alert(one)
+    key = PrivateKey.generate(EDDSA).public
+    request = {"participant": f"{KZ}/officer-17", "key": key.cose_key.hex(), "roles": ["auditor"]}
+    await one.http.post("/v1/enrolments", json=request)
+    assert [each["lane"] for each in await listed(two, "gates")] == ["2"]
+    assert [each["thumbprint"] for each in await listed(two, "enrolments", f"{KZ}/registrar")] == [key.kid.hex()]
+
+    hold = signed(one, sign_hold)
+    assert [(await say(side, hold)).json()["new"] for side in pair] == [True, False]
+    assert await two.erase(KZ_OFFICER, UCR) == [409, 409]
+    assert (await say(two, signed(two, sign_lift, lifts=[hold.id]))).status_code == 200
+    cursor = (await one.get(KZ_OFFICER, "/v1/holds?limit=1")).json()["next"]
+    assert len((await two.get(KZ_OFFICER, f"/v1/holds?limit=1&cursor={cursor}")).json()["holds"]) == 1
+    assert await one.erase(KZ_OFFICER, UCR) == [200, 200]
+    assert problem(await two.put(DECLARANT, *lodged.files[0]))[1] == "attachment_deleted"
+    assert [path for path in corridor.directory.rglob("*") if path.is_file()] == []
+
+
+async def test_a_gateway_whose_validator_lags_shows_what_the_other_has_answered(
+    ledger, validators, shared, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(pool, "HEALTH_INTERVAL_S", 3600)  # so that nothing but the read reveals the lag
+    corridor, preferred = Corridor(ledger, validators, tmp_path, monkeypatch), validators[0]
+    ledger.append(signed_statement().raw)
+    async with sharing(corridor, shared, 1) as side:
+        await until(lambda: side.gateway.pool.finality.size == ledger.final_size)
+        preferred.behind_at, preferred.keeps_finality_to_itself = len(ledger.entries), True
+        ledger.finalise_at_once = False
+        statement = signed_statement()
+        index = ledger.append(statement.raw).index
+        path = f"/v1/statements/{statement.id_hex}"
+        assert (await side.get(KZ_OFFICER, path)).json()["index"] == index
+        ledger.finalise()
+        assert (await side.http.get("/v1/checkpoint")).json()["size"] == ledger.final_size
+        assert (await side.get(KZ_OFFICER, f"{path}/proof")).status_code == 200
+        await validators[1].stop()
+        preferred.behind_at = None
+        assert (await side.get(KZ_OFFICER, path)).status_code == 200
+
+
+@pytest.mark.parametrize("deleter", ["erasure", "expiry"])
+@pytest.mark.parametrize("holder", [0, 1], ids=["same gateway", "other gateway"])
+async def test_a_hold_that_arrives_after_a_deletion_was_checked_still_beats_it(
+    corridor, pair, monkeypatch, deleter, holder
+):
+    side, lodged = pair[0], await corridor.lodge(pair[1])
+    checked, resume = threading.Event(), threading.Event()
+    store = side.gateway.attaching.store
+    real_delete = store.delete
+
+    def delete_late(*arguments, **options):
+        checked.set()
+        resume.wait(120)
+        return real_delete(*arguments, **options)
+
+    monkeypatch.setattr(store, "delete", delete_late)
+    await until(lambda: side.gateway.pool.finality.size > 0)
+    if deleter == "expiry":
+        monkeypatch.setattr(service, "_cosigned_at_s", lambda _: int(time.time()) + YEARS_S)
+        store._clock = lambda: time.time() + YEARS_S
+    raw = lodged.documents[0].raw
+    deleting = asyncio.ensure_future(side.gateway.attaching.sweep() if deleter == "expiry" else delete(side, raw))
+    try:
+        await until(checked.is_set)
+        assert (await say(pair[holder], signed(side, sign_hold))).status_code == 200
+    finally:
+        resume.set()
+    outcome = await deleting
+    assert outcome == 0 if deleter == "expiry" else problem(outcome) == (409, "held")
+    assert (await pair[1].get(KZ_OFFICER, lodged.path())).content == INVOICE.data
+
+
+async def test_holds_that_race_at_two_gateways_never_exceed_what_one_lift_can_name(corridor, pair, monkeypatch):
+    monkeypatch.setattr(legal_holds, "MAX_HOLDS", 3)
+    await corridor.lodge(pair[0])
+    answers = await asyncio.gather(*(say(pair[n % 2], signed(pair[0], sign_hold)) for n in range(12)))
+    assert Counter(each.status_code for each in answers) == {200: 3, 429: 9}
+
+
+async def test_expiry_runs_at_one_gateway_and_moves_to_the_other(corridor, shared, monkeypatch):
+    monkeypatch.setattr(serve, "SWEEP_INTERVAL_S", 0.05)
+    monkeypatch.setattr(leases, "LEASE_S", 3600.0)
+    sweepers = []
+
+    async def sweep(self):
+        sweepers.append(self)
+
+    monkeypatch.setattr(service.AttachmentService, "sweep", sweep)
+    corridor.ledger.append(signed_statement().raw)
+    async with AsyncExitStack() as first:
+        one = await first.enter_async_context(sharing(corridor, shared, 1))
+        await until_holder_is_able(one, "maintenance")
+        async with sharing(corridor, shared, 2) as two:
+            await until(lambda: sweepers.count(one.gateway.attaching) >= 20)
+            assert two.gateway.attaching not in sweepers
+            await first.aclose()
+            await asyncio.to_thread(execute, two, "UPDATE leases SET expires_at = now() - interval '1 second'")
+            await until(lambda: two.gateway.attaching in sweepers)
+
+
+def execute(side, sql):
+    with side.gateway.attaching.store.shared.transaction() as db:
+        return db.execute(sql).rowcount
+
+
+async def until_holder_is_able(side, job):
+    sql = f"SELECT 1 FROM leases WHERE name = '{job}' AND is_able = 1"
+    await eventually(lambda: asyncio.to_thread(execute, side, sql), bool)
+
+
+async def test_copying_runs_once_and_moves_to_a_gateway_that_is_able_to(corridor, home, shared, monkeypatch):
+    monkeypatch.setattr(leases, "LEASE_S", 3600.0)
+    for name, value in (("_SCAN_PAUSE_S", 0.02), ("_IDLE_S", 0.1), ("_PROBE_DOWN_S", (0.05, 0.2))):
+        monkeypatch.setattr(copying, name, value)
+    fetched, fetch = [], AsyncClient.attachment_part
+
+    async def counted_fetch(client, sha256, *part):
+        answer = await fetch(client, sha256, *part)
+        fetched.append(sha256)
+        return answer
+
+    def copier(number, url):
+        key = corridor.enrol(f"{CN}/gateway-{number}", "auditor")
+        settings = CopySettings(f"{CN}/gateway-{number}", key, (CopySource(KZ, url),))
+        return sharing(corridor, shared, number, CN, copying=settings)
+
+    async def copied(side, ucr):
+        lodged = await corridor.lodge(home, ucr=ucr)
+        await eventually(lambda: side.get(CN_OFFICER, lodged.path()))
+        await eventually(lambda: side.get(CN_OFFICER, f"/v1/declarations/{ucr}/content"))
+        return [sha(data) for _, data in lodged.files]
+
+    monkeypatch.setattr(AsyncClient, "attachment_part", counted_fetch)
+    async with relay_to(home.url) as link, copier(1, link.url) as one:
+        first = await copied(one, UCR)
+        await until_holder_is_able(one, "copying")
+        async with copier(2, home.url) as two:
+            await until(lambda: two.metric("copy_source_up", url=home.url))
+            second = await copied(two, OTHER_UCR)
+            assert (sorted(fetched), two.metric("copy_bytes_total")) == (sorted(first + second), 0)
+            link.cut()
+            await copied(one, "26KZBKT/000125")
+            assert two.metric("copy_bytes_total") > 0
+
+
+async def test_a_gateway_that_reaches_only_its_own_authority_is_not_able_to_copy(corridor, home):
+    async with relay_to(home.url) as link, corridor.gateway(CN, name="beside") as beside:
+        link.cut()
+        sources = (CopySource(KZ, link.url), CopySource(CN, beside.url))
+        settings = CopySettings(f"{CN}/gateway-1", corridor.enrol(f"{CN}/gateway-1", "auditor"), sources)
+        async with corridor.gateway(CN, copying=settings) as side:
+            await until(lambda: side.metric("copy_source_up", url=beside.url))
+            assert not side.gateway.copier._can_copy()
+
+
+async def check_ledger_is_served(side):
+    statement = signed_statement()
+    assert (await submit(side, statement)).status_code == 200
+    paths = [f"/v1/statements/{statement.id_hex}/proof", f"/v1/movements/{MRNS[0]}/pass", "/v1/movements", "/v1/work"]
+    paths += [f"/v1/participants/{KZ_OFFICER}", f"/v1/declarations/{UCR}", "/readyz"]
+    assert {path: (await side.get(KZ_OFFICER, path)).status_code for path in paths} == dict.fromkeys(paths, 200)
+
+
+@pytest.mark.parametrize("part", ["database", "bucket"])
+async def test_an_outage_costs_only_what_needs_the_part_also_at_a_gateway_that_starts_meanwhile(
+    corridor, relayed, monkeypatch, part
+):
+    monkeypatch.setattr(maintenance, "_RETRY_S", 0.05)
+    shared, relays = relayed
+    put_movement(corridor.ledger, movement(MRNS[0]))
+    async with sharing(corridor, shared, 1) as one:
+        lodged, waiting = await corridor.lodge(one), corridor.prepare(ucr=OTHER_UCR)
+        await one.upload(waiting)
+        cursor = (await one.get(KZ_OFFICER, "/v1/participants?limit=1")).json()["next"]
+        next_page = f"/v1/participants?limit=1&cursor={cursor}"
+        relays[part].cut()
+        async with sharing(corridor, shared, 2) as two:
+            for side in (one, two):
+                await check_ledger_is_served(side)
+                assert (await submit(side, lodged.statement)).status_code == 200, "it is on the log already"
+                refused = [
+                    await submit(side, waiting.statement),
+                    await side.put(GATE, PHOTO, PICTURE),
+                    await side.get(KZ_OFFICER, lodged.path()),
+                    await side.get(KZ_OFFICER, f"/v1/declarations/{UCR}/content"),
+                    await delete(side, lodged.documents[0].raw),
+                ]
+                of_database = [await alert(side), await say(side, signed(side, sign_hold, MRNS[0]))]
+                if part == "database":
+                    refused += of_database
+                else:
+                    assert [each.is_success for each in of_database] == [True, True]
+                assert [problem(each) for each in refused] == [UNAVAILABLE] * len(refused)
+                assert all("retry-after" in each.headers and "127.0.0.1" not in each.text for each in refused)
+                await eventually(lambda side=side: storage_up(side), lambda up: not up[part])
+            assert (await two.get(KZ_OFFICER, next_page)).status_code == (503 if part == "database" else 200)
+            relays[part].restore()
+            await eventually(lambda: two.get(KZ_OFFICER, next_page))
+            await eventually(lambda: storage_up(two), lambda up: all(up.values()))
+            assert await listed(two, "openings") == []
+            assert (await eventually(lambda: two.get(KZ_OFFICER, lodged.path()))).content == INVOICE.data
+            await eventually(lambda: submit(one, waiting.statement))
+
+
+async def test_a_file_that_was_decrypted_is_withheld_if_the_log_fails_just_then(corridor, relayed, monkeypatch):
+    shared, relays = relayed
+    async with sharing(corridor, shared, 1) as side:
+        lodged, opener = await corridor.lodge(side), side.gateway.opener
+        run = opener._run
+
+        async def run_and_cut(*arguments):
+            opened = await run(*arguments)
+            relays["database"].cut()
+            return opened
+
+        monkeypatch.setattr(opener, "_run", run_and_cut)
+        assert problem(await side.get(KZ_OFFICER, lodged.path())) == UNAVAILABLE
+
+
+async def test_a_stalled_bucket_holds_up_no_legal_hold_or_gate_alert(corridor, relayed):
+    shared, relays = relayed
+    async with sharing(corridor, shared, 1) as side:
+        await corridor.lodge(side)
+        await side.put(GATE, PHOTO, PICTURE)
+        relays["bucket"].stall()
+        path = f"/v1/attachments/{sha(PICTURE)}"
+        stuck = [asyncio.ensure_future(side.get(GATE, path)) for _ in range(4 * threads.MAX_THREADS)]
+        await until(lambda: relays["bucket"].stalled >= threads.MAX_THREADS)
+        assert [(await say(side, signed(side, sign_hold))).status_code, (await alert(side)).is_success] == [200, True]
+        assert not all(each.done() for each in stuck)
+        relays["bucket"].restore()
+        assert {each.status_code for each in await asyncio.gather(*stuck)} <= {200, 503}
