@@ -23,6 +23,7 @@ from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
 from comity.api.gateway.files._storage.postgres import _PostgresTransaction
 from comity.api.gateway.files._storage.s3 import S3BlobStore
 from comity.api.gateway.files._transfer import backup, move_in
+from comity.api.gateway.files._transfer.tables import FIRST_BYTES
 from comity.api.gateway.files.notices import NoticeStore
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.api.gateway.files.store import AttachmentStore
@@ -37,9 +38,9 @@ from tests.nodes.cli_support import run
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "shared-storage.md"
 KEY = PrivateKey.generate(EDDSA)
 OWN, GATE = "kz-kgd", "kz/terminal/gate-1"
-# Their hashes begin with the first four bytes, so that a test need not list the bucket 256 times.
-FEW_BYTES = range(4)
-PHOTOS = [data for n in range(1500) if hashlib.sha256(data := b"\xff\xd8\xff%d" % n).digest()[0] in FEW_BYTES]
+# The photos' hashes begin with one of these, so that a test need not list the bucket 256 times.
+FEW_BYTES = (*FIRST_BYTES[:2], FIRST_BYTES[-1])
+PHOTOS = [data for n in range(2000) if hashlib.sha256(data := b"\xff\xd8\xff%d" % n).digest()[0] in FEW_BYTES]
 A, B, C, D = PHOTOS[:4]
 CONFIG = Path("border/gateways/kz-kgd-gateway-1/gateway.toml")
 
@@ -155,9 +156,10 @@ def _few_bytes(monkeypatch):
 quick = pytest.mark.usefixtures("_few_bytes")
 
 
+@quick
 def test_the_commands_of_the_manual():
     first, second = (f"border/gateways/kz-kgd-gateway-{n}/attachments" for n in (1, 2))
-    last = next(data for n in count() if sha(data := b"\xff\xd8\xff%d" % n)[0] == 255)
+    last = next(data for data in PHOTOS[8:] if sha(data)[0] == 255)
     with gateway(first) as one, gateway(second) as two:
         one.put(A)
         two.put(B, last)
