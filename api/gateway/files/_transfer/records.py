@@ -12,12 +12,12 @@ from errno import EIO
 
 from comity.api.attachments.erasure import parse_erasure
 from comity.api.attachments.holds import MAX_HOLDS, parse_hold
-from comity.api.gateway.enrolments import TTL_S
 from comity.api.gateway.files._opening_log import LoggedOpening
 from comity.api.gateway.files._storage.interfaces import Database, Transaction
 from comity.api.gateway.files._transfer.shared_state import SharedState
 from comity.api.gateway.files._transfer.source_folder import SourceFolder
 from comity.api.gateway.files._transfer.tables import ERASURES, HOLDS, OPENINGS, SignedRow, StateTables
+from comity.api.gateway.files.notices import _LONGEST_TTL_S
 from comity.ledger.errors import LedgerError, Misuse
 
 _CURSOR_KEY_MOVED = "cursor_key_moved"
@@ -134,7 +134,8 @@ def merge_notices(folders: Sequence[SourceFolder], shared: SharedState, now_s: f
         marker = f"notices_moved {hashlib.sha256(repr(rows).encode()).hexdigest()}"
         with shared.database.transaction("notices") as db:
             if rows and shared.setting(marker) is None:
-                added |= {row[:2] for row in rows if abs(now_s - row[3]) < TTL_S and db.execute(upsert, row).rowcount}
+                current = [row for row in rows if abs(now_s - row[3]) < _LONGEST_TTL_S]
+                added |= {row[:2] for row in current if db.execute(upsert, row).rowcount}
                 shared.set_setting(marker, "yes")
     return len(added)
 
