@@ -74,6 +74,7 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
         "search": address("search", "bkt"),
         "nothing-found": address("search", "zzz999"),
         "no-record": address("movement", "26KZ00000000000000"),
+        "previous-leg": address("previous-leg", held.ucr),
         "erasures": "#/erasures",
         "erasure": address("erasure", held.mrn),
         "signed": "#/signed",

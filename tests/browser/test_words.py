@@ -9,14 +9,17 @@ from typing import Any, get_args
 
 from comity.api._messages import catalogue
 from comity.api.formats import _enrolment_list
+from comity.api.gateway._citations.certificates import REASONS
 from comity.api.gateway._models.network import StateCode
 from comity.api.gateway.routes._pages.static import pages_of
+from comity.api.gateway.routes._records.citations import Citations
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort import record as movement
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.timeline import FINDING_KINDS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS
+from comity.contracts.proofs._journey.comparison import DIFFERENCES
 from comity.contracts.reference.json_schema import payload_schema
 from comity.contracts.registry.v1_2 import contract as registry
 from comity.ledger.evidence.bundle import Claim
@@ -116,3 +119,9 @@ def test_the_console_looks_up_a_message_by_its_code_and_never_by_its_english_tex
         "console/core/i18n.js",
         "console/screens/fleet/pass.js",
     }
+
+
+def test_every_result_of_a_citation_has_a_translation() -> None:
+    expected = [f"citation.result.{each}" for each in get_args(Citations.model_fields["result"].annotation)]
+    expected += [f"citation.reason.{each}" for each in REASONS] + [f"journey.{each}" for each in DIFFERENCES]
+    assert [key for key in expected if key not in WORDS] == []

@@ -7,6 +7,7 @@ import * as certificates from "./certificates/index.js";
 import * as clearance from "./clearance/index.js";
 import * as erasures from "./erasures/index.js";
 import * as fleet from "./fleet/index.js";
+import * as journeys from "./journeys/index.js";
 import * as lodging from "./lodging/index.js";
 import * as movement from "./movement/index.js";
 import * as queue from "./queue/index.js";
@@ -23,6 +24,7 @@ export const FOLDERS = [
   clearance,
   erasures,
   fleet,
+  journeys,
   lodging,
   movement,
   queue,

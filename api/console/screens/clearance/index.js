@@ -7,6 +7,7 @@ import { href } from "../../core/router.js";
 import { authorityName, countryName, errorText } from "../../core/terms.js";
 import { Button, Card, EntryLink, Facts, html, Notice, plainLabel, RecordLink, Status, Time } from "../../ui/index.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
+import { NextLeg, PreviousLeg } from "../journeys/index.js";
 import { Comparison, inOrder, Reason } from "../records/parts.js";
 import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
@@ -50,6 +51,7 @@ function About({ view: { record }, caller, changes }) {
   ];
   return html`
     <${Facts} items=${facts} />
+    <${PreviousLeg} record=${record} caller=${caller} isBrief />
     ${changes ? html`<${Changes} changes=${changes} />` : html`<${Concerns} content=${content} />`}
   `;
 }
@@ -93,6 +95,7 @@ function Body({ view, caller }) {
     ${record.amendment && html`<${ChangesCard} view=${view} isAmendment />`}
     ${record.version > 1 && html`<${ChangesCard} view=${view} />`}
     ${record.version === 1 && html`<${Concerns} content=${content} />`}
+    <${PreviousLeg} record=${record} caller=${caller} />
     <${Summary} record=${record} content=${content} isOpened=${isOpened} />
     <${Card} id="goods" flush title=${t("declaration.goods")} count=${content.goods_list?.items ?? content.goods.length}>
       <${GoodsTable} content=${isOpened ? { ...content, envelope_sha256: null } : content} name=${record.ucr} />
@@ -103,6 +106,7 @@ function Body({ view, caller }) {
     <${Coverage} collection="declarations" subject=${record.ucr} />
     <${Decisions} record=${record} />
     <${Imports} record=${record} />
+    <${NextLeg} record=${record} content=${content} caller=${caller} />
   `;
 }
 

@@ -3,6 +3,7 @@
 
 import { fromHex, hex, randomBytes } from "../../core/bytes.js";
 import { currencyDigits } from "../../core/format.js";
+import { CITATION_KIND } from "../journeys/onward.js";
 
 export const DEFAULT_CURRENCY = "USD";
 const CERTIFICATES = {
@@ -76,9 +77,10 @@ export function withoutGoods(values) {
   return { ...values, content: { ...head, goods: [{}] }, original: undefined, remarks: [] };
 }
 
-/** A copy is another declaration: files are sealed for one declaration only. */
+/** A copy is another declaration: files are sealed for one declaration only, and goods are cited only once. */
 export function copyOf({ attachments: _attachments, original: _original, ...content }) {
-  return { ...content, documents: content.documents?.map(({ sha256: _sha256, ...document }) => document) };
+  const documents = content.documents?.filter(({ kind }) => kind !== CITATION_KIND);
+  return { ...content, documents: documents?.map(({ sha256: _sha256, ...document }) => document) };
 }
 
 /**

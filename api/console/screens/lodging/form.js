@@ -33,6 +33,7 @@ import {
 } from "../../ui/index.js";
 import { useLayoutEffect, useMemo, useRef, useState } from "../../vendor/hooks.js";
 import { invoiceConcern, sumOf, sumsText, valueSums } from "../clearance/figures.js";
+import { fileToImport, importBody, ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { unavailableText } from "../records/decision.js";
 import { cachedView } from "../records/profiles.js";
 import { ReasonField, reasonValues } from "../records/reason-field.js";
@@ -71,9 +72,10 @@ export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
 
 function FromFile({ form, kind }) {
   const [reading, setReading] = useState(/** @type {any} */ (null));
-  const { run, busy, error } = useAction(async (/** @type {File} */ file, /** @type {any} */ given) => {
+  const { run, busy, error } = useAction(async (/** @type {File | File[]} */ chosen, /** @type {any} */ given) => {
+    const file = Array.isArray(chosen) ? await fileToImport(chosen) : chosen;
     const { home, partner } = form.values;
-    const options = { method: "POST", body: file, type: "application/octet-stream", timeout_ms: SLOW_MS };
+    const options = { method: "POST", ...(await importBody(file)), timeout_ms: SLOW_MS };
     const read = (answers) => {
       const answer = Object.entries(answers).map(([key, text]) => `${key}=${text}`);
       return get(query("v1/import", { home, partner, answer }), options);
@@ -105,7 +107,7 @@ function FromFile({ form, kind }) {
   const isFilled = Boolean(original || reading) || kind !== LODGE;
   const forget = () => form.replace({ ...form.values, original: undefined });
   return html`
-    <${DropZone} id="import" class="sr-only" compact=${isFilled} accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file, undefined)}>
+    <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && run(files, undefined)}>
       <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
     ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageText(error.problem.detail_message, error.message)}<//>` : html`<${ErrorNotice} error=${error} />`}

@@ -33,6 +33,7 @@ import { PostPicker } from "../../ui/post.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle } from "../certificates/kinds.js";
 import { MOVING, wayOf } from "../fleet/trips.js";
+import { CitationQueue } from "../journeys/queue.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
 import { actionHref, actionsOf, contractName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
@@ -173,7 +174,7 @@ function useWatched(items, caller) {
   return { soon, theirs };
 }
 
-function Queue({ data: { items, counts, gates, gatesError, erasures }, contract, caller }) {
+function Queue({ data: { items, counts, gates, gatesError, erasures, citations }, contract, caller }) {
   const { soon, theirs } = useWatched(items, caller);
   const tab = (name, count) => ({
     label: name ? contractName(name) : t("filter.all"),
@@ -199,6 +200,7 @@ function Queue({ data: { items, counts, gates, gatesError, erasures }, contract,
   const hasSide = gatesError || [gates, soon, theirs, erasures].some(({ length }) => length > 0);
   return html`
     ${caller.isOfficer && html`<${Figures} items=${items} />`}
+    <${CitationQueue} citations=${citations} />
     <${Tabs} label=${t("queue.title")} tabs=${tabs} />
     <div class=${hasSide ? "queue with-side" : "queue"}>
       ${(gatesError || gates.length > 0) && html`<div class="queue-alerts">${gatesError ? html`<${ErrorNotice} error=${gatesError} />` : html`<${Gates} gates=${gates} />`}</div>`}

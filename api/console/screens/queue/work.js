@@ -13,6 +13,7 @@ import { session } from "../../core/session.js";
 import { alertCount, stateName } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { mayErase } from "../erasures/index.js";
+import { citationAlerts, fetchCitations } from "../journeys/queue.js";
 import { cachedView, profileOf, viewPath } from "../records/profiles.js";
 import { gateTitle } from "./gates.js";
 
@@ -28,6 +29,7 @@ const STOPPED = ["held", "disputed", "overdue"];
  * @property {Record<string, number>} counts by contract; there may be more than `items` has
  * @property {any[]} gates
  * @property {any[]} erasures
+ * @property {any} citations
  * @property {GatewayError | null} gatesError
  */
 
@@ -63,10 +65,11 @@ async function fetchWork(caller) {
     if (post && error.status === 400) choosePost("");
     throw error;
   };
-  const [{ work: counts }, { gates }, { erasures }] = await Promise.all([
+  const [{ work: counts }, { gates }, { erasures }, citations] = await Promise.all([
     get(query("v1/counts", { post })).catch(forgetPost),
     caller.isOfficer ? get(query("v1/gates", { post })).catch(noGates) : { gates: [] },
     mayErase(caller) ? getCached("v1/erasures?open=true", 5_000).catch(() => ({ erasures: [] })) : { erasures: [] },
+    fetchCitations(caller),
   ]);
   const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);
   const pages = await Promise.all(
@@ -76,12 +79,13 @@ async function fetchWork(caller) {
   const items = pages
     .flatMap((page) => page.work)
     .sort((one, other) => rank(one) - rank(other) || one.since_ms - other.since_ms);
-  return { items, counts, gates, erasures, gatesError };
+  return { items, counts, gates, erasures, citations, gatesError };
 }
 
 /** Everything that calls for the user, each under a key that changes when it calls anew. */
-function alertsOf({ items, gates, erasures }) {
+function alertsOf({ items, gates, erasures, citations }) {
   return [
+    ...citationAlerts(citations),
     ...gates.map((gate) => ({
       key: [gate.terminal, gate.lane, gate.device, gate.why, gate.since_ms].join(),
       title: gateTitle(gate),
@@ -145,7 +149,7 @@ class Watcher {
     this.#known = new Set(alerts.map(({ key }) => key));
     const total = Object.values(data.counts).reduce(
       (sum, count) => sum + count,
-      data.gates.length + data.erasures.length,
+      data.gates.length + data.erasures.length + data.citations.count,
     );
     const isLocked = session.value.phase === "locked";
     const first = fresh.find((alert) => alert.isUrgent) ?? fresh[0];
