@@ -12,10 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, NamedTuple
-
-if TYPE_CHECKING:
-    from comity.contracts.declaration.record import Declaration
+from typing import Any, NamedTuple
 
 CITATION_KIND = "crossing certificate"
 # Of one declaration, that gateways check. More than one is a merged load, and a difference in any case.
@@ -52,12 +49,6 @@ def citations_of(content: Mapping[str, Any]) -> tuple[Citation, ...]:
         digest = document.get("sha256", b"")
         found.setdefault((document["number"], digest), Citation(mrn, ucr, digest, document.get("name", "")))
     return tuple(found.values())
-
-
-def recorded_citations(record: Declaration) -> tuple[Citation, ...]:
-    """Return the citations in a declaration's present content, which is decoded only if it has any."""
-    has_any = any(each.kind == CITATION_KIND for each in record.content.documents)
-    return citations_of(record.content.payload()) if has_any else ()
 
 
 def noted_citation(note: Mapping[str, Any]) -> Citation | None:

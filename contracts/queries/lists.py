@@ -30,7 +30,8 @@ from functools import cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from comity.contracts.declaration._citations import MAX_CITATIONS, recorded_citations
+from comity.contracts.declaration._citations import MAX_CITATIONS
+from comity.contracts.declaration._recorded_citations import recorded_citations
 from comity.contracts.declaration.record import CLEARED, Declaration
 from comity.contracts.escort._account import crossed_at_ms
 from comity.contracts.escort.changeover import timeline_of

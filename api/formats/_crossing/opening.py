@@ -34,7 +34,8 @@ def _open(record: Declaration, files: Sequence[bytes]) -> tuple[dict[str, Any], 
     signed = record.content.payload()
     check_full_content(signed)
     list_sha256 = signed.get(LISTED, {}).get("sha256")
-    goods_list, openings = None, {}
+    goods_list = None
+    openings: dict[str, Opening] = {}
     for raw in files:
         if sha256(raw).digest() == list_sha256:
             goods_list = raw

@@ -18,7 +18,8 @@ from comity.api.gateway.cache._reports import ReportCache
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files.opening import SealedDataOpener
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.contracts.declaration._citations import MAX_CITATIONS, Citation, noted_citation, recorded_citations
+from comity.contracts.declaration._citations import MAX_CITATIONS, Citation, noted_citation
+from comity.contracts.declaration._recorded_citations import recorded_citations
 from comity.contracts.declaration.record import Declaration, decode_declaration
 from comity.contracts.escort.record import HELD, LOADED, SEALED, decode_movement, movement_key
 from comity.contracts.kernel.notes import Note

@@ -158,7 +158,11 @@ def leg_of(raw: bytes, certificate: Certificate, record: Movement) -> Leg:
         from_country=countries[record.plan.departure],
         to_country=countries.get(record.plan.destination, ""),
         transport=transport,
-        declarations={ucr: each and declared_goods(each) for ucr, each in records.items() if ucr in transport.masses_g},
+        declarations={
+            ucr: None if each is None else declared_goods(each)
+            for ucr, each in records.items()
+            if ucr in transport.masses_g
+        },
     )
 
 

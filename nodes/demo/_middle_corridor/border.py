@@ -12,7 +12,7 @@ from comity.api.attachments.kinds import PHOTO
 from comity.contracts.kernel._corridor import Corridor
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.nodes.cli.keys import private_key
+from comity.ledger.keys.loader import private_key
 from comity.nodes.demo._participants import Participants
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.pictures import hash_of, picture
@@ -48,7 +48,9 @@ class Border(Participants):
             statements.append(
                 (self.side_of(name), "registry.enrol", name, {"roles": [role], "key": key.public.cose_key})
             )
-        await asyncio.gather(*(self.say(f"{side}/registrar", *rest) for side, *rest in statements))
+        await asyncio.gather(
+            *(self.say(f"{side}/registrar", kind, subject, payload) for side, kind, subject, payload in statements)
+        )
 
     async def release(self, ucr: str, serial: int) -> None:
         """Have a lodged declaration accepted, released and recognised."""
