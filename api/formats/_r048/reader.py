@@ -89,7 +89,10 @@ class _TransitReader(_Reader):
         declaration.dispatch_country, declaration.destination_country = dispatch, destination
         # This version has no customs number, and names no office of departure.
         countries = (office.country, declarant.address.country, dispatch, destination)
-        declaration.country = next((each for each in countries if each in schema.MEMBER_STATES), "KZ")
+        declaration.country = next((each for each in countries if each in schema.MEMBER_STATES), "")
+        if not declaration.country:
+            declaration.country = schema.MEMBER_STATES[0]
+            self._report.warn(Message("import.transit_country_assumed", country=declaration.country))
         if office.code:
             declaration.offices = [Office(office.role, office.country or declaration.country, office.code)]
 

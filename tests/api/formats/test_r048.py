@@ -70,6 +70,12 @@ def test_totals_that_contradict_the_shipments_are_reported():
     assert "TotalGrossMassMeasure is 19000, but the shipments add up to 38000" in result.warnings
 
 
+def test_the_country_of_transit_is_never_assumed_silently():
+    assert content_of(TRUCK.replace(">KZ<", ">RU<").encode())["procedure"]["country"] == "RU"
+    unnamed = imported(TRUCK.replace(">KZ<", ">CN<").encode())
+    assert [each.code for each in unnamed.warnings] == ["import.transit_country_assumed"]
+
+
 def test_another_version_is_refused():
     with pytest.raises(FormatError, match=r"expected version 1\.0\.0, got 2\.0\.0"):
         imported(TRUCK.replace("TransitDeclaration:v1.0.0", "TransitDeclaration:v2.0.0").encode())
