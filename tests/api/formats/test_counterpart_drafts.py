@@ -90,6 +90,12 @@ def test_a_credit_code_is_no_taxpayer_number_and_a_manifest_no_plate():
     assert any("91654201MA0000018X is left out" in note for note in draft.notes)
 
 
+@pytest.mark.parametrize(("country", "called"), [("KZ", "BIN"), ("RU", "taxpayer number")])
+def test_only_kazakhstans_draft_asks_for_a_bin(country, called):
+    draft = draft_of(content_of(example("cn-export.xml")) | {"destination": country})
+    assert missing(draft)["TaxpayerId"].endswith(called)
+
+
 @pytest.mark.parametrize(("terms", "mode", "noted"), [("3", "4", True), ("3", "2", False), ("7", "4", False)])
 def test_a_term_for_ships_on_a_truck_is_to_be_checked(terms, mode, noted):
     draft = to_kazakhstan(("<TransMode>2", f"<TransMode>{terms}"), ("<TrafMode>4", f"<TrafMode>{mode}"))

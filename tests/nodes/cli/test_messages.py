@@ -14,8 +14,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity.api.client.errors import Overloaded, ProblemError, Unavailable, UntrueStatement
+from comity.api.client.errors import Overloaded, ProblemError, RejectedStatement, Unavailable, UntrueStatement
 from comity.api.gateway._models.examples import EXAMPLE_STATUS
+from comity.contracts.kernel.outcome import Outcome
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.transport.certificates import create_authority, issue
 from tests.ledger import corridor
@@ -120,6 +121,17 @@ def test_an_overloaded_gateway_is_not_reported_as_a_refusal(
     monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw)
     assert run("submit", tmp_path / "a.cose", "--gateway", "http://gateway.x.invalid").exit_code == status
+
+
+def test_a_rejection_has_the_outcomes_name_and_number(monkeypatch, tmp_path):
+    def submit(*_, **__):
+        raise RejectedStatement("rejected", {"detail": "CN-TRANSIT-1", "outcome_code": int(Outcome.POST_NOT_ALLOWED)})
+
+    client = SimpleNamespace(submit=submit)
+    monkeypatch.setattr("comity.nodes.cli.participant.open_client", lambda *_: nullcontext(client))
+    (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw)
+    shown = run("submit", tmp_path / "a.cose", "--gateway", "http://127.0.0.1:1")
+    assert (shown.exit_code, f"{Outcome.POST_NOT_ALLOWED.fact} 313" in shown.output) == (EXIT_FAILED, True)
 
 
 @contextmanager
