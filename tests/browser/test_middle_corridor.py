@@ -1,11 +1,12 @@
-"""One run of the demo `middle-corridor` serves the commands of docs/journeys.md and the console's journey screens."""
+"""One run of the demo `middle-corridor` serves the commands of docs/journeys.md, the console and the verify page."""
 
 import asyncio
 import json
 import re
 import shlex
 import shutil
-from contextlib import contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
 from urllib.parse import quote
 
 import pypdfium2
@@ -13,101 +14,167 @@ import pytest
 from playwright.sync_api import expect
 
 from comity.nodes.demo._middle_corridor import story
-from tests.browser.console_support import Computers, accessibility_faults, browsing, chromium, go, settled, sign
+from tests.browser.console_support import (
+    Computers,
+    accessibility_faults,
+    browsing,
+    chromium,
+    downloaded,
+    go,
+    page_without_gateway,
+    settled,
+    sign,
+)
 from tests.docs.documented_commands_support import ROOT
 from tests.nodes.cli_support import run
 
 PAGE = (ROOT / "docs" / "journeys.md").read_text()
 DEMO, ENTER, *COMMANDS = "".join(re.findall(r"(?s)```sh\n(.*?)```", PAGE)).splitlines()
+SAMPLE = ROOT / "docs" / "examples" / "transit-r048.xml"
 LOSS = re.compile(r"gross mass: 19,000\skg arrived, and 12,000\skg go on")
 
 
-class Console:
-    """People at Kazakhstan's gateway to Azerbaijan. They work in a thread, while the demo's event loop runs."""
+class People:
+    """Users of one browser. It has a thread of its own, because the demo's event loop runs in the test's."""
 
-    def __init__(self, west):
-        self.west, self.loop = west, asyncio.get_running_loop()
+    def __init__(self, stack):
+        self._thread = stack.enter_context(ThreadPoolExecutor(1))
+        browser = ExitStack()
+        stack.callback(lambda: self.do(browser.close).result())
+        self.computers = Computers(self.do(browser.enter_context, browsing()).result())
+        self.loop = None
+
+    def do(self, step, *arguments):
+        return self._thread.submit(step, *arguments)
+
+    async def meanwhile(self, step, *arguments):
+        self.loop = asyncio.get_running_loop()
+        return await asyncio.wrap_future(self.do(step, *arguments))
 
     @contextmanager
-    def page_of(self, role, participant):
-        side = self.west.home.name
-        with browsing() as browser:
-            computers = Computers(browser)
-            page = computers.open(f"{self.west.running.url(side)}/console/#try={role}&as={participant}")
-            with page.expect_request("**/v1/enrolments") as asked:
-                page.click("#try")
-            payload = {"key": bytes.fromhex(asked.value.post_data_json["key"]), "roles": [role]}
-            enrolling = self.west.say(f"{side}/registrar", "registry.enrol", participant, payload)
-            asyncio.run_coroutine_threadsafe(enrolling, self.loop).result()
-            settled(page)
-            yield page
-            assert computers.problems == []
+    def console(self, border, role, participant):
+        """Sign in at the gateway of the side that the goods leave."""
+        side = border.home.name
+        page = self.computers.open(f"{border.running.url(side)}/console/#try={role}&as={participant}")
+        with page.expect_request("**/v1/enrolments") as asked:
+            page.click("#try")
+        key = {"key": bytes.fromhex(asked.value.post_data_json["key"])}
+        kind, payload = ("rotate", key) if participant in border.keys else ("enrol", key | {"roles": [role]})
+        enrolling = border.say(f"{side}/registrar", f"registry.{kind}", participant, payload)
+        asyncio.run_coroutine_threadsafe(enrolling, self.loop).result()
+        settled(page)
+        yield page
+        page.context.close()
 
-    def lodge(self, certificate, openings):
-        with self.page_of("declarant", "kz/broker") as page:
+    def save_values(self, east, ucr, path):
+        with self.console(east, "declarant", east.declarant) as page:
+            go(page, f"#/declaration/{ucr}")
+            path.write_bytes(downloaded(page, "#next-leg button"))
+
+    def lodge(self, west, certificate, values):
+        with self.console(west, "declarant", "kz/broker") as page:
             go(page, "#/lodge")
-            page.set_input_files("#import", [openings, ROOT / "docs" / "examples" / "transit-r048.xml"])
+            page.set_input_files("#import", [values, SAMPLE])
             expect(page.locator("main")).to_contain_text("Choose one file, or one crossing certificate")
-            page.set_input_files("#import", [openings, certificate])
+            page.set_input_files("#import", [values, certificate])
             expect(page.locator("[name='content.consignor']")).to_have_value("Yili Fruit")
             ucr = page.input_value("[name=subject]")
             sign(page)
             return ucr
 
-    def answer(self, ucr):
-        with self.page_of("customs.officer", "kz-kgd/inspector") as page:
+    def answer(self, west, ucr, mrn):
+        with self.console(west, "customs.officer", "kz-kgd/inspector") as page:
             go(page, "#/decide")
             expect(page.locator("#citations li")).to_have_text([LOSS])
             assert accessibility_faults(page) == []
-            page.screenshot(path="/tmp/j_1.png")
-            page.click(f"#citations a[href='#/declaration/{quote(ucr, safe='')}']")
+            go(page, f"#/sign/escort.start/{mrn}")
+            expect(page.locator(".review")).to_contain_text(LOSS)
+            page.click(f".review a[href='#/declaration/{quote(ucr, safe='')}']")
             expect(page.locator("#previous-leg")).to_contain_text(LOSS)
             expect(page.locator("#previous-leg")).to_contain_text("comity.example/cn-kz")
-            page.screenshot(path="/tmp/j_2.png")
             page.click("#previous-leg a.button")
             page.fill("[name=note]", "Weighed again")
-            page.screenshot(path="/tmp/j_3.png")
             sign(page)
             go(page, "#/decide")
             expect(page.locator("#work")).to_be_visible()
             expect(page.locator("#citations")).to_have_count(0)
 
+    def verify(self, out):
+        page = page_without_gateway(self.computers)
+        page.goto("http://localhost/verify/index.html")
+
+        def report(name, count):
+            page.set_input_files("#files", out / "papers" / f"{name}.journey")
+            expect(page.locator(".report")).to_have_count(count)
+            return page.locator(".report").first
+
+        page.set_input_files("#files", out / "policy" / "kz-az.trust")
+        expect(page.locator("#policy")).to_contain_text("comity.example/kz-az")
+        expect(report("whole", 1)).to_have_class("report fails")
+        page.set_input_files("#files", out / "policy" / "cn-kz.trust")
+        expect(page.locator("#other-ledgers")).to_contain_text("comity.example/cn-kz")
+        expect(report("whole", 2)).to_have_class("report holds")
+        short = report("short", 3)
+        expect(short).to_have_class("report fails")
+        expect(short).to_contain_text("gross mass: 19000 kg arrived, and 12000 kg go on")
+
 
 @pytest.fixture
-def with_people(monkeypatch):
-    """The consignment that loses 7 t is declared and answered in the console. Return the steps that were taken there."""
+def people():
     chromium()
-    declare_onward, check_queues, taken = story._declare_onward, story._check_queues, []
+    with ExitStack() as stack:
+        people = People(stack)
+        yield people
+    assert people.computers.problems == []
+
+
+@pytest.fixture
+def steps(monkeypatch, people):
+    """The consignment that loses 7 t is declared and answered in the console. Return the steps taken there."""
+    enter, declare_onward, check_queues, taken = story._enter, story._declare_onward, story._check_queues, []
+
+    async def cross(demo, east, consignment):
+        await enter(demo, east, consignment)
+        if consignment.name == "short":
+            values = consignment.file(demo, "-1.json")
+            await people.meanwhile(people.save_values, east, f"CN-APPLES-{consignment.serial}", values)
+            taken.append("saved")
 
     async def declare(demo, west, consignment):
         if consignment.name != "short":
             return await declare_onward(demo, west, consignment)
-        files = [consignment.file(demo, suffix) for suffix in ("-1.crossing", "-1.openings")]
-        consignment.onward_ucr = await asyncio.to_thread(Console(west).lodge, *files)
+        files = [consignment.file(demo, suffix) for suffix in ("-1.crossing", "-1.json")]
+        consignment.onward_ucr = await people.meanwhile(people.lodge, west, *files)
         taken.append("lodged")
         return await west.release(consignment.onward_ucr, consignment.serial)
 
     async def check(west, whole, short):
         found = await check_queues(west, whole, short)
-        await asyncio.to_thread(Console(west).answer, short.onward_ucr)
+        await people.meanwhile(people.answer, west, short.onward_ucr, short.onward_mrn)
         taken.append("answered")
         return found
 
+    monkeypatch.setattr(story, "_enter", cross)
     monkeypatch.setattr(story, "_declare_onward", declare)
     monkeypatch.setattr(story, "_check_queues", check)
     return taken
 
 
 @pytest.mark.processes
-def test_two_consignments_cross_two_ledgers_and_the_page_can_be_followed(tmp_path, monkeypatch, with_people):
+def test_two_consignments_cross_two_ledgers_and_the_page_can_be_followed(tmp_path, monkeypatch, people, steps):
     monkeypatch.chdir(tmp_path)
     played = run(*shlex.split(DEMO)[1:])
-    assert (played.exit_code, with_people) == (0, ["lodged", "answered"]), played.output
+    assert (played.exit_code, steps) == (0, ["saved", "lodged", "answered"]), played.output
     out = tmp_path / ENTER.removeprefix("cd ")
     monkeypatch.chdir(out)
-    assert [each["result"] for each in json.loads((out / "report.json").read_text())["journeys"]] == ["holds", "differs"]
+    assert [each["result"] for each in json.loads((out / "report.json").read_text())["journeys"]] == [
+        "holds",
+        "differs",
+    ]
 
-    shutil.copy(ROOT / "docs" / "examples" / "transit-r048.xml", out)
+    people.do(people.verify, out).result()
+
+    shutil.copy(SAMPLE, out)
     for line in COMMANDS:
         command, _, failure = line.partition("# exits with 1: ")
         result = run(*shlex.split(command)[1:])

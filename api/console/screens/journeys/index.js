@@ -97,10 +97,12 @@ function AnswerForm({ found: present }) {
   });
   return html`
     <${Card} class="narrow" title=${resultText(found)}>
-      <${Findings} found=${found} />
-      <${SignForm} form=${form} build=${build} cancel=${href("declaration", found.subject)}>
-        <${TextField} form=${form} name="note" label=${t("citation.note")} hint=${t("form.lasting")} maxLength=${200} />
-      <//>
+      <div class="stack">
+        <${Findings} found=${found} />
+        <${SignForm} form=${form} build=${build} cancel=${href("declaration", found.subject)}>
+          <${TextField} form=${form} name="note" label=${t("citation.note")} hint=${t("form.lasting")} maxLength=${200} />
+        <//>
+      </div>
     <//>
   `;
 }

@@ -29,6 +29,7 @@ import { useState } from "../../vendor/hooks.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
 import { mayPass, secondLanguage } from "../fleet/pass.js";
+import { CitationNotices } from "../journeys/movement.js";
 import { eventsOfTasks, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import { capitalised, movementHeadline, whereabouts } from "./describe.js";
@@ -111,12 +112,14 @@ function Cargo({ declaration, caller }) {
   `;
 }
 
-function Body({ view: { record, history }, caller }) {
+function Body({ view, caller }) {
+  const { record, history } = view;
   const declarations = useSource(declarationsSource(record), DECLARATIONS_MAX_AGE_MS).data ?? [];
   const breach = ({ kind, subject }) => html`<div>${capitalised(word("finding", kind))} ${subject}</div>`;
   return html`
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
+    <${CitationNotices} view=${view} />
     <${Obstacles} record=${record} />
     <${Journey} record=${record} />
     <${Findings} record=${record} />
@@ -215,6 +218,7 @@ profiles.set("escort", {
   title: (subject) => `${t("movement")} ${subject}`,
   list: () => ({ href: href("trucks"), label: t("nav.movements") }),
   Body,
+  About: CitationNotices,
   Side,
   Actions,
   Advice: Alerts,
