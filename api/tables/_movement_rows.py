@@ -6,11 +6,12 @@ from typing import Any
 
 from comity.api.tables._rows import Rows, Source, joined, time_or_none
 from comity.api.tables._schema import ACCOUNT_COLUMNS, Row, time_text
-from comity.contracts.escort._account import CROSSED, account_of
+from comity.contracts.escort._account import CROSSED, RETURNED, account_of, last_handover
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Finding, Reading, Timeline
 from comity.contracts.queries._figures.crossings import crossing_of, route_of
+from comity.contracts.queries._figures.loads import returned_g
 from comity.contracts.queries._timeline_dwell import border_wait
 from comity.ledger.statement import Statement
 
@@ -62,15 +63,17 @@ def _account_columns(record: Movement) -> dict[str, dict[str, int]]:
         columns = accounts[entry.ucr]
         if entry.crossed:
             columns["breach_g" if entry.breach else "crossed_g"] += entry.mass_g
-        if entry.status != CROSSED and (name := f"{entry.status}_g") in columns:
+        if entry.status not in (CROSSED, RETURNED) and (name := f"{entry.status}_g") in columns:
             columns[name] += entry.mass_g
+    for ucr, mass_g in returned_g(record).items():
+        accounts[ucr]["returned_g"] = mass_g
     return accounts
 
 
 def _crossing(record: Movement, timeline: Timeline) -> Row:
     route, crossing = route_of(record), crossing_of(record)
     arrival_ms, wait_ms = border_wait(record)
-    handover = next((each for each in timeline.custody if each.authority == record.plan.destination), None)
+    handover = None if crossing is None else last_handover(record.plan, timeline)
     return {
         "exit_code": route.exit_post,
         "entry_code": route.entry_post,

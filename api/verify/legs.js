@@ -83,7 +83,8 @@ function transportOf(mrn, value, timeline) {
     masses_g.set(ucr, (masses_g.get(ucr) ?? 0) + left_g);
     if (crossed && left_g) crossed_g.set(ucr, (crossed_g.get(ucr) ?? 0) + left_g);
   }
-  const crossed_ms = timeline.custody.find(({ authority }) => authority === timeline.destination)?.happened_ms ?? null;
+  const isAbroad = (at) => timeline.custody[at]?.authority === timeline.destination;
+  const crossed_ms = timeline.custody.findLast((_, at) => isAbroad(at) && !isAbroad(at - 1))?.happened_ms ?? null;
   return {
     mrn,
     masses_g,

@@ -20,6 +20,7 @@ from comity.contracts.escort.timeline import (
     PLANNED,
     TAKEN_OFF,
     UNDER_WAY,
+    CustodyPeriod,
     Lot,
     Timeline,
 )
@@ -62,8 +63,20 @@ def account(plan: Plan, timeline: Timeline) -> list[Entry]:
 
 
 def crossed_at_ms(plan: Plan, timeline: Timeline) -> int | None:
-    """Return when the destination side got custody, or None if it never had it."""
-    return next((each.happened_ms for each in timeline.custody if each.authority == plan.destination), None)
+    """Return when the destination side last got custody, or None if it never had it."""
+    handover = last_handover(plan, timeline)
+    return None if handover is None else handover.happened_ms
+
+
+def last_handover(plan: Plan, timeline: Timeline) -> CustodyPeriod | None:
+    """Return the period that began the latest stay abroad. After a ruling `departing`, a truck can cross again."""
+    handover = None
+    for period in reversed(timeline.custody):
+        if period.authority == plan.destination:
+            handover = period
+        elif handover is not None:
+            break
+    return handover
 
 
 def _parts(plan: Plan, timeline: Timeline, lot: Lot) -> Iterator[tuple[str, str, int, bool]]:

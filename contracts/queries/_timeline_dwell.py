@@ -6,7 +6,7 @@ needs no rule of its own here.
 
 Guarantee: the result for a statement is the same whether it is read from the state after its block or from any later
 state. A validator can therefore rebuild its index from the present records. The one exception is a movement with so
-many findings that its record has dropped one that delayed an offer.
+many findings that its record has dropped one that delayed an offer, or so many rulings that it has dropped one.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import AT_BORDER, Movement, decode_movement, movement_key
 from comity.contracts.escort.timeline import MAX_STEPS_KEPT, Step, Timeline
 from comity.contracts.kernel.working_set import cached_record
+from comity.contracts.queries._figures.steps import HANDOVER_ANNULLED, RULED_DEPARTING, counted_steps
 from comity.contracts.queries._timelines import keeps_timelines
 from comity.contracts.queries.dwell import (
     BORDER_NOT_WAIVED,
@@ -42,7 +43,10 @@ _WAIVERS_COUNTED = 16
 _TRUCK, _GATE = "truck_at_border", "gate_at_border"
 # These come before every interval and end none, so they need no recount.
 _NOT_COUNTED = frozenset(f"escort.{event}" for event in ("position", "plan", "load", "seal", "start"))
-_OFFER_ENDS = ("offer_lapsed", "offer_withdrawn", "rerouted")
+# After these the truck is still at the border, and needs a new offer.
+_OFFER_VOIDED = ("offer_lapsed", "offer_withdrawn", RULED_DEPARTING)
+_OFFER_ENDS = (*_OFFER_VOIDED, "rerouted")
+_ACCEPTED = ("handed_over", HANDOVER_ANNULLED)
 
 
 class _Span(NamedTuple):
@@ -55,9 +59,9 @@ class _Span(NamedTuple):
 
 
 _SPANS = {
-    "offer": _Span((_TRUCK, _GATE, "handover_refused"), ("offered",), ("rerouted",)),
-    "answer": _Span(("offered",), ("handed_over", "disputed", "handover_refused"), _OFFER_ENDS),
-    "dispute": _Span(("disputed",), ("handed_over",), (*_OFFER_ENDS, "handover_refused")),
+    "offer": _Span((_TRUCK, _GATE, "handover_refused", *_OFFER_VOIDED), ("offered",), ("rerouted", *_ACCEPTED)),
+    "answer": _Span(("offered",), (*_ACCEPTED, "disputed", "handover_refused"), _OFFER_ENDS),
+    "dispute": _Span(("disputed",), _ACCEPTED, (*_OFFER_ENDS, "handover_refused")),
     "border": _Span((_TRUCK, _GATE), ("handed_over",), ("rerouted",), restarts=False),
     "approach": _Span(("handed_over",), ("arrived",)),
     "unloading": _Span(("arrived",), ("unloaded", "partly_unloaded")),
@@ -84,6 +88,8 @@ def _spans(steps: Iterable[Step]) -> Iterator[tuple[str, int, Step]]:
     reported: dict[str, int] = {}
     for step in sorted(steps, key=_happened_ms):
         what = step.what
+        if what == RULED_DEPARTING and ("offer" in began or "border" not in began):
+            continue  # the truck is waiting for an offer already, or is not at the border
         if what == "rerouted":
             reported.clear()
         elif what in (_TRUCK, _GATE):
@@ -133,7 +139,7 @@ def _waits(record: Movement, timeline: Timeline, steps: Sequence[Step], time_ms:
 
 def border_wait(record: Movement) -> tuple[int | None, int | None]:
     """Return when a movement reached the border, and its `border` interval in ms. Each is None until it is known."""
-    steps = [step for step in timeline_of(record).steps[:_STEPS_READ] if step.what in _SPANS_OF and not step.void]
+    steps = [step for step in counted_steps(timeline_of(record), _STEPS_READ) if step.what in _SPANS_OF]
     for name, began_ms, step in _spans(steps):
         if name == "border":
             return began_ms, step.happened_ms - began_ms
@@ -155,7 +161,7 @@ def _post_at(record: Movement, timeline: Timeline, side: str, recorded_ms: int) 
 def _intervals(record: Movement, step_count: int, time_ms: int, waivers_ms: Sequence[int] = ()) -> list[_Interval]:
     """Return the intervals within a movement's first steps, as of a block time."""
     timeline = timeline_of(record)
-    steps = [step for step in timeline.steps[:step_count] if step.what in _SPANS_OF and not 0 < step.void <= time_ms]
+    steps = [step for step in counted_steps(timeline, step_count, time_ms) if step.what in _SPANS_OF]
     spans = list(_waits(record, timeline, steps, time_ms))
     compared = BORDER_WAIVED if waivers_ms else BORDER_NOT_WAIVED
     spans += [(compared, *each[1:]) for each in spans if each[0] == "border"]

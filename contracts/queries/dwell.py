@@ -66,7 +66,7 @@ INTERVALS: dict[str, Interval] = {
     ),
     "offer": Interval(
         (DEPARTURE,),
-        "the second of the two `reach_border`, or `refuse_handover`",
+        "the second of the two `reach_border`, `refuse_handover`, or whatever else ends an offer",
         "the next `offer`",
     ),
     "answer": Interval(

@@ -12,6 +12,8 @@ from typing import Any, NamedTuple
 
 from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.v3.net_mass import net_masses
+from comity.contracts.escort.record import Movement
+from comity.contracts.queries._figures.loads import arrived_trucks
 from comity.contracts.queries._figures.trade import BILATERAL, SEVERAL, TRANSIT, trade_lines
 from comity.contracts.queries.lists import TradeShare
 
@@ -69,26 +71,36 @@ class GoodsTotal(NamedTuple):
     values: dict[str, int]  # by currency, in its smallest unit
 
 
-def goods_of(records: Iterable[Any], first_month: str, last_month: str, flow: str = BILATERAL) -> list[GoodsTotal]:
-    """Sum the declarations that `trade_of` counts by full HS code, origin and destination."""
+def goods_of(
+    records: Iterable[Any],
+    first_month: str,
+    last_month: str,
+    flow: str = BILATERAL,
+    movements: Iterable[Movement] | None = None,
+) -> list[GoodsTotal]:
+    """Sum the declarations that `trade_of` counts by full HS code, origin and destination.
+
+    Without the ledger's `movements`, the trucks are a declaration's exits, which include those lost abroad.
+    """
+    arrived = None if movements is None else arrived_trucks(movements)
     sums: dict[tuple[str, str, str, str], list[int]] = {}
     values: dict[tuple[str, str, str, str], Counter[str]] = {}
     for record in records:
         lines = trade_lines(record)
         if not lines or lines[0].flow != flow or not first_month <= lines[0].month <= last_month:
             continue
-        content = record.content
+        content, trucks = record.content, record.exits if arrived is None else arrived[record.ucr]
         for hs, (mass_g, value) in _by_code(content).items():
             group = (lines[0].month, hs, content.origin, content.destination)
-            counts = (1, mass_g, record.exits, int(bool(value)))
+            counts = (1, mass_g, trucks, int(bool(value)))
             before = sums.get(group, [0] * len(counts))
             sums[group] = [old + new for old, new in zip(before, counts, strict=True)]
             values.setdefault(group, Counter()).update(value)
     found = []
     for group in sorted(sums):
-        declarations, mass_g, movements, valued = sums[group]
+        declarations, mass_g, trucks, valued = sums[group]
         of_currencies = dict(sorted(values[group].items()))
-        found.append(GoodsTotal(*group, declarations, mass_g, movements, valued, of_currencies))
+        found.append(GoodsTotal(*group, declarations, mass_g, trucks, valued, of_currencies))
     return found
 
 

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 
 from tests.api.tables.log_support import QUERIES, built
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN_SYSTEM, T
+from tests.contracts.escort.v4.post_support import CN_SYSTEM, MINUTE, T
 from tests.contracts.escort.v5.border_support import CITES
 from tests.contracts.escort.v5.checks_support import end_truthfully
 from tests.contracts.escort.v5.day_support import AMPLE, CARELESS, SECOND, Day, _last_day
@@ -21,8 +21,8 @@ from tests.figures.ledger_support import (
     ChainedBorder,
 )
 
-WHEAT, MACHINES, BARLEY = "1001", "8433", "1003"
-STEPS = 60
+WHEAT, MACHINES, BARLEY, TRACTORS = "1001", "8433", "1003", "8701"
+STEPS, UNCOMPARED_TONNES = 60, 18
 
 
 class TwoPosts(ChainedBorder):
@@ -47,15 +47,37 @@ class TradingDay(Day):
         consignments = {ucr: Consignment(tonnes, share, share) for ucr, (tonnes, share) in goods.items()}
         self.world = World(consignments, [Certificate(name, AMPLE, [*goods], expires_ms)], False)
         post.declare(11, destination="MN")
+        self.declare_without_net_mass()
         post._numbers = self.numbers = itertools.count(100)
         self.offline, self.backlog, self.misreadings, self.acknowledged = set(), [], set(), set()
         self.log, self.broken, self._views = [], [], {}
         self.imports = {}  # by number: UCR, heading and tonnes
 
+    def declare_without_net_mass(self):
+        """This export and its import must not show in the mirror's comparison."""
+        item = {"hs": f"{TRACTORS}90", "description": "tractor", "quantities": [{"amount": "1", "unit": "H87"}]}
+        figures = {"goods": [{"hs": item["hs"], "mass_g": UNCOMPARED_TONNES * T}]}
+        payload = {"number": c.make_cn_number(99), "figures": figures}
+        self.post.do("declaration.declare_import", CN_SYSTEM, self.post.declare(20, goods=[item]), payload)
+
     def act(self):
         super().act()
         if self.chance(0.15):
             self.declare_import()
+        if self.chance(0.05):
+            self.hand_over_again()
+
+    def hand_over_again(self):
+        """Both sides put a truck that has just crossed back at the line, from where it may cross again."""
+        truck = self.pick("abroad")
+        if not truck or self.offline or self.view(truck)["state"] != "handed_over" or self.view(truck)["flags"]:
+            return
+        self.post.wait(6 * MINUTE)
+        self.rule(truck, "departing")
+        truck.place, truck.crossed, truck.crossed_ms, truck.faults = "line", Counter(), 0, set()
+        truck.put_back_ms = self.post.now_ms
+        self.post.wait(6 * MINUTE)
+        self.drive_to_the_far_gate(truck)
 
     def declare_import(self):
         """An importer states its own heading and mass. Sometimes the number is corrected, or it is cancelled."""

@@ -27,6 +27,7 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     T,
 )
+from tests.figures.day_support import query_tables
 from tests.figures.ledger_support import (
     BAKETU,
     BAKHTY,
@@ -249,6 +250,86 @@ async def test_the_mirror_shows_the_importers_heading_and_compares_only_stated_m
     ]
     assert [(each["ucr"], each["share_g"]) for each in listed["declarations"]] == [(compared, 29 * T)]
     assert [each["share_g"] for each in year["declarations"]] == [30 * T, 20 * T]
+
+
+async def test_the_mirror_leaves_out_an_export_that_omits_a_net_mass(tmp_path):
+    p = ChainedBorder()
+    bare = {"hs": "100199", "description": "wheat", "quantities": [{"amount": "1", "unit": "H87"}]}
+    exports = ({"goods": [bare]}, {"goods": [bare | {"mass_g": 5 * T}, bare]}, {"goods": [bare], "net_mass_g": 19 * T})
+    for number, content in enumerate(exports, 900):
+        payload = {"number": c.make_cn_number(number), "figures": {"goods": [{"hs": "100199", "mass_g": 18 * T}]}}
+        p.do("declaration.declare_import", CN_SYSTEM, p.declare(20, **content), payload)
+    async with gateway_of(p) as ask:
+        (found,) = (await ask("statistics/mirror", **MONTHS))["figures"]
+    assert [found[name] / T for name in ("declared_g", "imported_g", "compared_g")] == [24, 18, 19]
+    assert [row[5:] for row in query_tables(p, tmp_path)["mirror-by-month"]] == [(24, 18, 19)]
+
+
+async def minutes_of(ask, interval):
+    passages = (await ask("statistics/dwell/passages", interval=interval, **DAYS))["passages"]
+    return sorted({each["took_ms"] // 60_000 for each in passages})
+
+
+@pytest.mark.parametrize("escort", [4, 5])
+async def test_a_truck_that_is_ruled_back_crosses_with_its_next_handover(escort, tmp_path):
+    p = ChainedBorder(escort)
+    midnight_ms = (day_of(p.now_ms) + 1) * DAY_MS
+    p.now_ms = midnight_ms - 5 * 60_000
+    again, turned_back = p.trip(p.declare(), "arrived"), p.trip(p.declare(), "handed_over")
+    for mrn in (again, turned_back):
+        p.rule(mrn, "departing")
+    p.do("turn_back", KZ, turned_back, WHY)
+    async with gateway_of(p) as ask:
+        assert ((await ask("statistics/traffic", **DAYS))["trucks"], await crossed_tonnes(ask)) == (0, {})
+        assert (await minutes_of(ask, "border"), await minutes_of(ask, "approach")) == ([], [])
+    p.wait(10 * 60)
+    assert p.offer_and_accept(again)
+    async with gateway_of(p) as ask:
+        (day,) = (await ask("statistics/traffic", **DAYS))["figures"]
+        assert (day["day"], day["trucks"], day["mass_g"]) == (date_text(day_of(midnight_ms)), 1, 30 * T)
+        assert [await minutes_of(ask, name) for name in ("offer", "answer", "border")] == [[0, 10], [0], [10]]
+        assert await ask("statistics/dwell", **DAYS) == commands_of(p, tmp_path)("dwell", **DAYS)
+    with built(tmp_path, p.entries()) as database:
+        columns = ("handed_over_at", "handover_recorded_at", "crossed_g")
+        found = {row["mrn"]: [row[name] for name in columns] for row in rows(database, "movements")}
+    crossed_at = time_text(p.movement(again).custody.since_ms)
+    assert found == {again: [crossed_at, crossed_at, 30 * T], turned_back: [None] * 3}
+
+
+@pytest.mark.parametrize("end", ["amendment", "ruling", "backdated ruling", "lapse"])
+async def test_the_wait_for_a_new_offer_is_the_turn_of_the_departure_side(end):
+    p = ChainedBorder()
+    mrn = p.trip(p.declare(), "offered")
+    if end == "amendment":
+        p.do("amend", KZ, mrn, {"vehicle": "KZ/983TTT18", **WHY})
+    elif end == "lapse":
+        p.wait(p.movement(mrn).deadline_s - p.now_ms // 1000 + 1)
+    else:
+        p.rule(mrn, "departing", happened_ms=p.now_ms - (0 if end == "ruling" else 1500))
+    p.wait(3 * 60)
+    p.rule(mrn, "departing")  # it is waiting already, so this changes nothing
+    p.wait(3 * 60)
+    p.do("offer", GATE, mrn, p.weighed(mrn, 45))
+    p.wait(2 * 60)
+    p.do("accept", FAR, mrn, p.weighed(mrn, 45))
+    async with gateway_of(p) as ask:
+        assert (await minutes_of(ask, "offer"), await minutes_of(ask, "answer")) == ([0, 6], [2])
+
+
+def test_lost_goods_have_not_arrived_and_goods_that_never_left_have_not_returned(tmp_path):
+    p = ChainedBorder()
+    ucr = p.declare(300)
+    _, _, _, lost = (p.trip(ucr, until) for until in ("discharged", "arrived", "handed_over", "handed_over"))
+    p.rule(lost, "lost")
+    p.rule(p.trip(ucr, "arrived"), "departing")
+    p.rule(came_back := p.trip(ucr, "discharged"), "returned")
+    for until in ("planned", "sealed"):
+        p.do("refuse_start", KZ, p.trip(ucr, until), WHY)
+    p.do("turn_back", KZ, turned_back := p.trip(ucr, "at_border"), WHY)
+    assert [each["movements"] for each in commands_of(p, tmp_path)("trade", "--goods", **MONTHS)["figures"]] == [2]
+    with built(tmp_path, p.entries()) as database:
+        returned_g = {row["mrn"]: row["returned_g"] for row in rows(database, "loads") if row["returned_g"]}
+    assert returned_g == {turned_back: 30 * T, came_back: 30 * T}
 
 
 async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():

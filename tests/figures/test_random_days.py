@@ -7,7 +7,7 @@ import pytest
 from comity.nodes.execution.state_lists import AT, PREFIX, StateLists
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import T
-from tests.figures.day_support import MACHINES, date_of, played_day, query_tables
+from tests.figures.day_support import MACHINES, TRACTORS, UNCOMPARED_TONNES, date_of, played_day, query_tables
 from tests.figures.ledger_support import (
     BAKETU,
     BAKHTY,
@@ -54,7 +54,7 @@ async def check_trade(day, ask, command, sql, months):
     trade, declared = await ask("statistics/trade", **months), day.declared(day.world.consignments)
     assert trade == command("trade", **months)
     assert tonnes_by(trade["figures"], "heading", "declared_g") == declared
-    assert {row[0]: row[3] for row in sql["tonnes-by-heading"]} == declared
+    assert {row[0]: row[3] for row in sql["tonnes-by-heading"] if row[3]} == declared
     transit = await ask("statistics/trade", transit=True, **months)
     assert tonnes_by(transit["figures"], "heading", "declared_g") == {MACHINES: 11}
 
@@ -78,9 +78,10 @@ async def check_trade(day, ask, command, sql, months):
             listed = await ask("declarations", month=months["from"], heading=heading, amount=amount)
             total_g = sum(row[amount] for row in mirror if heading in ("", row["heading"]))
             shares_g = [each["share_g"] for each in listed["declarations"]]
-            assert (sum(shares_g), all(shares_g)) == (total_g, True), (amount, heading)
+            without_mass = int(amount == "declared_g" and heading in ("", TRACTORS))  # it counts as a declaration
+            assert (sum(shares_g), shares_g.count(0)) == (total_g, without_mass), (amount, heading)
     assert [row[5:] for row in sql["mirror-by-month"]] == [(declared.total(), imported.total(), compared.total())]
-    assert sql["imported"] == [(len(day.imports), imported.total() * T)]
+    assert sql["imported"] == [(len(day.imports) + 1, (imported.total() + UNCOMPARED_TONNES) * T)]
 
 
 async def check_waits(day, ask, command, sql, days):

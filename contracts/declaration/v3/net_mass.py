@@ -18,11 +18,20 @@ def net_masses(content: Content, digits: int, several: str) -> dict[str, int]:
     An item without a net mass counts with a mass among its quantities. Items without either share what is left of the
     whole's net mass, or count as 0: a gross mass is never reported as net.
     """
+    return _net_masses(content, digits, several)[0]
+
+
+def states_net_mass(content: Content) -> bool:
+    """Return whether `net_masses` covers every item, so that its sum is the net mass of the whole."""
+    return _net_masses(content, 0, "")[1]
+
+
+def _net_masses(content: Content, digits: int, several: str) -> tuple[dict[str, int], bool]:
     payload = {} if content.extended is None else content.payload()
     if content.listed is not None:  # its items are beside the ledger: only their mass together is known here
         codes = {hs[:digits] for hs in content.listed.hs}
         mass_g = payload.get("net_mass_g") or max(content.listed.mass_g, _listed_quantities_g(payload))
-        return {codes.pop() if len(codes) == 1 else several: mass_g}
+        return {codes.pop() if len(codes) == 1 else several: mass_g}, mass_g > 0
     by_item = [goods.mass_g for goods in content.goods]
     if not all(by_item):
         derived = [item_quantities(item).get(KILOGRAM, 0) // _MILLIGRAMS_PER_GRAM for item in payload["goods"]]
@@ -36,7 +45,7 @@ def net_masses(content: Content, digits: int, several: str) -> dict[str, int]:
     if unknown and rest_g > 0:
         code = unknown.pop() if len(unknown) == 1 else several
         masses[code] = masses.get(code, 0) + rest_g
-    return masses
+    return masses, not unknown or rest_g > 0
 
 
 def _listed_quantities_g(payload: Mapping[str, Any]) -> int:

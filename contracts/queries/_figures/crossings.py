@@ -7,11 +7,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from comity.contracts.escort._account import account, crossed_at_ms
+from comity.contracts.escort._account import account, last_handover
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import Timeline
 from comity.contracts.kernel.identifiers import parse_vehicle
+from comity.contracts.queries._figures.steps import departing_rulings
 from comity.contracts.queries.dwell import date_text, day_of, post_code
 
 
@@ -64,12 +65,16 @@ def route_of(record: Movement) -> Route:
 
 
 def crossing_of(record: Movement) -> Crossing | None:
-    """Return a movement's crossing, at the time when it happened, or None if it has not crossed."""
+    """Return a movement's crossing, at the time of its last handover, or None if it has not crossed."""
     plan, timeline = record.plan, timeline_of(record)
-    crossed_ms = crossed_at_ms(plan, timeline)
-    if crossed_ms is None:
+    handover = last_handover(plan, timeline)
+    if handover is None:
         return None
+    crossed_ms = handover.happened_ms
     mass_g = sum(entry.mass_g for entry in account(plan, timeline) if entry.crossed)
+    is_annulled = any(each.recorded_ms >= handover.recorded_ms for each in departing_rulings(timeline))
+    if is_annulled and not mass_g and timeline.custody[-1].authority == plan.departure:
+        return None
     return Crossing(plan.mrn, route_of(record), crossed_ms, _vehicle_at(record, timeline, crossed_ms), mass_g)
 
 

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from comity.contracts.declaration.additions import CANCELLED
 from comity.contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity.contracts.declaration.record import ACCEPTED, CLEARED, NONE, RELEASED, UNDER_CONTROL, Declaration
-from comity.contracts.declaration.v3.net_mass import net_masses
+from comity.contracts.declaration.v3.net_mass import net_masses, states_net_mass
 
 HEADING_DIGITS = 4
 # Used instead of a heading for a goods list that has several.
@@ -30,7 +30,7 @@ class TradeSums(NamedTuple):
     recognised: int
     recognised_g: int
     contested_g: int  # the partner has refused, suspended or withdrawn its recognition
-    compared_g: int  # declared, where the importer has stated its own masses
+    compared_g: int  # declared, where exporter and importer have both stated all their masses
     imported_g: int  # by the importer, under the importer's heading
 
     @property
@@ -100,8 +100,10 @@ def import_items(figures: Mapping[str, Any] | None) -> list[tuple[str, int]] | N
 
 
 def _imported_masses(record: Declaration) -> Counter[str]:
-    """Return the importer's grams by heading. If a mass is missing, return none: the sum would look like a loss."""
+    """Return the importer's grams by heading; none if either side omits a mass, which would look like a difference."""
     masses = Counter[str]()
+    if not record.imports or not states_net_mass(record.content):
+        return masses
     for each in record.imports:
         if each.state == CANCELLED:
             continue

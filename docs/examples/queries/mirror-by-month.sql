@@ -1,5 +1,5 @@
 -- Mirror statistics by month, without transit. Set compared_t beside imported_t: both cover only the declarations
--- for which the other side's importers have stated their masses.
+-- for which both the exporter and the other side's importers have stated every net mass.
 SELECT month, home, partner,
        count(DISTINCT ucr) AS declarations,
        count(DISTINCT CASE WHEN recognised = 1 THEN ucr END) AS recognised,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -70,7 +71,7 @@ def trade_command(
         checkpoint = read_archive(directory, policy_path, size, state.read)
         year = datetime.datetime.fromtimestamp(state.last_time_ms // 1000, datetime.UTC).year
         begins, ends = months or (f"{year}-01", f"{year}-12")
-        total = trade.goods_of if by_goods else trade.trade_of
+        total = partial(trade.goods_of, movements=state.records("escort")) if by_goods else trade.trade_of
         check_post(post, state)
         carried = declarations_at(state.records("escort"), post) if post else ()
         records = (each for each in state.records("declaration") if not post or each.ucr in carried)

@@ -18,7 +18,7 @@ def check_truck(day, truck):
     view, expect = day.view(truck), day.expect
     breaches = {each["kind"] for each in view["breaches"]}
     if day.is_handed_over(truck):
-        recorded_ms = next(each["happened_ms"] for each in view["custody_periods"] if each["authority"] == "cn-gacc")
+        recorded_ms = day.recorded_crossing_ms(truck)
         expect("true times", abs(recorded_ms - truck.crossed_ms) <= CLOCK_TOLERANCE_MS, truck.mrn, recorded_ms)
         expect("lawful", {BREACHES[each] for each in truck.faults - {"suspect"}} <= breaches, truck.mrn, truck.faults)
     possible = {BREACHES[each] for each in truck.faults - {"suspect"}} | ({"document"} if truck.uncertified else set())

@@ -90,8 +90,14 @@ class Day:
         raw = self.post.state.records[movement_key(truck.mrn)]
         return self._views.get(raw) or self._views.setdefault(raw, self.post.view(truck.mrn))
 
+    def recorded_crossing_ms(self, truck):
+        abroad_ms = (
+            each["happened_ms"] for each in self.view(truck)["custody_periods"] if each["authority"] == "cn-gacc"
+        )
+        return next((each for each in abroad_ms if each > truck.put_back_ms), None)
+
     def is_handed_over(self, truck):
-        return any(each["authority"] == "cn-gacc" for each in self.view(truck)["custody_periods"])
+        return self.recorded_crossing_ms(truck) is not None
 
     def expect(self, check, holds, *about):
         if not holds:

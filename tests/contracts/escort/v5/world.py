@@ -44,6 +44,7 @@ class Truck:
     started_ms: int = 0
     most_tonnes: int = 0  # that it ever carried
     crossed_ms: int = 0
+    put_back_ms: int = 0  # when both sides put it back at the line after a crossing
     is_inspected: bool = False  # with the load that it has now
     is_suspect: bool = False  # an inspection found something, and no officer has looked into it
     faults: set[str] = field(default_factory=set)  # of its crossing, beyond doubt
