@@ -1,12 +1,13 @@
 """The screens show the figures of a random day as the model of the goods, the commands and the tables have them."""
 
-import asyncio
 import csv
 import io
 import re
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from urllib.parse import parse_qsl, urlsplit
 
+import pytest
+from anyio.from_thread import start_blocking_portal
 from playwright.sync_api import expect
 
 from comity.contracts.queries._timeline_dwell import border_wait
@@ -18,18 +19,42 @@ from tests.figures.ledger_support import KHORGOS, commands_of, gateway_of
 BASELINES = {KHORGOS: (5_400_000, "<b>survey</b>")}
 
 
-def answer_figures_from(page, border):
-    """The demo's gateway serves the console, and a gateway of the day's ledger answers for the figures."""
+def answering_with(answer):
+    def handle(route):
+        url = urlsplit(route.request.url)
+        route.fulfill(json=answer(url.path.removeprefix("/v1/"), **dict(parse_qsl(url.query))))
 
-    async def fetch(url):
-        async with gateway_of(border, baselines=BASELINES) as ask:
-            return await ask(url.path.removeprefix("/v1/"), **dict(parse_qsl(url.query)))
+    return handle
 
-    def answer(route):
-        with ThreadPoolExecutor(1) as thread:  # Playwright's own loop runs in this one
-            route.fulfill(json=thread.submit(asyncio.run, fetch(urlsplit(route.request.url))).result())
 
-    page.route(re.compile(r"/v1/(statistics/|.*[?&]post=)"), answer)
+def enter(computers, corridor, answers):
+    """Sign in, with the requests that match a pattern answered by its function. Nothing is preloaded before that."""
+    page = computers.open(f"{corridor.running.console('kz-kgd')}#try=customs.officer&to=help")
+    for pattern, answer in answers.items():
+        page.route(re.compile(pattern), answering_with(answer))
+    page.click("#try")
+    settled(page)
+    return page
+
+
+@pytest.fixture
+def day():
+    """The first random day with imports, on which trucks were timed at one post and crossed at the other too."""
+    for day in map(played_day, range(50)):
+        waits = [border_wait(day.post.movement(each.mrn))[1] for each in day.crossed(KHORGOS)]
+        if day.imports and any(waits) and len(waits) < len(day.crossed()):
+            return day
+    raise AssertionError("no such day")
+
+
+@pytest.fixture
+def ask(day):
+    """Asks a gateway of the day's ledger. It needs its own thread, because Playwright's loop runs in this one."""
+    with (
+        start_blocking_portal() as portal,
+        portal.wrap_async_context_manager(gateway_of(day.post, baselines=BASELINES)) as ask,
+    ):
+        yield lambda path, **query: portal.call(partial(ask, path, **query))
 
 
 def download(page, scope="main"):
@@ -41,24 +66,12 @@ def stat(page, label):
     return page.locator(".stat", has=page.locator(".stat-label", has_text=re.compile(f"^{label}$")))
 
 
-def day_at_both_posts():
-    """The first random day with imports, on which trucks were timed at one post and crossed at the other too."""
-    for day in map(played_day, range(50)):
-        waits = [border_wait(day.post.movement(each.mrn))[1] for each in day.crossed(KHORGOS)]
-        if day.imports and any(waits) and len(waits) < len(day.crossed()):
-            return day
-    raise AssertionError("no such day")
-
-
-def test_the_screens_agree_with_the_model_the_commands_and_the_tables(corridor, computers, tmp_path):
-    day = day_at_both_posts()
+def test_the_screens_agree_with_the_model_the_commands_and_the_tables(corridor, day, ask, computers, tmp_path):
     (tmp_path / "tables").mkdir()
     sql, command = query_tables(day.post, tmp_path / "tables"), commands_of(day.post, tmp_path)
     days = {"from": date_of(c.NUMBERS_MS, -1440), "to": date_of(day.post.now_ms, 1440)}
-    page = computers.enter(corridor, link={"to": "help"})
-    answer_figures_from(page, day.post)
-    page.reload()  # drops what was preloaded
-    settled(page)
+    # The demo's gateway serves the console, and that of the day's ledger answers for the figures and their records.
+    page = enter(computers, corridor, {r"/v1/(statistics/|.*[?&](post|amount)=)": ask})
 
     month = date_of(c.NUMBERS_MS)[:7]
     go(page, f"#/mirror?from={month}&to={month}")
@@ -110,37 +123,24 @@ def test_the_screens_agree_with_the_model_the_commands_and_the_tables(corridor, 
     page.unroute_all(behavior="ignoreErrors")
 
 
-def test_the_queue_and_the_overview_show_the_same_wait(corridor, computers):
-    page = computers.enter(corridor, link={"to": "help"})
+def wait_of(_, **query):
+    p50_ms = 14_000 if query["from"] == query["to"] else 960_000
+    return {"size": 9, "count": 3, "p50_ms": p50_ms, "side": None, "skip": 1, "baseline": None}
 
-    def answer(route):
-        query = dict(parse_qsl(urlsplit(route.request.url).query))
-        p50_ms = 14_000 if query["from"] == query["to"] else 960_000
-        route.fulfill(json={"size": 9, "count": 3, "p50_ms": p50_ms, "side": None, "skip": 1, "baseline": None})
 
-    page.route("**/v1/statistics/wait*", answer)
-    page.reload()  # drops what was preloaded
-    settled(page)
+def log_page(_, before=450, **query):
+    entry = {"block_time_ms": 1, "kind": "escort.plan", "subject": "A", "signer": "kz-kgd/officer", "id": "00"}
+    entries = [{**entry, "index": index} for index in range(int(before) - 1, max(-1, int(before) - 201), -1)]
+    return {"entries": entries, "next": entries[-1]["index"] or None}
+
+
+def test_two_screens_show_the_same_wait_and_a_csv_file_has_the_rows_that_are_not_loaded(corridor, computers):
+    page = enter(computers, corridor, {"/v1/statistics/wait": wait_of, r"/v1/entries\?": log_page})
     for address in ("#/decide", "#/overview"):
         go(page, address)
         wait = stat(page, "Time at the border")
         expect(wait.locator(".stat-value")).to_have_text("16 min")
         expect(wait).to_contain_text("Median of the previous 7 days. Today: 14 s")
-    page.unroute_all(behavior="ignoreErrors")
-
-
-def test_the_csv_file_of_the_log_has_the_rows_that_are_not_loaded(corridor, computers):
-    page = computers.enter(corridor, link={"to": "help"})
-
-    def answer(route):
-        before = int(dict(parse_qsl(urlsplit(route.request.url).query)).get("before", 450))
-        entry = {"block_time_ms": 1, "kind": "escort.plan", "subject": "A", "signer": "kz-kgd/officer", "id": "00"}
-        entries = [{**entry, "index": index} for index in range(before - 1, max(-1, before - 201), -1)]
-        route.fulfill(json={"entries": entries, "next": entries[-1]["index"] or None})
-
-    page.route("**/v1/entries?*", answer)
-    page.reload()  # drops what was preloaded
-    settled(page)
     go(page, "#/log")
     expect(page.locator(".table-foot")).to_contain_text("200+")
     assert [int(row[0]) for row in download(page)[1:]] == list(range(449, -1, -1))
