@@ -101,6 +101,8 @@ def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[
     reports = {
         **_plain("overview", "post", "mirror", "trucks", "network", "plan"),
         "requested": "#/requests",
+        "crossings": f"#/crossings?from={today - datetime.timedelta(days=2)}&to={today}",
+        "vehicles": f"#/vehicles/{CN}",
         "trip-request": address("record", "trip", request),
         "passages": f"#/passages/border/destination//{today - datetime.timedelta(days=2)}/{today}/0",
         "counted": f"#/counted/{today:%Y-%m}/{trip.goods.goods[0].hs[:4]}/{KZ}/{CN}/all",
