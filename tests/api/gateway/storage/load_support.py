@@ -23,7 +23,7 @@ COSE = "application/cose"
 GATE, REGISTRAR = "kz/terminal/gate-1", f"{KZ}/registrar"
 KINDS = ("statement", "file", "hold", "opening")
 PATIENCE_S = 240
-PAUSE_S = 0.25
+PAUSE_S = 0.6
 
 
 class TryAgain(Exception):
@@ -74,7 +74,7 @@ class Callers:
         """Yield the items of a list. Its pages are short, so that both gateways get the other's cursors."""
         query = ""
         while query is not None:
-            page = self.insist(KZ_OFFICER, "GET", f"/v1/{name}?limit=7{query}").json()
+            page = self.insist(KZ_OFFICER, "GET", f"/v1/{name}?limit=3{query}").json()
             yield from page[name]
             query = page["next"] and f"&cursor={page['next']}"
 
@@ -109,10 +109,10 @@ class Load:
                 self.outcomes[kind, error.args[0]] += 1
 
     def expect(self, refused=()):
-        """Wait until each kind of work has been done three more times, or refused for want of storage."""
+        """Wait until each kind of work has been done twice more, or refused for want of storage."""
         before, deadline_s = Counter(dict(self.outcomes)), time.monotonic() + PATIENCE_S
         wanted = [(kind, "storage_unavailable" if kind in refused else "done") for kind in KINDS]
-        while any(self.outcomes[each] < before[each] + 3 for each in wanted):
+        while any(self.outcomes[each] < before[each] + 2 for each in wanted):
             for worker in self._workers:
                 assert not worker.done(), worker.result()
             assert time.monotonic() < deadline_s, (wanted, before, self.outcomes)

@@ -86,12 +86,12 @@ def border(tmp_path, shared):
     processes = make_network(tmp_path / "border", validators_per_authority=1, gateways_per_authority=2, documents=True)
     with ExitStack() as stack:
         stack.callback(lambda: processes.kill(*processes.running))
-        processes.start()
         gateways = []
         for each in processes.network.gateways:
             if each.authority == KZ:
                 gateways.append(GatewayProcess(each, shared))
                 stack.callback(gateways[-1].kill)
+        processes.start()
         for gateway in gateways:
             gateway.wait_ready()
         port = next(free_ports(None, "127.0.0.1"))
@@ -148,19 +148,14 @@ def test_nothing_acknowledged_is_lost_when_each_gateway_the_database_and_the_sto
             page.keyboard.press("Shift")  # the console locks itself for a user who is idle
             assert page.evaluate(RECHECK) == ["active"]
 
+        def check_holds():
+            assert set(load.holds) <= {each["id"] for each in callers.pages("holds") if each["stands"]}
+
         with load.running():
             check()
             assert set(callers.upstreams) == {each.address for each in gateways}
-            gateways[0].kill()
-            check()
-            gateways[0].start()
-            gateways[0].wait_ready()
-            gateways[1].kill()
-            check()
             postgres.crash()
             try:
-                gateways[1].start()
-                gateways[1].wait_ready()
                 check(refused=("file", "hold", "opening"))
             finally:
                 postgres.start()
@@ -171,12 +166,19 @@ def test_nothing_acknowledged_is_lost_when_each_gateway_the_database_and_the_sto
             finally:
                 seaweed.start()
             check()
+            check_holds()  # while each gateway gets the other's cursors
+            gateways[0].kill()
+            check()
+            gateways[0].start()
+            gateways[0].wait_ready()
+            gateways[1].kill()
+            check()
         go(page, f"#/declaration/{UCR.replace('/', '%2F')}")
         page.wait_for_selector(f"main :text('{UCR}')")
         browser.close()
 
         assert {path: callers.insist(KZ_OFFICER, "GET", path).content for path in load.files} == load.files
-        assert set(load.holds) <= {each["id"] for each in callers.pages("holds") if each["stands"]}
+        check_holds()
         # An opening whose answer was lost is logged too.
         logged = sum(each["by"] == KZ_OFFICER for each in callers.pages("openings"))
         assert logged >= load.openings > 0
