@@ -128,7 +128,7 @@ def test_the_commands_for_shared_storage_make_the_gateways_that_its_services_exp
             subprocess.run(["sh", "-ec", f"{first}; {command}"], check=True, timeout=60)
     for name in ("kz-kgd-gateway-1", "kz-kgd-gateway-2"):
         config = load_gateway_config(Path(f"docker/network/gateways/{name}/gateway.toml"))
-        assert f"server {name}:{config.http_port};" in (DOCKER / "shared" / "nginx.conf").read_text()
+        assert f"server {name}:{config.http_port};" in (DOCKER / "shared/nginx.conf").read_text()
         assert name in load_validator_config(Path("docker/network/validators/kz-kgd-2/validator.toml")).gateways
         for url in (config.attachments.shared.database, config.attachments.shared.bucket.endpoint):
             assert set(services[urlsplit(url).hostname]["networks"]) <= set(services[name]["networks"])
