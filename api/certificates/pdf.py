@@ -81,7 +81,7 @@ from comity.contracts.declaration._citations import Citation
 from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.escort.incidents import INCIDENTS, SAME
-from comity.contracts.kernel._corridor import Corridor
+from comity.contracts.kernel._corridor import Corridor, countries_mismatch
 from comity.contracts.proofs._recorded_history import RecordedHistory
 from comity.contracts.proofs.certificate import Certificate
 from comity.contracts.proofs.certificate_check import CertificateReport, check_certificate
@@ -127,14 +127,19 @@ def certificate_pdf(
     language: str = "en",
     second: str = "",
     corridor: Corridor | None = None,
+    *,
+    is_own_corridor: bool = False,
 ) -> bytes:
     """Return the certificate as a PDF in one of `LANGUAGES`, or bilingual if a `second` language is given.
 
-    `corridor` names the posts and zones; by default it is that of the genesis record. Raises Untrue with the first
-    check that fails.
+    `corridor` names the posts and zones; by default it is that of the genesis record. It must have the movement's
+    countries and posts, unless `is_own_corridor` says that it was read from the same ledger, which may have closed a
+    post since. Raises Untrue with the first check that fails.
     """
     languages = chosen_languages(language, second)
     document = _verified_document(policy, raw, disclosures, languages, corridor)
+    if corridor is not None and not is_own_corridor:
+        document.check_corridor()
     title, author = f"Crossing certificate {document.mrn}", ", ".join(document.ordered_authorities())
     return render([document], languages, title=title, author=author, sha256_hex=sha256(raw).hexdigest())
 
@@ -238,6 +243,28 @@ class _Document:
 
     def ordered_authorities(self) -> list[str]:
         return sorted(self._authorities, key=lambda name: (name != self._story.departure, name))
+
+    def check_corridor(self) -> None:
+        """Raise Untrue unless the corridor can be that of this movement."""
+        posts = (self._story.plan[name].partition("@")[0] for name in _POSTS)
+        missing = [f"the corridor has no post {code}" for code in posts if self._corridor.post(code) is None]
+        why = countries_mismatch(self._corridor, self._authorities.values()) or next(iter(missing), None)
+        if why:
+            raise Untrue("corridor_of_another", f"{why}: give the corridor file of this crossing, or none")
+
+    def _corridor_note(self) -> list[Paragraph]:
+        """Say where local times and names come from: a certificate proves only the corridor of the founding."""
+        founding = corridor_of(self._certificate.genesis.parameters)
+        countries = sorted(set(self._authorities.values()))
+
+        def printed(corridor: Corridor) -> list[str]:
+            names = (corridor.post_name(self._story.plan[name], each) for name in _POSTS for each in self._languages)
+            return [*(offset(each, corridor) for each in countries), *names]
+
+        if printed(self._corridor) == printed(founding):
+            return self._lines(partial(translate, key="paper.corridor.founding"), 7, color=FAINT)
+        zones = ", ".join(f"{each} {offset(each, founding) or 'UTC'}" for each in countries)
+        return self._lines(partial(translate, key="paper.corridor.given", zones=zones), 8, bold=True)
 
     def texts(self) -> Iterator[str]:
         story, languages = self._story, self._languages
@@ -492,7 +519,7 @@ class _Document:
             if color is not None:
                 style.append(("LINEBEFORE", (0, number), (0, number), 2, color))
         table.setStyle(style)
-        note = self._lines(partial(translate, key="paper.line"), 7, color=FAINT)
+        note = self._lines(partial(translate, key="paper.line"), 7, color=FAINT) + self._corridor_note()
         return [_BREAK_BEFORE_HEADING, _title(self._t("paper.told")), table, *note, Spacer(0, GAP)]
 
     def _timeline_row(self, told: HistoryEvent, countries: Sequence[str]) -> list[Any]:

@@ -12,3 +12,4 @@ class PreviousLeg:
     # Of the earlier declaration: its openings, disclosures, opened content or goods list.
     files: Sequence[bytes] = ()
     ucr: str = ""  # the declaration to continue, if the certificate has several
+    must_verify: bool = False  # the user gave `policies` for this import, so an unchecked certificate is refused

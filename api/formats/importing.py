@@ -15,6 +15,7 @@ from comity.api.formats import registry
 from comity.api.formats._combining import combine
 from comity.api.formats._control_totals import ControlTotal, control_totals, stated_totals
 from comity.api.formats._crossing.cited import cited_goods
+from comity.api.formats._crossing.differences import warn_of_differences
 from comity.api.formats._overrides import apply_overrides
 from comity.api.formats._questions import Question
 from comity.api.formats._to_content import ContentBuilder, filled
@@ -154,7 +155,9 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     if options.format == WCO or (not options.format and registry.is_wco(file)):
         return _import_wco(file, options)
     report = Report()
-    found, declaration = registry.read(file, options.read, report, options.format)
+    cited = [cited_goods(raw, options.read.previous, report) for raw in options.cites]
+    reading = replace(options.read, countries=_lodging_countries(options, report))
+    found, declaration = registry.read(file, reading, report, options.format)
     if not found.goods_only:
         report.stated_totals = stated_totals(declaration)
     for goods in options.goods:
@@ -163,7 +166,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         report.warn(Message("sheet.unused_answers", answers=f"{'; '.join(unused):.600}"))
     apply_overrides(declaration, options.overrides, report)
     used = _add_document_hashes(declaration, options, report)
-    declaration.documents += [cited_goods(raw, options.read.previous, report).document for raw in options.cites]
+    declaration.documents += [each.document for each in cited]
     subject, *earlier = _subjects(declaration, options, report)
     builder = ContentBuilder(report, options.read.tables)
     date = declaration.date and declaration.date.isoformat()
@@ -178,6 +181,13 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     if kind == wco.LODGE:
         _check_sides(payload, report)
     _check_contract(kind, subject, payload, options.contract_version, report)
+    if report.arrivals and not report.problems:
+        country = (
+            options.authorities.get(payload.get("home", "")) or declaration.country or declaration.dispatch_country
+        )
+        warn_of_differences(subject, country, payload["content"], report)
+    elif options.read.previous.must_verify and not report.arrivals:
+        report.warn(Message("import.nothing_cited"))
     return ImportResult(
         format=found.name,
         kind=kind,
@@ -197,6 +207,16 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         sheets=tuple(report.sheets),
         mappings_to_save=tuple(report.mappings_to_save),
     )
+
+
+def _lodging_countries(options: ImportOptions, report: Report) -> Sequence[str]:
+    """Return the countries in which the declaration can be lodged, by the best source other than its file."""
+    if country := options.overrides.get("country", "").strip():
+        return [country]
+    if options.home in options.authorities:
+        return [options.authorities[options.home]]
+    arrived = [each.leg.to_country for each in report.arrivals]
+    return options.read.countries or arrived or list(options.authorities.values())
 
 
 def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:

@@ -47,6 +47,8 @@ class ReadOptions:
     sheet: str = ""  # the sheet to read, if a workbook has several
     saved: Sequence[Mapping[str, Any]] = ()  # mappings, of which the one that has the sheet's headings applies
     previous: PreviousLeg = field(default_factory=PreviousLeg)  # for crossing certificates
+    # Where the declaration can be lodged, as far as the user or the network says. For files that name no country.
+    countries: Sequence[str] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,11 +16,14 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from decimal import Decimal
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from comity.api._messages import Message, message_json, plain
 from comity.api.formats._questions import Question
 from comity.api.formats.codes import CodeTable
+
+if TYPE_CHECKING:
+    from comity.contracts.proofs._journey.comparison import Arrival
 
 MAX_SHOWN_CHARS = 120
 NO_PLACE = "the shared declaration has no such field"
@@ -157,6 +160,7 @@ class Report:
         # Dicts serve as ordered sets: the same finding is reported once.
         self._problems: dict[Problem, None] = {}
         self._warnings: dict[Message, None] = {}
+        self.arrivals: list[Arrival] = []  # the goods of earlier legs that the declaration cites
         self._notes: dict[str, None] = {}
 
     @property

@@ -1192,6 +1192,8 @@ export const WORDS = {
   "paper.by": ["By", "Кто", "Кім", "签名方"],
   "paper.entry": ["Entry", "Запись", "Жазба", "记录"],
   "paper.line": ["The line at the left has the colour of the signer's side, as in the bar of custody.", "Линия слева имеет цвет стороны подписавшего, как на полосе выше.", "Сол жақтағы сызық түсі қол қойған тараптікі, жоғарыдағы жолақтағыдай.", "左侧线条颜色表示签名方，与上方色带一致。"],
+  "paper.corridor.founding": ["Local times and the names of posts are those of the ledger's founding. This file does not show later changes.", "Местное время и названия постов даны на момент создания реестра. Последующих изменений в этом файле нет.", "Жергілікті уақыт пен бекет атаулары тізілім құрылған кездегідей. Кейінгі өзгерістер бұл файлда жоқ.", "当地时间和口岸名称以账本创建时为准，本文件不反映此后的变更。"],
+  "paper.corridor.given": ["Local times and the names of posts are NOT VERIFIED: they come from outside this file, and may not be those in force at the crossing. Zones at founding: {zones}.", "Местное время и названия постов НЕ ПРОВЕРЕНЫ: они взяты не из этого файла и могли не действовать при пересечении. Пояса при создании реестра: {zones}.", "Жергілікті уақыт пен бекет атаулары ТЕКСЕРІЛМЕГЕН: олар бұл файлдан алынбаған және шекарадан өту кезінде қолданыста болмауы мүмкін. Тізілім құрылғандағы белдеулер: {zones}.", "当地时间和口岸名称未经核验：它们并非来自本文件，过境时未必有效。账本创建时的时区：{zones}。"],
   "paper.seals": ["Seals, from sealing to unloading", "Пломбы, от наложения до выгрузки", "Пломбалар, салудан түсіруге дейін", "关锁（施封至卸货）"],
   "paper.closes": ["Closes", "Закрывает", "Нені жабады", "施封位置"],
   "paper.put_on": ["Put on", "Наложена", "Салынды", "施封时间"],

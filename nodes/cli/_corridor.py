@@ -36,6 +36,13 @@ def _read(context: click.Context, _option: click.Parameter, path: Path | None) -
         stop(f"{path}: {error}", EXIT_USAGE)
 
 
+def warn_of_corridor(corridor: Corridor) -> None:
+    from comity.contracts._corridors.plausibility import corridor_warnings
+
+    for line in corridor_warnings(corridor):
+        click.echo(f"warning: {line}", err=True)
+
+
 def corridor_in_force(client: Any) -> Corridor:
     from comity.contracts._corridors.in_force import corridor_of
 
@@ -56,6 +63,7 @@ def place_of_post(corridor: Corridor, typed: str, option: str) -> str:
 
 def corridor_lines(corridor: Corridor) -> list[str]:
     """Describe a corridor completely, one line for each country, post and route."""
+    from comity.contracts._corridors.plausibility import route_length_m
     from comity.contracts.kernel._corridor import format_offset
 
     def degrees(point: tuple[int, int] | None) -> str:
@@ -71,12 +79,14 @@ def corridor_lines(corridor: Corridor) -> list[str]:
     for route in corridor.routes:
         limits = f"{route.limit_to_border_s // 60} min to the border, {route.limit_to_destination_s // 60} min beyond"
         via = "".join(f", via {degrees(each)}" for each in route.via)
-        lines.append(f"route {' - '.join(route.posts)}: within {route.corridor_m} m, {limits}{via}")
+        length = f"{route_length_m(corridor, route) / 1000:.1f} km"
+        lines.append(f"route {' - '.join(route.posts)}: {length}, within {route.corridor_m} m, {limits}{via}")
     return lines
 
 
 def corridor_change_lines(old: str, new: str) -> list[str]:
-    """Return what a change of the parameter `corridor` removes and adds."""
+    """Return what a change of the parameter `corridor` removes and adds, and what is doubtful in the new one."""
+    from comity.contracts._corridors.plausibility import corridor_warnings
     from comity.contracts.kernel._corridor import parse_corridor
     from comity.ledger.errors import Misuse
 
@@ -84,4 +94,5 @@ def corridor_change_lines(old: str, new: str) -> list[str]:
         before, after = (corridor_lines(each) if (each := parse_corridor(str(text))) else [] for text in (old, new))
     except Misuse as error:
         return [str(error)]
-    return [line for line in difflib.ndiff(before, after) if line[0] in "+-"]
+    doubts = corridor_warnings(proposed) if (proposed := parse_corridor(str(new))) else []
+    return [line for line in difflib.ndiff(before, after) if line[0] in "+-"] + [f"warning: {each}" for each in doubts]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from comity.contracts._corridors.in_force import corridor_gaps, corridor_of
+from comity.contracts._corridors.plausibility import corridor_warnings
 from comity.contracts.governance.payloads import MAX_PARAMETER_CHARS
 from comity.contracts.kernel.parameters import PARAMETERS, _route_contradiction, genesis_parameters
 from comity.ledger.errors import Misuse
@@ -39,12 +40,13 @@ def corridor_refusal(
 
 
 def founding_warnings(genesis: Genesis) -> list[str]:
-    """Return what will not work on a network that earlier releases allowed, and that is therefore still allowed."""
-    gaps = corridor_gaps(corridor_of(genesis.parameters), [each.country for each in genesis.authorities])
+    """Return what is allowed, but is probably a mistake or will not work."""
+    corridor = corridor_of(genesis.parameters)
+    gaps = corridor_gaps(corridor, [each.country for each in genesis.authorities])
     warnings = [f"{gap}: describe the corridor in a file, and name it with --corridor" for gap in gaps]
     if len(genesis.authorities) > 2:
         warnings.append(
             f"{len(genesis.authorities)} authorities: a declaration has only one partner, yet the outage of any "
             "authority stops all: found one ledger for each border"
         )
-    return warnings
+    return warnings + corridor_warnings(corridor)

@@ -6,13 +6,16 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from comity.api._messages import Message, message_of
+from comity.api.formats._crossing.differences import kilograms
 from comity.api.formats._previous_leg import PreviousLeg
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import Document
 from comity.api.formats.report import Report
 from comity.contracts.declaration._citations import CITATION_KIND, Citation
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort.record import decode_movement
+from comity.contracts.escort.changeover import timeline_of
+from comity.contracts.escort.record import Movement, decode_movement
+from comity.contracts.proofs._journey.comparison import Arrival, masses_agree
 from comity.contracts.proofs._journey.legs import FAILS, Leg, by_ledger, check_leg, declaration_records, leg_of
 from comity.contracts.proofs.certificate import parse_certificate
 from comity.ledger.errors import LedgerError
@@ -34,12 +37,19 @@ class CitedGoods:
 
 
 def cited_goods(raw: bytes, previous: PreviousLeg, report: Report) -> CitedGoods:
-    """Verify the certificate if its ledger's trust file is given, and otherwise warn. Raises FormatError."""
-    checked = check_leg(raw, by_ledger(previous.policies))
+    """Verify the certificate if its ledger's trust file is given, and add its goods to the report's arrivals.
+
+    Raises FormatError.
+    """
+    trusted = by_ledger(previous.policies)
+    checked = check_leg(raw, trusted)
     if checked.verdict == FAILS:
         raise FormatError("malformed", Message("import.certificate_fails", why=message_of(checked.detail)))
-    leg, records = _read(raw)
+    leg, records, weighed_g = _read(raw)
     if checked.leg is None:
+        if previous.must_verify:
+            message = Message("import.other_trust_file", ledger=f"{leg.ledger:.128}", given=_some(trusted))
+            raise FormatError("bad_option", message)
         report.warn(Message("import.certificate_not_checked", ledger=f"{leg.ledger:.128}"))
     crossed = {ucr: records.get(ucr) for ucr in leg.transport.crossed_g}
     if not crossed:
@@ -50,21 +60,41 @@ def cited_goods(raw: bytes, previous: PreviousLeg, report: Report) -> CitedGoods
     ucr = previous.ucr or (next(iter(shown)) if len(shown) == 1 else "")
     if ucr not in shown:
         raise FormatError("bad_option", Message("import.choose_declaration", choices=_some(shown)))
+    if (arrival := Arrival(leg, ucr)) not in report.arrivals:
+        report.arrivals.append(arrival)
+    report.note(f"cites {arrival.name:.200} on {leg.ledger:.128}")
+    _warn_of_leg(arrival, weighed_g, report)
     return CitedGoods(leg, shown[ucr])
 
 
-def _read(raw: bytes) -> tuple[Leg, dict[str, Declaration | None]]:
+def _warn_of_leg(arrival: Arrival, weighed_g: int | None, report: Report) -> None:
+    leg, transport = arrival.leg, arrival.leg.transport
+    recorded_g = sum(transport.masses_g.values())
+    # The record keeps its mass until an officer answers the finding.
+    if transport.irregularities and weighed_g is not None and not masses_agree(weighed_g, recorded_g):
+        masses = {"weighed": kilograms(weighed_g), "recorded": kilograms(recorded_g)}
+        report.warn(Message("import.last_weighing", mrn=transport.mrn, **masses))
+    goods = leg.declarations.get(arrival.ucr)
+    if goods is not None and goods.destination == leg.to_country:
+        report.warn(Message("import.at_destination", ucr=arrival.ucr, country=leg.to_country))
+
+
+def _last_weighing_g(record: Movement) -> int | None:
+    return next((each.goods_g for each in reversed(timeline_of(record).readings) if each.goods_g is not None), None)
+
+
+def _read(raw: bytes) -> tuple[Leg, dict[str, Declaration | None], int | None]:
     certificate = parse_certificate(raw)
     if certificate.states is None or certificate.record is None:
         raise FormatError("unsupported_version", Message("import.certificate_too_old"))
     try:
         record = decode_movement(certificate.record[0])
-        return leg_of(raw, certificate, record), declaration_records(certificate, record)
+        return leg_of(raw, certificate, record), declaration_records(certificate, record), _last_weighing_g(record)
     # Without a trust file these records are anybody's bytes, and their decoders expect the ledger's own.
     except Exception as error:
         why = message_of(error if isinstance(error, LedgerError) else "its records cannot be read")
         raise FormatError("malformed", Message("import.certificate_fails", why=why)) from error
 
 
-def _some(ucrs: Iterable[str]) -> str:
-    return f"{', '.join(sorted(ucrs)):.400}"
+def _some(names: Iterable[str]) -> str:
+    return f"{', '.join(sorted(names)):.400}"

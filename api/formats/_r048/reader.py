@@ -87,14 +87,19 @@ class _TransitReader(_Reader):
         consignor, consignee, dispatch, destination, office = routes[0]
         declaration.consignor, declaration.consignee = consignor, consignee
         declaration.dispatch_country, declaration.destination_country = dispatch, destination
-        # This version has no customs number, and names no office of departure.
-        countries = (office.country, declarant.address.country, dispatch, destination)
-        declaration.country = next((each for each in countries if each in schema.MEMBER_STATES), "")
-        if not declaration.country:
-            declaration.country = schema.MEMBER_STATES[0]
-            self._report.warn(Message("import.transit_country_assumed", country=declaration.country))
+        declaration.country = self._given_country or self._departure_country(declarant, office)
         if office.code:
             declaration.offices = [Office(office.role, office.country or declaration.country, office.code)]
+
+    def _departure_country(self, declarant: Party, office: Office) -> str:
+        """This version has no customs number and no office of departure, and a transit often ends in another state."""
+        declaration = self._declaration
+        starts = (declaration.dispatch_country, declarant.address.country)
+        ends = (office.country, declaration.destination_country)
+        states = [each for each in (*starts, *ends) if each in schema.MEMBER_STATES]
+        if len(set(states)) == 1 and states[0] in starts:
+            return states[0]
+        return self._assume_country(*states[:1])
 
     def _vehicles(self) -> None:
         declaration, modes = self._declaration, self._tables.get(schema.TRANSPORT_TABLE)

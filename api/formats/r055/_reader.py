@@ -116,6 +116,8 @@ class _Reader:
         self._shipment = root.find("GDGoodsShipmentDetails")
         self._common_origin = self._shipment.find("OriginCountryDetails")
         self._tables = options.tables
+        states = set(options.countries) & set(schema.MEMBER_STATES)
+        self._given_country = states.pop() if len(states) == 1 else ""
         self._report = report
         self._declaration = Declaration()
         self._document_positions: dict[tuple[str, ...], int] = {}
@@ -157,7 +159,12 @@ class _Reader:
         declaration = self._declaration
         declarant = declaration.other_parties.get("declarant", Party())
         side = declaration.dispatch_country if declaration.direction == "export" else declaration.destination_country
-        return next((each for each in (declarant.address.country, side) if each in schema.MEMBER_STATES), "KZ")
+        countries = (declarant.address.country, side, self._given_country)
+        return next((each for each in countries if each in schema.MEMBER_STATES), "") or self._assume_country()
+
+    def _assume_country(self, country: str = schema.MEMBER_STATES[0]) -> str:
+        self._report.warn(Message("import.country_assumed", country=country))
+        return country
 
     def _number(self) -> None:
         details, declaration = self._root.find("CustomsDeclarationIdDetails"), self._declaration

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
+from typing import Any
 
 from comity.contracts.declaration._citations import Citation, citations_of
 from comity.contracts.declaration.list_summary import listed_codes
@@ -92,15 +93,18 @@ class CheckedLeg:
 
 
 def declared_goods(record: Declaration) -> DeclaredGoods:
-    content = record.content.payload()
+    return goods_in(record.ucr, record.home_country, record.content.payload())
+
+
+def goods_in(ucr: str, home_country: str, content: Mapping[str, Any]) -> DeclaredGoods:
     masses: dict[str, list[int]] = {}
     for item in content.get("goods", ()):
         masses.setdefault(item["hs"][:_HS_DIGITS], []).append(item.get("mass_g", 0))
     for code in listed_codes(content["goods_list"]) if "goods_list" in content else ():
         masses[code[:_HS_DIGITS]] = [0]
     return DeclaredGoods(
-        ucr=record.ucr,
-        home_country=record.home_country,
+        ucr=ucr,
+        home_country=home_country,
         origin=content["origin"],
         destination=content["destination"],
         gross_mass_g=content["gross_mass_g"],

@@ -338,6 +338,7 @@ def _read_options(arguments: _Arguments) -> ReadOptions:
         [read_policy(path) for path in arguments.other_ledgers],
         [read_small_file(path, MAX_FILE_BYTES) for path in arguments.previous_files],
         arguments.previous_ucr,
+        must_verify=bool(arguments.other_ledgers),
     )
     return ReadOptions(code_tables(arguments.tables_path), mapping, arguments.sheet, saved, previous=previous)
 

@@ -14,6 +14,7 @@ from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA
 from comity.ledger.errors import LedgerError
 from comity.ledger.parsing.text import UnparsableInput, decode_pem, decode_text
+from comity.nodes.cli._corridor import warn_of_corridor
 from comity.nodes.cli.keys import read_public_key
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import json_payload
@@ -33,6 +34,7 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
         client, asked["contracts"], asked["release"]
     )
     if asked.get("corridor") is not None:
+        warn_of_corridor(asked["corridor"])
         changes.append(_corridor_change(client, asked["corridor"].text()))
     registrars, replaced = _values(asked["registrar_key"]), _values(asked["replaces"])
     if len(replaced) > len(registrars):

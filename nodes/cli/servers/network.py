@@ -19,7 +19,7 @@ import click
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
-from comity.nodes.cli._corridor import corridor_lines, corridor_option
+from comity.nodes.cli._corridor import corridor_lines, corridor_option, warn_of_corridor
 from comity.nodes.cli.keys import token_option
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity.nodes.shell_commands import command
@@ -348,6 +348,8 @@ def network_terms(
         _usage_error(str(error))
     write_new(file, data)
     click.echo(terms.text(), nl=False)
+    if corridor is not None:
+        warn_of_corridor(corridor)
     if not terms.parameters.keys() & {"corridor", "posts"}:
         click.echo("note: without --corridor, the posts and time zones are those of Bakhty - Baketu", err=True)
     click.echo(f"written to {file}: send it to the other side; it is public", err=True)

@@ -7,8 +7,11 @@ import pytest
 
 from comity.api.certificates._journey_pdf import journey_pdf
 from comity.api.certificates.pdf import certificate_pdf
+from comity.contracts._corridors.file import format_corridor_file, parse_corridor_file, read_corridor_file
+from comity.contracts._corridors.in_force import pilot_corridor
 from comity.contracts.proofs._journey.file import encode_journey
 from comity.ledger.errors import Untrue
+from tests.contracts.corridors_support import AMUR_FILE
 from tests.contracts.proofs.journey_support import Border, citation, content
 
 
@@ -64,3 +67,22 @@ def test_nothing_is_printed_unless_every_leg_holds(legs):
     for trusted, why in (([policies[1]], "leg 1: needs the trust file"), ([impostor, policies[1]], "leg 1: log")):
         with pytest.raises(Untrue, match=why):
             journey_pdf(trusted, encode_journey([first, whole]))
+
+
+def test_local_times_from_outside_the_certificate_are_marked(legs):
+    (policy, _), first, _, _ = legs
+    text = format_corridor_file(pilot_corridor()).replace("CNBKT", "CN/POST").replace("BAKHTY", "POST")
+    later = parse_corridor_file(text.replace("+05:00", "+06:00"))
+    printed = " ".join(pages(certificate_pdf(policy, first, corridor=later)))
+    assert all(each in printed for each in ("KZ, UTC+6", "NOT VERIFIED", "at founding: CN UTC+8, KZ UTC+5"))
+    printed = " ".join(pages(certificate_pdf(policy, first)))
+    assert ("those of the ledger's founding" in printed, "NOT VERIFIED" in printed) == (True, False)
+
+
+def test_the_file_of_another_corridor_is_refused(legs):
+    (policy, _), first, _, _ = legs
+    for corridor, why in ((read_corridor_file(AMUR_FILE), "between CN and RU"), (pilot_corridor(), "no post CN/POST")):
+        with pytest.raises(Untrue, match=why):
+            certificate_pdf(policy, first, corridor=corridor)
+    # A gateway still prints a crossing whose post has been closed.
+    assert certificate_pdf(policy, first, corridor=pilot_corridor(), is_own_corridor=True)

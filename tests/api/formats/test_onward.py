@@ -17,7 +17,8 @@ from comity.contracts.declaration.commitments import encode_openings
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.proofs._journey.check import check_journey
 from tests.api.formats.support import TRANSIT_SAMPLE
-from tests.contracts.proofs.journey_support import APPLES, Border, T, citation, content
+from tests.contracts.proofs.journey_support import APPLES, CIRCUITS, Border, T, citation, content
+from tests.nodes.cli_support import run
 
 KEYS = {name: EnvelopePrivateKey.generate().public for name in ("kz-customs", "az-customs")}
 PRICE = {"amount": 1_650_000, "currency": "USD"}
@@ -111,3 +112,38 @@ def test_only_goods_that_provably_crossed_go_on():
             onward(certificate)
     with pytest.raises(FormatError, match="does not hold"):
         onward(false.replace(b"movement.v1", b"movement.v9"), trusted=False)
+
+
+def test_a_shortage_that_nobody_has_answered_is_not_hidden():
+    china = Border("CN", "KZ")
+    mrn = china.carry([china.declare(content())], until="accept")
+    china.must("escort.read", "kz/terminal", mrn, {"mass_g": 27 * T})
+    certificate = china.certificate(mrn)
+    for result in (onward(certificate), onward(TRANSIT_SAMPLE.read_bytes(), cites=[certificate])):
+        assert result.warnings == (
+            f"the load of movement {mrn} last weighed 12000 kg, but 19000 kg are on record",
+            f"previous leg: movement {mrn} has open findings or breaches: 1",
+        )
+
+
+def test_a_declaration_is_compared_with_what_it_cites():
+    certificate, _ = Border("CN", "KZ").cross(content(12, goods={CIRCUITS: 11}, destination="KZ"), 12)
+    result = onward(TRANSIT_SAMPLE.read_bytes(), cites=[certificate])
+    assert result.warnings == (
+        "the goods of CN26-1 have already reached their country of destination, KZ",
+        "previous leg: declared as going CN-KZ, and now as going CN-AZ",
+        "previous leg: tariff codes: 854231 arrived, and 080810, 200290 are declared",
+        "previous leg: gross mass: 12000 kg arrived, and 19000 kg are declared",
+    )
+    assert any(each.endswith("CN26-1 on comity.example/cn-kz") for each in result.notes)
+
+
+def test_a_check_that_was_asked_for_is_never_skipped(tmp_path):
+    (tmp_path / "a.crossing").write_bytes(Border("CN", "KZ").cross(content())[0])
+    (tmp_path / "other.trust").write_bytes(Border("KZ", "AZ").policy)
+    options = ("--home", "kz-kgd", "--partner", "az-dgk", "--other-ledger", tmp_path / "other.trust")
+    wrong = run("import", tmp_path / "a.crossing", *options, "--out", tmp_path / "a")
+    assert wrong.exit_code != 0
+    assert "the trust files are of comity.example/kz-az" in wrong.stdout + wrong.stderr
+    uncited = run("import", TRANSIT_SAMPLE, *options, "--out", tmp_path / "b")
+    assert "cites no certificate" in uncited.stdout + uncited.stderr

@@ -73,7 +73,37 @@ def test_totals_that_contradict_the_shipments_are_reported():
 def test_the_country_of_transit_is_never_assumed_silently():
     assert content_of(TRUCK.replace(">KZ<", ">RU<").encode())["procedure"]["country"] == "RU"
     unnamed = imported(TRUCK.replace(">KZ<", ">CN<").encode())
-    assert [each.code for each in unnamed.warnings] == ["import.transit_country_assumed"]
+    assert [each.code for each in unnamed.warnings] == ["import.country_assumed"]
+
+
+TO_RUSSIA = re.sub(r"39856203(.*?)>KZ<", r"10716120\1>RU<", TRUCK, count=1, flags=re.DOTALL)
+
+
+@pytest.mark.parametrize(
+    ("text", "options", "country", "is_assumed"),
+    [
+        (TO_RUSSIA, {}, "KZ", True),
+        (TO_RUSSIA.replace(">KZ<", ">CN<"), {}, "RU", True),
+        (TO_RUSSIA, {"overrides": {"country": "KG"}}, "KG", False),
+        (TRUCK.replace(">KZ<", ">RU<"), {"authorities": {"kz-kgd": "KZ", "cn-gacc": "CN"}}, "KZ", False),
+        (TO_RUSSIA, {"home": "", "authorities": {"kz-kgd": "KZ", "cn-gacc": "CN"}}, "KZ", False),
+    ],
+    ids=["declarant", "only the office", "set", "home authority", "network"],
+)
+def test_the_country_is_where_the_transit_starts(text, options, country, is_assumed):
+    result = imported(text.encode(), **options)
+    content = result.payload["content"]
+    assert (result.subject[:2], content["procedure"]["country"]) == (country, country)
+    assert {each["country"] for item in content["goods"] for each in item.get("tariff_codes", ())} <= {country}
+    assert [each.code for each in result.warnings] == ["import.country_assumed"] * is_assumed
+
+
+def test_an_r055_that_names_no_member_state_warns_too():
+    raw = (TRANSIT_SAMPLE.parent / "wheat-r055.xml").read_bytes().replace(b">KZ<", b">UZ<")
+    assert any("so KZ is assumed" in each for each in imported(raw).warnings)
+    known = imported(raw, home="kg-c", authorities={"kg-c": "KG", "cn-gacc": "CN"})
+    assert known.payload["content"]["procedure"]["country"] == "KG"
+    assert not any("assumed" in each for each in known.warnings)
 
 
 def test_another_version_is_refused():

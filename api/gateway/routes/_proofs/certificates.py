@@ -300,7 +300,9 @@ async def _render_pdf(gateway: Gateway, raw: bytes, language: str, second: str |
         policy = await _present_policy(gateway, policy, raw)
         corridor = await fetch_corridor(gateway.pool)
         async with _PRINTING:
-            return await asyncio.to_thread(certificate_pdf, policy, raw, (), language, second or "", corridor)
+            return await asyncio.to_thread(
+                certificate_pdf, policy, raw, (), language, second or "", corridor, is_own_corridor=True
+            )
     except OSError as error:
         raise Problem("not_printed", f"policy: {error.strerror or error}") from error
     except Untrue as error:

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from comity.contracts._corridors.file import format_corridor_file, parse_corridor_file, read_corridor_file
+from comity.contracts._corridors.in_force import pilot_corridor
+from comity.contracts._corridors.plausibility import corridor_warnings
 from comity.ledger.tlog.entry import Genesis
+from comity.nodes.cli._corridor import corridor_change_lines
+from comity.nodes.demo._middle_corridor.run import _CASPIAN
 from tests.contracts.corridors_support import AMUR_FILE
 from tests.nodes.cli_support import run
 
@@ -45,3 +50,36 @@ def test_only_a_corridor_may_be_longer_than_release_0_3_0_reads(tmp_path):
 def test_a_file_that_does_not_fit_is_refused_before_anything_is_written(tmp_path, options, said):
     result = init(tmp_path, "--corridor", AMUR_FILE, *options)
     assert (result.exit_code, said in result.stderr, (tmp_path / "border").exists()) == (2, True, False)
+
+
+PILOT = format_corridor_file(pilot_corridor())
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "said"),
+    [
+        ("46.672, 82.735", "82.735, 46.672", "check 82.735, 46.672, because the latitude comes first"),
+        ("46.684, 82.771", "82.771, 46.684", "check 82.771, 46.684"),
+        ("46.684, 82.771", "47.684, 82.771", "km apart: check `via`"),
+        ("46.672, 82.735", "41.672, 82.735", "too far for its limits of 180 min"),
+        ('"KZ/BAKHTY", "CNBKT"', '"CNBKT", "KZ/BAKHTY"', "doubles back"),
+        ("46.672, 82.735", "46.697, 82.815", "the same position"),
+        ("+05:00", "-05:00", "check its sign"),
+        ("+05:00", "+05:50", "is used nowhere"),
+        ("Бахты", "Бахты".encode().decode("cp1251"), "the name in ru looks garbled"),
+        ("Покиту", "Покиту".encode().decode("cp1252", "ignore"), "looks garbled"),
+    ],
+)
+def test_a_likely_mistake_is_shown_to_its_author_and_to_whoever_approves(tmp_path, old, new, said):
+    file = tmp_path / "corridor.toml"
+    file.write_text(PILOT.replace(old, new), encoding="utf-8")
+    result = run("network", "terms", tmp_path / "terms", "--origin", "comity.example/a", "--corridor", file)
+    assert (result.exit_code, said in result.stderr) == (0, True)
+    assert said in "".join(corridor_change_lines(pilot_corridor().text(), read_corridor_file(file).text()))
+
+
+def test_founding_warns_of_a_likely_mistake_and_not_of_real_corridors(tmp_path):
+    for corridor in (pilot_corridor(), read_corridor_file(AMUR_FILE), parse_corridor_file(_CASPIAN.read_bytes())):
+        assert corridor_warnings(corridor) == []
+    (tmp_path / "corridor.toml").write_text(PILOT.replace("+05:00", "-05:00"), encoding="utf-8")
+    assert "check its sign" in init(tmp_path, "--corridor", tmp_path / "corridor.toml").stderr
