@@ -72,8 +72,8 @@ def _warn_of_leg(arrival: Arrival, weighed_g: int | None, report: Report) -> Non
     recorded_g = sum(transport.masses_g.values())
     # The record keeps its mass until an officer answers the finding.
     if transport.irregularities and weighed_g is not None and not masses_agree(weighed_g, recorded_g):
-        masses = {"weighed": kilograms(weighed_g), "recorded": kilograms(recorded_g)}
-        report.warn(Message("import.last_weighing", mrn=transport.mrn, **masses))
+        weighed, recorded = kilograms(weighed_g), kilograms(recorded_g)
+        report.warn(Message("import.last_weighing", mrn=transport.mrn, weighed=weighed, recorded=recorded))
     goods = leg.declarations.get(arrival.ucr)
     if goods is not None and goods.destination == leg.to_country:
         report.warn(Message("import.at_destination", ucr=arrival.ucr, country=leg.to_country))
