@@ -1,23 +1,29 @@
 """What the overview's requests cost with ten times the history: `python -m tests.benchmarks.overview`.
 
 Two ledgers have the same last two weeks, and one has nine times as many days before them. Gateway and validator run in
-this process, on a store in memory, and the two ledgers take turns. The result is a ratio of processor times.
+this process, and the two ledgers take turns. The result is a ratio of processor times.
+
+The store is LevelDB, as in a validator. `MemoryStore` copies a whole range of keys even if only the first is read.
 """
 
 import asyncio
 import json
 import sys
+import tempfile
 import time
+from contextlib import closing
+from pathlib import Path
 
 from comity.api.runtime.logs import configure_logs
 from comity.contracts.queries.dwell import DAY_MS, date_text, day_of
+from comity.ledger.store.leveldb import LevelDBStore
 from tests.figures.ledger_support import BAKHTY, ChainedBorder, gateway_of
 
 DAYS, TRUCKS_A_DAY, UNDER_WAY, ROUNDS = 14, 6, 5, 9
 
 
-def ledger(days, trucks_a_day):
-    border = ChainedBorder()
+def ledger(days, trucks_a_day, store=None):
+    border = ChainedBorder(store=store)
     for _ in range(days):
         border.now_ms += DAY_MS - border.now_ms % DAY_MS
         for _ in range(trucks_a_day):
@@ -48,7 +54,16 @@ async def load_overview(ask, border):
 
 
 async def measure(trucks_a_day=TRUCKS_A_DAY, rounds=ROUNDS):
-    short, long = ledger(DAYS, trucks_a_day), ledger(10 * DAYS, trucks_a_day)
+    with (
+        tempfile.TemporaryDirectory(prefix="comity-overview-") as folder,
+        closing(LevelDBStore(Path(folder) / "short")) as short_store,
+        closing(LevelDBStore(Path(folder) / "long")) as long_store,
+    ):
+        short, long = ledger(DAYS, trucks_a_day, short_store), ledger(10 * DAYS, trucks_a_day, long_store)
+        return await compare(short, long, trucks_a_day, rounds)
+
+
+async def compare(short, long, trucks_a_day, rounds):
     times_s = {"short": [], "long": []}
     async with gateway_of(short) as ask_short, gateway_of(long) as ask_long:
         for _ in range(rounds):

@@ -48,12 +48,12 @@ def _key(name):
 class ChainedBorder(Border):
     """A `Border` whose accepted statements are signed, chained and indexed as a validator does it."""
 
-    def __init__(self, escort=5, start_ms=c.NUMBERS_MS, versions=None, **required):
+    def __init__(self, escort=5, start_ms=c.NUMBERS_MS, versions=None, store=None, **required):
         newest = versions_with(escort)
         versions = versions or {name: min(newest[name], most) for name, most in default_versions().items()}
         parameters = {"posts": " ".join(sorted(POSTS)), "effect_lead_blocks": 3}
         first = replace(genesis(), time_ms=start_ms, parameters=parameters, contracts=versions)
-        self.store = MemoryStore()
+        self.store = MemoryStore() if store is None else store
         self.chain = Chain.open(self.store)
         self.chain.initialise(first, genesis_state(first))
         c.Ledger.__init__(self, c.DictState(genesis_state(first)), start_ms + 1000, self.chain.height + 1)
