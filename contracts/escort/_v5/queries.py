@@ -51,7 +51,7 @@ def required_documents(working: WorkingSet, parameters: Parameters, time_ms: int
     if not is_in_force(working):
         return movement_coverage(working, parameters, time_ms, record)
     draft = MovementDraft(RecordContext(working, parameters, time_ms, record))
-    judged_ms = crossed_at_ms(draft.plan, draft.timeline) or time_ms
+    judged_ms = time_ms if awaits_crossing(working, record) else crossed_at_ms(draft.plan, draft.timeline) or time_ms
     found = [match.coverage for match in matches(draft, carried_g(draft), judged_ms)]
     return next((coverage for coverage in found if any(each.shortfalls for each in coverage)), found[0])
 

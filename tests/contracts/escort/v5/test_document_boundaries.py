@@ -7,7 +7,7 @@ from comity.contracts.escort.v4._draft import RecordContext
 from comity.contracts.kernel.parameters import read_parameters
 from comity.contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, STEPPE, WHY, T, bolt
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt
 from tests.contracts.escort.v5.border_support import CITES, EMPTY, PLANTS, ROADS, UNWEIGHED, WHEAT, Border, ask, under
 
 
@@ -195,6 +195,18 @@ def test_a_gain_raises_no_finding_about_the_documents_of_the_trip():
 
 
 # Inspections.
+
+
+def test_a_truck_that_was_ruled_back_to_the_border_needs_its_documents_now():
+    p = Border(phytosanitary="10")
+    certificate = p.certificate(30)
+    m = p.trip(p.wheat(30), "handed_over")
+    p.wait(HOUR)
+    p.rule(m, "departing")
+    p.wait(HOUR)
+    p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
+    assert [each.kind for each in ask(crossing_obstacles, p, m)] == ["document"]
+    assert [bool(each.shortfalls) for each in ask(required_documents, p, m)] == [True]
 
 
 def test_an_inspection_under_document_1_counts_for_the_load_before_it():
