@@ -23,7 +23,7 @@ from comity.api.formats.report import Report
 from comity.api.formats.tabular._grid import Cell, Kind, Sheet
 from comity.api.formats.tabular._mapping import ColumnMapping
 from comity.api.formats.tabular._reader import read_sheets
-from comity.contracts.kernel.machine import AUDITOR, OFFICER, REGISTRAR, ROLES, SYSTEM, TERMINAL
+from comity.contracts.kernel.machine import AGENCY, AUDITOR, OFFICER, REGISTRAR, ROLES, SYSTEM, TERMINAL
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload, validate_subject
 from comity.contracts.registry.v3.contract import MAX_KEY_LIFE_MS
@@ -33,8 +33,8 @@ from comity.ledger.errors import LedgerError
 MAX_LISTED_PARTICIPANTS = 2_000
 MAX_LIST_BYTES = 2 * 1024 * 1024
 KIND = "registry.enrol"
-# These decide for an authority, or read every record.
-_PRIVILEGED_ROLES = frozenset({REGISTRAR, OFFICER, SYSTEM, AUDITOR})
+# These decide for an authority, issue certificates, or read every record.
+_PRIVILEGED_ROLES = frozenset({REGISTRAR, OFFICER, SYSTEM, AGENCY, AUDITOR})
 
 # The headings of each column, in lower case and without spaces or punctuation.
 _HEADINGS = {

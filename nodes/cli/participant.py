@@ -124,7 +124,7 @@ def enrol(
     """Enrol a participant's key, or a list of participants, and wait until both authorities have made it final.
 
     If a row of a list is faulty, nobody is enrolled. A second run skips the rows that are enrolled already.
-    A row with a role of customs or of an auditor gets a warning, and at a terminal a question.
+    A row with a role of customs, agency or auditor gets a warning, and at a terminal a question.
     """
     for option, at_ms in (("--valid-from-ms", valid_from_ms), ("--valid-until-ms", valid_until_ms)):
         if at_ms is not None and (unit := likely_time_unit(at_ms)):

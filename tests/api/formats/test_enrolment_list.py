@@ -94,6 +94,7 @@ def test_a_file_without_a_usable_table_is_refused(data):
         ("truck, Администратор доступа", ["truck", "customs.registrar"], True),
         ("CUSTOMS.SYSTEM", ["customs.system"], True),
         ("Auditor", ["auditor"], True),
+        ("agency", ["agency"], True),
     ],
 )
 def test_a_role_is_read_by_its_name_on_the_screen_and_one_of_customs_stands_out(written, roles, is_privileged):

@@ -41,7 +41,7 @@ class EnrolmentRow(Model):
     row: int
     id: str
     status: Literal["new", "enrolled", "faulty"]
-    privileged: bool = Field(False, description="It has a role of customs or of an auditor: confirm it separately.")
+    privileged: bool = Field(False, description="It has a role of customs, agency or auditor: confirm it separately.")
     kid: str | None = None
     payload: dict[str, Any]
     problems: dict[str, str]
