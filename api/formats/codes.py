@@ -49,6 +49,10 @@ class CodeTable:
         """Return the standard code, or an empty string if the table has none."""
         return self._standard.get(code) or (self._unpadded.get(code.lstrip("0"), "") if code.isdigit() else "")
 
+    def readings(self) -> dict[str, str]:
+        """Return the standard code of every code that is read."""
+        return dict(self._standard)
+
     def to_national(self, standard: str) -> str:
         """Return the national code to write, or an empty string if the table has none."""
         return self._national.get(standard, [""])[0]

@@ -169,7 +169,7 @@ INVOICE = {"amount": 100_000, "currency": "USD"}
         (content(item("a"), value=INVOICE), None, ["add up to 500.00 USD, but the invoice total is 1,000.00 USD"]),
         (content(item("a", usd=1000), value={**INVOICE, "currency": "CNY"}), None, ["total is 1,000.00 CNY"]),
         (content({"hs": "100199"}, value=INVOICE), None, []),
-        (content(item("a", gross_mass_g=999_000)), None, ["Item 1: The net mass of 1,000 kg is above"]),
+        (content(item("a", gross_mass_g=999_000)), None, ["999 kg gross", "Item 1: The net mass of 1,000 kg is above"]),
         (content(item("a"), net_mass_g=900_000), None, ["total net mass is 900 kg"]),
         (content(item("a", usd=599)), content(item("a")), []),
         (content(item("a", usd=400)), content(item("a")), ["from 0.50 USD to 0.40 USD (\u221220%)"]),

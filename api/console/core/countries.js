@@ -3,9 +3,12 @@
 import { COUNTRY_NAMES } from "../country-names.js";
 import { authorities } from "./gateway.js";
 import { hasWord, language, t } from "./i18n.js";
+import { countryCode, lookupKey } from "./lookup.js";
 
 // Codes that browsers know, but that name no country or territory, or a former one.
 const UNLISTED = /^(AN|BU|CS|DD|DY|EU|EZ|FX|HV|NH|QO|RH|SU|TP|UK|UN|VD|X[AB]|YD|YU|ZR|ZZ)$/;
+// Customs accept the European Union as an origin.
+const UNION = "EU";
 const LETTERS = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
 
 /** @type {Map<string, Intl.DisplayNames>} */
@@ -15,6 +18,8 @@ const lists = new Map();
 
 /** @param {string} code */
 function browserName(code) {
+  // A browser calls UK the United Kingdom and SU Russia, which would hide that the code is wrong.
+  if (UNLISTED.test(code) && code !== UNION) return undefined;
   const names =
     browserNames.get(language.value) ??
     new Intl.DisplayNames([language.value, "en"], { type: "region", fallback: "none" });
@@ -46,4 +51,16 @@ export function countryOptions() {
   const options = [...near.map(option), ...others];
   lists.set(key, options);
   return options;
+}
+
+/** @param {string} code */
+export const isOrigin = (code) => code === UNION || countryOptions().some(({ value }) => value === code);
+
+/**
+ * Return a country's code from any spelling that the importer reads, or from its name in the user's language.
+ * @param {string} text
+ */
+export function parseCountry(text) {
+  const key = lookupKey(text);
+  return countryCode(text) ?? countryOptions().find(({ label }) => lookupKey(label) === key)?.value;
 }

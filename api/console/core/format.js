@@ -116,6 +116,13 @@ export const time = (ms, country = ownCountry()) =>
 export const dateTime = (ms) => (ms ? `${date(dayOf(ms))}\u00a0${time(ms)}` : "");
 
 /**
+ * As `dateTime`, and always with the zone: what is signed is also read in the other country.
+ * @param {number | null | undefined} ms
+ */
+export const zonedDateTime = (ms) =>
+  ms && zoneOf(ownCountry()) !== undefined ? `${dateTime(ms)} ${zoneName()}` : dateTime(ms);
+
+/**
  * Return the query parameters for the last `count` official days, including today.
  * @param {number} count
  */

@@ -1,6 +1,7 @@
 // Reads numbers and identifiers as people type them. Ambiguous input is queried, never guessed.
 
 import { language } from "./i18n.js";
+import { gramsIn } from "./lookup.js";
 
 // Thousands and decimal separators: those of each language, and the other common conventions.
 /** @type {Record<string, string[]>} */
@@ -26,12 +27,12 @@ function readWith(text, separators) {
  * Return each way to read a typed number, as text with a decimal point.
  * @param {string} text
  */
-function readingsOf(text, unit = "") {
+function readingsOf(text, unit = "", isForeign = false) {
   const typed = text.normalize("NFKC").replaceAll("。", ".").replaceAll("−", "-").replace(/\s+/g, " ").trim();
   const bare = unit && typed.endsWith(unit) ? typed.slice(0, -unit.length).trim() : typed;
   const own = readWith(bare, SEPARATORS[language.value]);
   // The page prints no trailing zeros in a fraction, so "33,400" was not copied from a displayed 33.4.
-  const isOwn = own !== null && !/\..*0$/.test(own);
+  const isOwn = !isForeign && own !== null && !/\..*0$/.test(own);
   return isOwn ? [own] : [...new Set(CONVENTIONS.map((each) => readWith(bare, each)).filter((each) => each !== null))];
 }
 
@@ -49,12 +50,13 @@ export function parseDecimal(text) {
 /**
  * Parse a number and multiply it by `scale`, such as 1000 for kilograms that are signed as grams.
  * @param {string} text
- * @param {{ scale?: number, unit?: string, round?: boolean }} [options] `unit` may follow the number
+ * @param {{ scale?: number, unit?: string, round?: boolean, isForeign?: boolean }} [options] `unit` may follow the
+ *   number. The separators of a text that `isForeign` need not be those of the user's language.
  * @returns {{ value?: number, either?: number[] }} `either` has both readings of an ambiguous text. Neither is set
  *   if the text is not a number, or is more precise than the scale allows.
  */
-export function parseNumber(text, { scale = 1, unit = "", round = false } = {}) {
-  const readings = readingsOf(text, unit);
+export function parseNumber(text, { scale = 1, unit = "", round = false, isForeign = false } = {}) {
+  const readings = readingsOf(text, unit, isForeign);
   if (readings.length > 1) return { either: readings.map(Number).sort((one, other) => other - one) };
   if (!readings.length) return {};
   const exact = Number(readings[0]) * scale;
@@ -63,16 +65,23 @@ export function parseNumber(text, { scale = 1, unit = "", round = false } = {}) 
 }
 
 /**
- * Parse a mass into grams. It is in kilograms, unless the symbol of tonnes follows.
+ * Parse a mass into grams. It is in kilograms, unless another unit follows.
  * @param {string} text
- * @param {string} unit the symbol of kilograms
+ * @param {{ isCell?: boolean }} [options] a cell in another unit was not copied from the page, which shows kilograms,
+ *   so the user's language does not decide what `1,250 t` means
  * @returns {{ value?: number, either?: number[] }} as `parseNumber` does, with `either` in kilograms
  */
-export function parseMass(text, unit) {
-  const tonnes = text.normalize("NFKC").match(/^(.*\d)\s*[tт吨]\s*$/iu);
-  if (!tonnes) return parseNumber(text, { scale: 1000, unit });
-  const { value, either } = parseNumber(tonnes[1], { scale: 1_000_000 });
-  return either ? { either: either.map((each) => each * 1000) } : { value };
+export function parseMass(text, { isCell = false } = {}) {
+  const [, figure = "", unit = ""] =
+    text
+      .normalize("NFKC")
+      .trim()
+      .match(/^(.*\d)\s*(\D*)$/) ?? [];
+  const scale = unit ? gramsIn(unit) : 1000;
+  if (!scale) return {};
+  // Pounds are hardly ever whole grams.
+  const read = parseNumber(figure, { scale, round: !Number.isInteger(scale), isForeign: isCell && scale !== 1000 });
+  return read.either ? { either: read.either.map((each) => (each * scale) / 1000) } : read;
 }
 
 /**

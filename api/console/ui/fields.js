@@ -248,12 +248,11 @@ function inWholeUnits(value, scale, large, small) {
 }
 
 /**
- * Typed in kilograms, or in tonnes with their symbol; the value is in grams.
+ * Typed in kilograms, or with another unit of mass; the value is in grams.
  * @param {NumberProps} props
  */
 export const MassField = (props) =>
-  html`<${NumberField} scale=${1000} unit=${unitName("unit.kg")}
-    parse=${(/** @type {string} */ text) => parseMass(text, unitName("unit.kg"))}
+  html`<${NumberField} scale=${1000} unit=${unitName("unit.kg")} parse=${parseMass}
     echo=${(/** @type {number} */ grams) => inWholeUnits(grams, 1000, "unit.kg", "unit.g")} ...${props} />`;
 
 /**

@@ -10,3 +10,4 @@ export * from "./payload.js";
 export * from "./sign.js";
 export * from "./status.js";
 export * from "./table.js";
+export * from "./units.js";

@@ -2,7 +2,7 @@
 // out, so a review that is made with it hides nothing.
 
 import { hex } from "../core/bytes.js";
-import { date, dateTime, decimal, fileSize, mass, money, number } from "../core/format.js";
+import { date, decimal, fileSize, mass, money, number, zonedDateTime } from "../core/format.js";
 import { countryOf } from "../core/gateway.js";
 import { html } from "../core/html.js";
 import { hasWord, t } from "../core/i18n.js";
@@ -126,7 +126,7 @@ function numberText(name, value) {
   if (name === "alg" && ALGORITHMS.has(value)) return ALGORITHMS.get(value);
   if (name.endsWith("_g")) return mass(value);
   if (name.endsWith("_udeg")) return `${number(value / MICRODEGREES, 6)}°`;
-  if (name.endsWith("_ms") && value > 1e11 && value < 1e14) return dateTime(value);
+  if (name.endsWith("_ms") && value > 1e11 && value < 1e14) return zonedDateTime(value);
   return name.endsWith("_s") && !name.endsWith("_mm_s") ? exactDuration(value) : decimal(value);
 }
 

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from typing import Any
 
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.tabular._mapping import ColumnMapping, lookup_key
+from comity.api.formats.tabular._vocabulary import KILOGRAMS, MASS_SPELLINGS
 
 _TRANSLATIONS = re.compile(r"[/()（）|]|(?<=[a-zа-я.]) ?(?=[\u3400-\u9fff])|(?<=[\u3400-\u9fff]) ?(?=[a-zа-я])", re.I)
 _MADE_IN = re.compile(r"^(made in|product of|сделано в|произведено в) |(制造|产)$", re.IGNORECASE)
@@ -42,6 +44,18 @@ class Names:
         key = lookup_key(name).replace(".", "")
         country = self._tables.get("sheet-countries").to_standard(key)
         return country or (key.upper() if re.fullmatch("[a-z]{2}", key) else "")
+
+
+def spellings(tables: CodeTables) -> dict[str, Any]:
+    """Return the tables and patterns as JSON values, so that the console reads a cell as the importer does."""
+    return {
+        "countries": tables.get("sheet-countries").readings(),
+        "units": tables.get("sheet-units").readings(),
+        "unit_numbers": tables.get("eaeu-units").readings(),
+        "masses": [{"pattern": each, "grams": float(KILOGRAMS[unit] * 1000)} for unit, each in MASS_SPELLINGS.items()],
+        "translations": _TRANSLATIONS.pattern,
+        "made_in": _MADE_IN.pattern,
+    }
 
 
 def _agreed(text: str, look_up: Callable[[str], str]) -> str:

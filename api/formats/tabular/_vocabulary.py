@@ -43,7 +43,8 @@ KILOGRAMS = {
     "long_ton": Decimal("1016.0469088"),
 }
 
-_MASS_UNITS = {
+# The console uses these patterns too, so they must also be valid in JavaScript.
+MASS_SPELLINGS = {
     "kg": r"kgs?|kgm|kilo(gram)?s?|кг|килограмм\w*|千克|公斤",
     "t": r"t|mts?|tne|(metric )?(tonne|ton)s?|т|тн(?![ .]*вэд)(?<!сэқ тн)|тонн\w*|公?吨",
     "q": r"quintals?|ц|центнер\w*",
@@ -87,9 +88,9 @@ def _any_word(patterns: dict[str, str]) -> re.Pattern[str]:
     return re.compile(rf"(?<![a-zа-я])(?:{choices})(?!\w)")
 
 
-_MASS_UNIT, _CURRENCY = _any_word(_MASS_UNITS), _any_word(_CURRENCIES)
+_MASS_UNIT, _CURRENCY = _any_word(MASS_SPELLINGS), _any_word(_CURRENCIES)
 _CONTAINERS = "bag|sack|pallet|package|мешок|кор|коробк[ау]|упак|паллет|袋|包|托"
-_MASS_WORDS, _CURRENCY_WORDS = "|".join(_MASS_UNITS.values()), "|".join(_CURRENCIES.values())
+_MASS_WORDS, _CURRENCY_WORDS = "|".join(MASS_SPELLINGS.values()), "|".join(_CURRENCIES.values())
 _PIECES = r"pcs?|pieces?|sets?|pairs?|шт|штук\w*|个|只|套|双"
 _ABBREVIATIONS = (
     (re.compile(r"\bt\.? ?(?=[ng] ?[./]? ?wt?\b)|\bttl\b\.?"), "total "),

@@ -36,11 +36,16 @@ function massConcerns({ goods, gross_mass_g: gross_g, net_mass_g: stated_g }) {
   const above = (net_g, limit_g) =>
     limit_g > 0 && net_g > limit_g && t("concern.net", { net: mass(net_g), gross: mass(limit_g) });
   const net_g = sumOf(goods, (item) => item.mass_g);
-  // Items are rounded to grams one by one.
-  const isOff = stated_g && goods.every((item) => item.mass_g) && Math.abs(net_g - stated_g) > goods.length;
+  const sumConcern = (name, total_g, key) => {
+    const sum_g = sumOf(goods, (item) => item[name]);
+    // A sum that lacks some items can only be too large. Items are rounded to grams one by one.
+    const excess_g = goods.every((item) => item[name]) ? Math.abs(sum_g - total_g) : sum_g - total_g;
+    return total_g > 0 && excess_g > goods.length && t(key, { sum: mass(sum_g), total: mass(total_g) });
+  };
   return [
     above(Math.max(net_g, stated_g ?? 0), gross_g),
-    isOff && t("concern.net_sum", { sum: mass(net_g), total: mass(stated_g) }),
+    sumConcern("mass_g", stated_g, "concern.net_sum"),
+    sumConcern("gross_mass_g", gross_g, "concern.gross_sum"),
     ...goods.map((item, at) => ofItem(at, above(item.mass_g, item.gross_mass_g))),
   ];
 }

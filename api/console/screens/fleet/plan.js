@@ -2,7 +2,7 @@
 
 import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
-import { dateTime, mass, ownCountry } from "../../core/format.js";
+import { mass, ownCountry, zonedDateTime } from "../../core/format.js";
 import { authorities, get, getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
@@ -242,7 +242,7 @@ function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller 
   const party = (name, label) =>
     html`<${FirmField} form=${form} name=${name} label=${label} roles=${ROLES_OF_FIELD[name]} />`;
   const wishes = [
-    [t("field.wanted_ms"), dateTime(terms.wanted_ms)],
+    [t("field.wanted_ms"), zonedDateTime(terms.wanted_ms)],
     [t("field.note"), terms.note && html`<span class="remark">${terms.note}</span>`],
   ];
   const done = ({ subject }) =>

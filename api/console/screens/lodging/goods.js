@@ -4,7 +4,7 @@ import { countryName, countryOptions } from "../../core/countries.js";
 import { decimal, mass } from "../../core/format.js";
 import { countryOf } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { Button, classes, DecimalField, html, Notice, SelectField, useCheck } from "../../ui/index.js";
+import { Button, classes, DecimalField, html, Notice, SelectField, unitOptions, useCheck } from "../../ui/index.js";
 import { useLayoutEffect, useRef, useState } from "../../vendor/hooks.js";
 import { sumOf, sumsText, valueSums } from "../clearance/figures.js";
 import { withoutItem, withPrices } from "./content.js";
@@ -17,7 +17,6 @@ import {
   isFaulty,
   MAX_ITEMS,
   pasted,
-  unitOptions,
   withClearedKept,
   withRememberedCodes,
 } from "./items.js";

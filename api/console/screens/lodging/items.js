@@ -1,10 +1,19 @@
 // The columns of the goods editor, and what typing, pasting and filling down do to the items.
 
-import { countryName, countryOptions } from "../../core/countries.js";
+import { isOrigin, parseCountry } from "../../core/countries.js";
 import { currencyDigits } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { normaliseIdentifier, parseDecimal, parseNumber } from "../../core/parse.js";
-import { DecimalField, MassField, MoneyField, NumberField, SelectField, TextField, unitText } from "../../ui/index.js";
+import { normaliseIdentifier, parseDecimal, parseMass, parseNumber } from "../../core/parse.js";
+import {
+  DecimalField,
+  MassField,
+  MoneyField,
+  NumberField,
+  parseUnit,
+  SelectField,
+  TextField,
+  unitOptions,
+} from "../../ui/index.js";
 
 export const MAX_ITEMS = 999;
 /** The key under which an item keeps what was cleared from it, until the user keeps or drops that. */
@@ -13,8 +22,8 @@ export const CLEARED = "#cleared";
 const HS_PATTERN = "^[0-9]{6}([0-9]{4})?$";
 const TARIFF_PATTERN = "^[0-9]{6,14}$";
 const SUBHEADING_DIGITS = 6;
-// The codes of UN/ECE Recommendation 20 that have a name here.
-const UNITS = ["KGM", "TNE", "LTR", "MTQ", "MTK", "H87", "NPR", "HEA", "XPK"];
+// Follows a pasted unit that is not known, so that it cannot pass for a code.
+const UNKNOWN = "?";
 // What describes the goods of one subheading, and is wrong for others.
 const OF_THE_GOODS =
   "origin tariff_codes specification producer dangerous quantities package_kind valuation national_fields".split(" ");
@@ -83,21 +92,7 @@ function withAmount(item, amount) {
   return isReplaced ? without(changed, ["valuation"]) : changed;
 }
 
-/** A country's code from its code in any case, or from its name in the user's language. */
-function parseCountry(text) {
-  const named = countryOptions().find(({ label }) => label.toLowerCase() === text.toLowerCase());
-  return named?.value ?? normaliseIdentifier(text, "^[A-Z]{2}$");
-}
-const isCountry = (text) => /^[A-Z]{2}$/.test(text) && countryName(text) !== text;
-
-export const unitOptions = (unit) =>
-  [...new Set([...UNITS, unit])].filter(Boolean).map((value) => ({ value, label: unitText(value) }));
-
-function parseUnit(text) {
-  const typed = text.toLowerCase().replace(/\.$/, "");
-  const named = UNITS.find((unit) => unitText(unit).toLowerCase().startsWith(`${typed} (`));
-  return named ?? text.toUpperCase();
-}
+const parseMassCell = (text) => parseMass(text, { isCell: true });
 
 const firstQuantity = (name) => ({
   name: `quantities.0.${name}`,
@@ -112,8 +107,8 @@ const massColumn = (name, title) => ({
   ...member(name),
   title: () => `${t(title)}, ${t("unit.kg", { n: "" }).trim()}`,
   Field: MassField,
-  parse: (text) => parseNumber(text, { scale: 1000, unit: t("unit.kg", { n: "" }).trim() }).value ?? text,
-  props: () => ({ optional: true, min: 1 }),
+  parse: (text) => parseMassCell(text).value ?? text,
+  props: () => ({ optional: true, min: 1, parse: parseMassCell }),
   isValid: (value) => isNumberOrBlank(value) && value !== 0,
 });
 
@@ -140,10 +135,10 @@ export const COLUMNS = [
     ...member("origin"),
     title: () => t("goods.origin"),
     Field: TextField,
-    parse: parseCountry,
+    parse: (text) => parseCountry(text) ?? text,
     props: () => ({ optional: true }),
     isValid: () => true,
-    fault: (value) => value && !isCountry(value) && t("goods.no_country", { text: value }),
+    fault: (value) => value && !isOrigin(value) && t("goods.no_country", { text: value }),
   },
   massColumn("mass_g", "goods.net"),
   {
@@ -162,9 +157,10 @@ export const COLUMNS = [
     ...firstQuantity("unit"),
     title: () => t("goods.unit"),
     Field: SelectField,
-    parse: parseUnit,
+    parse: (text) => parseUnit(text) ?? text + UNKNOWN,
     props: ({ quantities: [first] = [] }) => ({ optional: !first?.amount, options: unitOptions(first?.unit) }),
     isValid: (value, item) => Boolean(value) || !item.quantities?.[0]?.amount,
+    fault: (value) => value?.endsWith(UNKNOWN) && t("goods.no_unit", { text: value.slice(0, -1) }),
   },
   {
     ...member("packages"),

@@ -27,6 +27,7 @@ import {
   SelectField,
   SpeedField,
   TextField,
+  unitOptions,
   useCheck,
   VehicleField,
   valueName,
@@ -116,6 +117,8 @@ function ArrayField({ schema, field, parent, ...props }) {
 function namedControl(field, schema, props) {
   const plain = { ...props, hint: undefined };
   if (schema.title === "vehicle") return html`<${VehicleField} ...${plain} />`;
+  if (schema.title === "unit code")
+    return html`<${SelectField} ...${plain} options=${unitOptions(props.form.get(props.name))} />`;
   if (/^(exit_|entry_)?post$/.test(field)) return html`<${PostField} ...${props} pattern=${schema.pattern ?? "^"} />`;
   if (Object.hasOwn(ROLES_OF_FIELD, field) && schema.title === "participant id")
     return html`<${FirmField} ...${plain} roles=${ROLES_OF_FIELD[field]} />`;

@@ -2,7 +2,7 @@
 
 import { concat, hex } from "../../core/bytes.js";
 import { saveBlob, toCsv } from "../../core/files.js";
-import { dateTime, decimal, ownCountry } from "../../core/format.js";
+import { decimal, ownCountry, zonedDateTime } from "../../core/format.js";
 import { GatewayError, get, query } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { sign as signNow } from "../../core/outbox.js";
@@ -198,7 +198,8 @@ export function Rows({ rows }) {
       title: t("keys.ends"),
       type: "time",
       value: ({ payload }) => payload.valid_until_ms,
-      cell: ({ payload }) => html`<span class="nowrap">${dateTime(payload.valid_until_ms) || t("keys.never")}</span>`,
+      cell: ({ payload }) =>
+        html`<span class="nowrap">${zonedDateTime(payload.valid_until_ms) || t("keys.never")}</span>`,
     },
     {
       title: t("declaration.status"),
@@ -211,7 +212,7 @@ export function Rows({ rows }) {
   return html`<${Card} flush><${Table} label=${t("enrol.title")} csv="enrolment" columns=${columns} rows=${ordered} pageSize=${20} rowKey=${({ row }) => row} rowTone=${(row) => isBad(row) && "danger"} /><//>`;
 }
 
-/** A list may come from a carrier, so a role of customs is enrolled only after the check that any request gets. */
+/** A list may come from a carrier, so a privileged role is enrolled only after the check that any request gets. */
 function Privileged({ rows, confirmed, onChange }) {
   const confirmation = ({ row, id, kid, payload }) => html`
     <div class="card-section stack">
@@ -219,7 +220,7 @@ function Privileged({ rows, confirmed, onChange }) {
         [t("enrol.row"), row],
         [t("keys.who"), html`<strong>${id}</strong><span class="subline">${payload.description}</span>`],
         [t("keys.roles"), html`<${Badge} tone="danger">${rolesOf(payload)}<//>`],
-        [t("keys.ends"), dateTime(payload.valid_until_ms) || t("keys.never")],
+        [t("keys.ends"), zonedDateTime(payload.valid_until_ms) || t("keys.never")],
       ]} />
       <p class="key-digits digits">${thumbprint(kid)}</p>
       <label class="choice alone">

@@ -14,7 +14,13 @@ from fastapi import APIRouter, Path, Request
 from fastapi.responses import HTMLResponse, RedirectResponse, Response
 from markdown_it import MarkdownIt
 
-from comity.api.gateway.routes._pages.static import FILE_OF_PAGE, page_response, pages_of
+from comity.api.gateway.routes._pages.static import (
+    FILE_OF_PAGE,
+    SPELLINGS_FILE,
+    page_response,
+    pages_of,
+    spellings_module,
+)
 from comity.api.gateway.routes.common import GatewayDep, problems
 from comity.api.problems import Problem
 
@@ -72,6 +78,8 @@ async def get_console(
     pages = pages_of("console")
     if name == _COUNTRY_NAMES and gateway.config.country_names:
         pages = {name: f"export const COUNTRY_NAMES = {json.dumps(gateway.config.country_names)};\n".encode()}
+    if name == SPELLINGS_FILE:
+        pages = {name: spellings_module(gateway.code_tables)}
     return page_response(request, pages, name, {**HEADERS, "Content-Security-Policy": policy})
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Mapping
 from functools import cache
 from hashlib import sha256
@@ -13,9 +14,12 @@ from fastapi import Request
 from fastapi.responses import Response
 
 from comity.api._messages import javascript_module
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.tabular._units import spellings
 from comity.api.gateway.routes._log.log import etag_response
 from comity.api.problems import Problem
 
+SPELLINGS_FILE = "spellings.js"
 MEDIA_TYPES = {
     "html": "text/html; charset=utf-8",
     "css": "text/css; charset=utf-8",
@@ -43,7 +47,13 @@ def pages_of(folder: str) -> dict[str, bytes]:
     pages = dict(_walk(files("comity.api") / folder, ""))
     if folder == "console":
         pages["catalogue.js"] = javascript_module("console", "export", "importer")
+        pages[SPELLINGS_FILE] = spellings_module(CodeTables())
     return pages
+
+
+def spellings_module(tables: CodeTables) -> bytes:
+    """Return the spreadsheet importer's spellings of countries and units as a JavaScript module."""
+    return f"export const SPELLINGS = {json.dumps(spellings(tables))};\n".encode()
 
 
 def _walk(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:

@@ -9,6 +9,7 @@ from urllib.parse import urljoin
 
 import pytest
 
+from comity.api.formats.codes import CodeTables
 from comity.api.gateway import enrolments
 from comity.api.gateway._models.records import EnrolmentRequests
 from comity.api.gateway.enrolments import EnrolmentQueue
@@ -68,6 +69,12 @@ async def test_the_console_gets_the_authoritys_own_names_of_countries(running: R
     running.gateway.config = replace(running.gateway.config, country_names=names)
     script = (await running.http.get("/console/country-names.js")).text
     assert json.loads(script.removeprefix("export const COUNTRY_NAMES =").rstrip(";\n")) == names
+
+
+async def test_the_console_gets_the_operators_own_spellings(running: Running, tmp_path) -> None:
+    (tmp_path / "sheet-units.csv").write_text("code,standard\nbbl,BLL\n")
+    running.gateway.code_tables = CodeTables(tmp_path)
+    assert '"units": {"bbl": "BLL"}' in (await running.http.get("/console/spellings.js")).text
 
 
 async def test_an_operator_can_disable_the_console(running: Running) -> None:

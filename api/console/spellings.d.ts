@@ -1,0 +1,9 @@
+// The gateway makes spellings.js from the tables of the spreadsheet importer (api/formats/tabular).
+export const SPELLINGS: {
+  countries: Record<string, string>;
+  units: Record<string, string>;
+  unit_numbers: Record<string, string>;
+  masses: { pattern: string; grams: number }[];
+  translations: string;
+  made_in: string;
+};
