@@ -95,6 +95,7 @@ class Input:
     amends: bool = False
     has_unique_ids: bool = True  # whether the sender gives no two messages the same id
     ignores_unknown_references: bool = False  # if the message also has a subject or a number
+    answers_by_first_reference: bool = False  # whether the lodged file's reference may answer any pending amendment
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
     sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`

@@ -109,6 +109,16 @@ class Links:
         facts = self._facts(map(_node, references))
         return _values(facts, "ucr"), _files(facts)
 
+    def add_aliases(self, derived: Iterable[str], ucr: str) -> None:
+        """Note the UCRs that an amendment of `ucr` would have had as a declaration of its own."""
+        with self._store.transaction():
+            for each in derived:
+                self._store.run("INSERT OR IGNORE INTO links VALUES (?, ?)", f"alias:{each}", f"ucr:{ucr}")
+
+    def aliased(self, derived: Iterable[str]) -> list[str]:
+        """Return the declarations that a file with one of these derived UCRs has amended."""
+        return _values(self._facts(f"alias:{each}" for each in derived), "ucr")
+
     def amending_files(self, ucr: str) -> tuple[ExportFile, ...]:
         """Return the files that were received for a declaration after its lodging."""
         return _files(self._facts([f"ucr:{ucr}"]))

@@ -282,6 +282,7 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
         amends=table.flag("amend"),
         has_unique_ids=table.flag("unique_ids") if "unique_ids" in table else True,
         ignores_unknown_references=table.flag("ignore_unknown_references"),
+        answers_by_first_reference=table.flag("answers_by_first_reference"),
         openings=table.file("openings") if "openings" in table else None,
         mappings=table.file("mappings") if "mappings" in table else None,
         sheet_fields=_optional_table(table, "sheet_fields", ConfigTable.text),

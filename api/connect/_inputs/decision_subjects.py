@@ -39,11 +39,14 @@ def with_subject(
     linked: DeclarationLink,
     own_versions: int = 0,
     stated: object = None,
+    *,
+    by_first_reference: bool = False,
 ) -> Intent:
     """Return the intent with the version and amendment that it is about, if the contract in force takes them.
 
     `own_versions` is how many versions the earlier steps of the same message have made. `stated` is the version in the
-    message, for a statement that has no such field. Raises BadMessageError and NotYetError.
+    message, for a statement that has no such field. With `by_first_reference`, the reference of the lodged file stands
+    for whichever amendment is pending. Raises BadMessageError and NotYetError.
     """
     payload, kind, key = dict(intent.payload), intent.kind, intent.key
     takes_version = kind.startswith("declaration.") and "version" in fields_of(kind)
@@ -67,6 +70,11 @@ def with_subject(
     if kind in _ANSWERS and "amendment" not in payload:
         if linked.files and {each.cti for each in linked.files} == {each.cti for each in linked.files if each.same_as}:
             raise BadMessageError(f"the file that it names asked for no amendment of {key}: it changed nothing")
+        if statements == {record.lodged_statement} and record.amendment is not None and not by_first_reference:
+            raise BadMessageError(
+                f"it names the file that lodged {key}, not that of the pending amendment: name the amendment, or set "
+                "`answers_by_first_reference = true` if your system knows a declaration only by its first reference"
+            )
         _check_only_amendment(records, links, record, key)
     is_named = "version" in payload or "amendment" in payload
     if not is_named and takes_version:

@@ -37,6 +37,9 @@ from comity.contracts.kernel.machine import SYSTEM
 from comity.ledger.tlog.entry import Genesis
 
 _AMENDMENT_REASON = "changed in the national system"
+_ONLY_FOR_OTHER_GOODS = (
+    "Give it a new id only if it is about other goods: under a new id it may be lodged as a second declaration"
+)
 _SHOWN_PROBLEMS = 5
 _SHOWN_PARTS = ("field", "path", "line", "message")
 
@@ -71,17 +74,27 @@ class ExportPlanner:
         self._ucr_secret = ucr_secret
 
     def intents(self, source: Input, file: InputFile, identity: Identity) -> Iterator[Intent | UnchangedFile]:
-        result = self._read(source, file)
-        lodged = self._lodged(source, result)
+        result, references = self._read(source, file), references_in(file)
+        derived = derived_subjects(result)
+        by_content = (*derived, *self._links.aliased(derived))
+        by_id = self._links.received_under(references)[0] if source.has_unique_ids else []
+        # A change of the goods changes the derived UCR, so the id must find the declaration. A given UCR is final.
+        earlier = (*by_content[1:], *by_id) if result.earlier_subjects else ()
+        lodged = self._lodged(source, replace(result, earlier_subjects=earlier), identity)
         ucr = result.subject if lodged is None else lodged.ucr
-        intent, references = identity.intent(result.kind, ucr), references_in(file)
+        has_only_its_id = ucr in by_id and ucr not in by_content
+        intent = identity.intent(result.kind, ucr)
         received = ExportFile(self._records.cti(intent), lodged is not None)
         is_signed = self._records.is_signed(intent)
         if source.has_unique_ids and not is_signed:
-            self._check_references(references, received, result, lodged)
+            self._check_references(references, received, result, lodged, has_only_its_id)
         # Before anything else can fail: an answer to a file that is refused here must not decide on another.
-        self._links.add(references, DeclarationLink(ucr, result.number, files=(received,)))
+        # But while an earlier file under this id is being lodged, this one may yet become its amendment.
+        if lodged is not None or is_signed or set(by_id) <= {ucr}:
+            self._links.add(references, DeclarationLink(ucr, result.number, files=(received,)))
         if is_signed:
+            if ucr not in by_content:
+                self._links.add_aliases(derived, ucr)
             yield intent
             return
         payload = result.payload
@@ -96,6 +109,7 @@ class ExportPlanner:
                 raise BadMessageError(
                     f"{ucr} is already lodged, and differs in {', '.join(different[:_SHOWN_PROBLEMS])}: with "
                     "`amend = true`, such a file asks for an amendment"
+                    + (f". {_ONLY_FOR_OTHER_GOODS}" if has_only_its_id else "")
                 )
             intent, payload = replace(intent, kind=AMEND), {"reason": _AMENDMENT_REASON, "content": payload["content"]}
         if SYSTEM in self._records.me.roles:
@@ -105,23 +119,31 @@ class ExportPlanner:
         yield replace(intent, payload=payload, imported=(replace(result, subject=ucr, payload=payload), original))
 
     def _check_references(
-        self, references: Collection[str], received: ExportFile, result: ImportResult, lodged: Declaration | None
+        self,
+        references: Collection[str],
+        received: ExportFile,
+        result: ImportResult,
+        lodged: Declaration | None,
+        has_only_its_id: bool,
     ) -> None:
         """Refuse a file under the id of another declaration, or of a version that a later file has replaced."""
         ucrs, files = self._links.received_under(references)
         named, ucr = ", ".join(sorted(references)), result.subject if lodged is None else lodged.ucr
         for other in ucrs:
             if other != ucr and self._records.get(f"declaration/{other}") is not None:
-                raise BadMessageError(f"conflict: the id {named:.200} is that of {other}: give a new file a new id")
+                raise BadMessageError(f"conflict: the id {named:.200} is that of {other}. {_ONLY_FOR_OTHER_GOODS}")
         if lodged is None or ucr not in ucrs or result.kind != LODGE:
             return
         earlier = statements_of(self._records, [each for each in files if each.cti != received.cti]) - {None}
         # Release 0.3.0 did not note which file a reference came with.
         is_replaced = _newest_content(lodged)[1] not in earlier if earlier else not files and _is_amended(lodged)
         if is_replaced and self._differences(result, lodged):
-            raise BadMessageError(
-                f"conflict: the id {named:.200} is that of an earlier version of {ucr}: give an amendment a new id"
+            advice = (
+                f"give an amendment the id of the newest file, or the UCR. {_ONLY_FOR_OTHER_GOODS}"
+                if has_only_its_id
+                else "give an amendment a new id"
             )
+            raise BadMessageError(f"conflict: the id {named:.200} is that of an earlier version of {ucr}: {advice}")
 
     def _read(self, source: Input, file: InputFile) -> ImportResult:
         home = self._records.authority
@@ -145,7 +167,7 @@ class ExportPlanner:
             raise BadMessageError(f"{problems}. `comity import --report` shows the whole report")
         return result
 
-    def _lodged(self, source: Input, result: ImportResult) -> Declaration | None:
+    def _lodged(self, source: Input, result: ImportResult, identity: Identity) -> Declaration | None:
         """Return the declaration that this file is a version of."""
         for ucr in candidate_subjects(result, partial(find_by_fingerprint, self._client)):
             key, is_derived = f"declaration/{ucr}", ucr in derived_subjects(result)
@@ -154,6 +176,8 @@ class ExportPlanner:
                 if not is_derived:
                     raise NotYetError(f"{ucr} may be the same declaration, and has not been read yet", key)
                 continue
+            if self._records.is_signed(identity.intent(result.kind, ucr)):  # known even after a loss of `data`
+                return record
             content: Mapping[str, Any] = record.content.payload()
             is_own = self._is_own(source, result, record)
             if is_own and not is_derived:

@@ -132,7 +132,10 @@ class Planner:
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
                 if "number" in values:
                     self._check_number(unbound, record, str(values["number"]), steps)
-                yield with_subject(self._records, self._links, unbound, linked, own_versions, stated)
+                by_first = source.answers_by_first_reference
+                yield with_subject(
+                    self._records, self._links, unbound, linked, own_versions, stated, by_first_reference=by_first
+                )
 
     def _check_number(self, intent: Intent, record: Any, text: str, steps: Sequence[CodeStep]) -> None:
         """Refuse a message that has the number of another declaration, where the contract would not see it."""

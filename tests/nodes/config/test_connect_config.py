@@ -80,6 +80,7 @@ def test_the_behaviour_of_release_0_3_0_is_a_choice(tmp_path, is_set):
 def test_spreadsheets_and_profiles_are_set_with_paths_relative_to_the_file(tmp_path):
     drafts = OUT + 'format = "cn-decmessage"\nprofiles = "importers"\n'
     sheets = IN + 'mappings = "suppliers"\nunique_ids = false\nignore_unknown_references = true\n'
+    sheets += "answers_by_first_reference = true\n"
     sheets += '[in.b.sheet_fields]\n"consignor.name" = "塔城"\ndispatch_country = "CN"\n'
     queue = '[in.c]\namqp = "amqps://me@mq.example/?heartbeat=30"\npassword_file = "amqp.password"\nqueue = "q"'
     config = load(tmp_path, HEAD + drafts + sheets + queue)
@@ -87,6 +88,7 @@ def test_spreadsheets_and_profiles_are_set_with_paths_relative_to_the_file(tmp_p
     assert config.outputs[0].profiles == tmp_path / "importers"
     assert (given.mappings, given.has_unique_ids) == (tmp_path / "suppliers", False)
     assert (given.ignores_unknown_references, plain.ignores_unknown_references) == (True, False)
+    assert (given.answers_by_first_reference, plain.answers_by_first_reference) == (True, False)
     assert given.sheet_fields == {"consignor.name": "塔城", "dispatch_country": "CN"}
     assert (plain.mappings, plain.sheet_fields, plain.has_unique_ids) == (None, {}, True)
 

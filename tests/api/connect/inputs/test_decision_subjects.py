@@ -48,7 +48,7 @@ class FileReader(ExportPlanner):
         payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content(consignee=file.name)}
         return Result(payload=payload)
 
-    def _lodged(self, source, result):
+    def _lodged(self, source, result, identity):
         return self._records.get(f"declaration/{result.subject}")
 
     def _differences(self, result, lodged):

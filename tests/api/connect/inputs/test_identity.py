@@ -130,9 +130,7 @@ def test_an_old_file_does_not_ask_for_an_amendment_back(office):
     assert office.send(export_file(1).replace(b"\n", b"\r\n")) == []
     assert not office.dead
     assert office.send(export_file(1).replace(b"T09:40", b"T09:41"), "folder", "stamped.xml") == []
-    assert office.send(export_file(2).replace(b"INV-412", b"INV-413"), "folder", "other.xml") == []
     assert "is that of an earlier version" in office.dead["stamped.xml"]
-    assert f"is that of {office.ucr}" in office.dead["other.xml"]
     # Under a new id it is meant, and a system may keep the id of the present version.
     assert office.send(export_file(3, price=9001)) == ["request_amendment"]
     office.ledger.says("accept_amendment")
