@@ -12,7 +12,7 @@ from hashlib import sha256
 from reportlab.lib.units import mm
 from reportlab.platypus import Flowable, Spacer
 
-from comity.api.certificates._pages import catalogue_texts, chosen_languages, render
+from comity.api.certificates._pages import Part, catalogue_texts, chosen_languages, render
 from comity.api.certificates._tables import _BREAK_BEFORE_HEADING, _CELL_PADDING, _title, _UnsplitRowTable
 from comity.api.certificates.graphics import GAP, WIDTH
 from comity.api.certificates.pdf import BAD, GOOD, _verified_document
@@ -47,7 +47,7 @@ def journey_pdf(
     ]
     digest = sha256(raw).hexdigest()
     authors = dict.fromkeys(name for each in documents for name in each.ordered_authorities())
-    parts = [_Overview(report, digest, languages), *documents]
+    parts: list[Part] = [_Overview(report, digest, languages), *documents]
     pdf = render(parts, languages, title=f"Journey {report.countries}", author=", ".join(authors), sha256_hex=digest)
     return pdf, report
 
