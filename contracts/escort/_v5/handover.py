@@ -85,6 +85,7 @@ def offer(ctx: Context, draft: MovementDraft) -> None:
         take_amount(draft, GRAMS, acceptance.goods_g or 0, draft.plan.destination, timeline.finding_count)
     draft.happened_ms, draft.changes["acceptance"] = crossed_ms, _released_reading(acceptance)
     close_by_rule(draft, timeline.open_findings(), CONFIRMED, "outage")
+    draft.limit_s = None  # the offer's limit ends with it, and that of the next leg begins
     v4.hand_over(draft)
     timeline.custody = (*timeline.custody[:-1], timeline.custody[-1]._replace(statement=acceptance.statement))
 

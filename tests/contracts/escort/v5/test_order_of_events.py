@@ -5,6 +5,35 @@ import pytest
 from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, MINUTE, WHY, T, bolt
 from tests.contracts.escort.v5.border_support import EMPTY, PLANTS, Border, a_moment, on_paper
 
+# Handovers.
+
+
+def test_a_handover_that_a_late_offer_completes_starts_the_limit_to_the_destination():
+    p = Border()
+    truck = p.trip(p.declare(), "at_border", limit_to_destination_s=24 * 60 * MINUTE)
+    p.wait(20 * MINUTE)
+    p.do("accept", FAR, truck, p.weighed(truck, 45), age_s=10 * MINUTE)
+    assert p.do("offer", GATE, truck, p.weighed(truck, 45), age_s=11 * MINUTE) == "handed_over"
+    p.wait(23 * 60 * MINUTE)
+    assert p.movement(truck).state == "handed_over"
+    p.wait(2 * 60 * MINUTE)
+    assert p.movement(truck).state == "overdue"
+
+
+def test_only_a_ruling_dates_a_handover_before_an_offer_that_saw_the_truck_at_home():
+    p = Border()
+    truck = p.trip(p.declare(), "offered")
+    signed_s = p.now_ms // 1000 + MINUTE
+    p.wait(120 * MINUTE)
+    p.do("offer", GATE, truck, p.weighed(truck, 45))
+    second, offered_ms = p.last_statement.id, p.movement(truck).offer.time_ms
+    p.do("accept", FAR, truck, p.weighed(truck, 45), age_s=p.now_ms // 1000 - signed_s)
+    assert p.movement(truck).custody.since_ms == offered_ms
+    assert p.try_to_rule(truck, "handed_over", happened_ms=signed_s * 1000) == "ruling_contradicts_record"
+    assert p.try_to_rule(truck, "handed_over", happened_ms=signed_s * 1000, denies=[second]) == "handed_over"
+    assert p.movement(truck).custody.since_ms == signed_s * 1000
+
+
 # Weighings.
 
 
