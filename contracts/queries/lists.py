@@ -126,7 +126,7 @@ def rows_of(
         rows = (Row(PARTICIPANTS, (ALL, role, *(FLAGGED if record.flagged else ("",)))) for role in record.roles)
     else:
         rows = _record_rows(contract, record)
-    return tuple(dict.fromkeys((*rows, *_work_rows(contract.name, record, working or WorkingSet({})))))
+    return tuple(dict.fromkeys((*rows, *_work_rows(contract.name, record, working or WorkingSet({}), posts))))
 
 
 def _number(value: int) -> bytes:
@@ -189,14 +189,23 @@ def _record_rows(contract: Contract, record: Any) -> Iterator[Row]:
         yield Row(RECORDS, (viewer, contract.name, summary.category, summary.state), _number(summary.since_ms))
 
 
-def _work_rows(contract: str, record: Any, working: WorkingSet) -> Iterator[Row]:
+def _work_at_post(contract: str, post: str) -> tuple[str, ...]:
+    """Return the values of the work list's facet `contract` that select one post's work.
+
+    A declaration does not name its posts, so it has a further row for each. Other records are filtered once read.
+    """
+    return (f"{contract}@{post}", f"{contract}@") if post and contract == "declaration" else (contract,)
+
+
+def _work_rows(contract: str, record: Any, working: WorkingSet, posts: Sequence[str]) -> Iterator[Row]:
     work = work_of(contract, record, working)
     if not work.tasks:
         return
     order = _number(work.rank << _RANK_SHIFT | LISTINGS[contract].summary(record).since_ms)
+    at_posts = [f"{contract}@{post}" for post in posts or ("",)] if isinstance(record, Declaration) else []
     for task in work.tasks:
         for role in task.roles:
-            yield Row(WORK, (task.by, role, contract), order)
+            yield from (Row(WORK, (task.by, role, each), order) for each in (contract, *at_posts))
 
 
 @dataclass(frozen=True, slots=True)

@@ -153,6 +153,19 @@ async def test_one_post_filters_the_queue_the_map_and_the_lists():
             assert (await ask("statistics/now", post=post))["movements"]["sealed"] == len(mrns)
 
 
+async def test_the_queue_of_a_post_has_no_declaration_that_went_through_another():
+    p = ChainedBorder()
+    near, far = p.declare(), p.declare()
+    p.trip(near, "discharged")
+    p.trip(far, "discharged", **SECOND_ROUTE)
+    async with gateway_of(p) as ask:
+        for post, ucrs in (("", [near, far]), (BAKHTY, [near]), (BAKETU, [near]), (KHORGOS, [far])):
+            for only in ({}, {"contract": "declaration"}):
+                assert [each["subject"] for each in (await ask("work", post=post, **only))["work"]] == ucrs
+            assert (await ask("counts", post=post))["work"]["declaration"] == len(ucrs)
+            assert sorted(each["subject"] for each in (await ask("records/declaration", post=post))["records"]) == ucrs
+
+
 async def test_a_declaration_or_an_alert_without_a_post_is_listed_at_every_post():
     p = ChainedBorder()
     waiting, near, far = p.declare(), p.declare(), p.declare()

@@ -128,6 +128,8 @@ async def list_records(
     after = position_of(cursor, filters, gateway.cursors)
     viewers = await viewers_of(gateway, caller)
     name, facets = _list_query(contract, viewers, (state,) if state else (), (category,) if category else ())
+    if post and name == lists.DECLARATIONS and caller.sees_all:
+        name, facets = lists._AT_POST, ((post, ""), *facets[1:])
 
     def wanted(record: Any) -> bool:
         summary = LISTINGS[contract].summary(record)
@@ -148,7 +150,9 @@ async def list_records(
 )
 async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
     queries = (
-        count_at_post(gateway, lists.WORK, _work_facets(caller, name), post if name in AT_POSTS else "", COUNT_LIMIT)
+        count_at_post(
+            gateway, lists.WORK, _work_facets(caller, name, post), post if name in AT_POSTS else "", COUNT_LIMIT
+        )
         for name in LISTINGS
     )
     counts = await asyncio.gather(*queries)

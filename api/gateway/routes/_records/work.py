@@ -48,7 +48,17 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries._figures.posts import concerns_post
 from comity.contracts.queries._figures.trade import BILATERAL, trade_share
 from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
-from comity.contracts.queries.lists import _AT_POST, _SHARES, ALL, DECLARATIONS, MOVEMENTS, RECOGNISED, TRADE, WORK
+from comity.contracts.queries.lists import (
+    _AT_POST,
+    _SHARES,
+    ALL,
+    DECLARATIONS,
+    MOVEMENTS,
+    RECOGNISED,
+    TRADE,
+    WORK,
+    _work_at_post,
+)
 from comity.contracts.queries.trade import MAX_MONTHS, MONTH, months_between
 from comity.contracts.queries.work import LISTINGS
 from comity.ledger.cbor import decode
@@ -214,8 +224,8 @@ def _months(first: str, last: str) -> tuple[str, ...]:
         "The records for which the caller must take the next step, by its authority and roles. An officer "
         "gets trucks and documents that wait; a terminal gets what it must weigh or read. `possible` lists "
         "what the caller may sign about each record now. Urgent records come first, then those with "
-        "`priority`, such as a trusted trader's, then those that have waited longest. `post` leaves out the trucks and "
-        "requests of other posts."
+        "`priority`, such as a trusted trader's, then those that have waited longest. `post` leaves out the trucks, "
+        "requests and declarations of other posts."
     ),
     response_model=WorkPage,
     responses={200: example({"work": [_WORK], "next": "M6hTTl1L5hplc2NvcnQv"}), **_LISTED},
@@ -236,7 +246,7 @@ async def get_work(
     filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", f"{contract}{post}", *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
     page = await listed_records(
-        gateway, WORK, _work_facets(caller, contract), after, limit, partial(concerns_post, post=post)
+        gateway, WORK, _work_facets(caller, contract, post), after, limit, partial(concerns_post, post=post)
     )
     found = await visible_to(gateway, caller, page.found)
     actions = await _AllowedActions.of(gateway, caller)
@@ -246,8 +256,10 @@ async def get_work(
     return list_response("work", work, page.next, filters, gateway.cursors)
 
 
-def _work_facets(caller: Principal, contract: str | None) -> tuple[tuple[str, ...], ...]:
-    return (caller.authority, caller.id), tuple(sorted(caller.roles)), (contract,) if contract else ()
+def _work_facets(caller: Principal, contract: str | None, post: str) -> tuple[tuple[str, ...], ...]:
+    names = (contract,) if contract else tuple(LISTINGS)
+    contracts = tuple(each for name in names for each in _work_at_post(name, post)) if contract or post else ()
+    return (caller.authority, caller.id), tuple(sorted(caller.roles)), contracts
 
 
 @router.get(
