@@ -21,4 +21,11 @@ export function choosePost(post) {
   chosenPost.set(post);
 }
 
+/**
+ * Add the post to the name of a downloaded file, which would otherwise pass for that of all posts.
+ * @param {string} name
+ * @param {string} [post]
+ */
+export const withPost = (name, post = chosenPost.value) => (post ? `${name}-${post.replaceAll("/", "-")}` : name);
+
 export const usePost = () => useObservable(chosenPost);

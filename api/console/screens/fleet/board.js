@@ -5,14 +5,14 @@ import { fetchFile, saveBlob } from "../../core/files.js";
 import { decimal, duration } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
 import { language, t } from "../../core/i18n.js";
-import { chosenPost, usePost } from "../../core/post.js";
+import { chosenPost, usePost, withPost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import { ActionButton, Button, Card, Empty, html, Loaded, Notice, Page, Table, Tabs } from "../../ui/index.js";
 import { CorridorMap } from "../../ui/map.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
 import { PostPicker } from "../../ui/post.js";
 import { mayPass, secondLanguage } from "./pass.js";
-import { MOVING, matches, STAGES, tripColumns, useFleet } from "./trips.js";
+import { MOVING, matches, stagesOf, tripColumns, useFleet } from "./trips.js";
 
 const MAX_LISTED_TRIPS = 5_000;
 // The gateway's limit on the PDFs of one download.
@@ -63,7 +63,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
   const tabs = [
     tab("", t("filter.all")),
     tab("trouble", t("fleet.trouble"), "danger"),
-    ...STAGES.map((stage) => tab(stage, t(`stage.${stage}`))),
+    ...stagesOf(trips).map((stage) => tab(stage, t(`stage.${stage}`))),
   ];
   const { vehicle, mrn, status, progress, carrier, mass, since } = tripColumns();
   const pass = (trip) =>
@@ -91,7 +91,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
     <${Tabs} label=${t("fleet.stages")} tabs=${tabs} />
     <div class="filters"><${TripFilter} text=${text} /></div>
     <${Card} flush>
-      <${Table} label=${t("fleet.title")} csv="fleet" more=${!complete} columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
+      <${Table} label=${t("fleet.title")} csv=${withPost("fleet")} more=${!complete} columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
         rowKey=${(trip) => trip.mrn} rowTone=${(trip) => trip.trouble && "danger"} />
     <//>
   `;
@@ -158,7 +158,7 @@ export function Trips({ query, caller }) {
     return html`
       ${isCut && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
       <${Card} flush>
-        <${Table} label=${t("trips.title")} csv="trips-${period.from}-${period.to}" columns=${columns} rows=${rows} pageSize=${25}
+        <${Table} label=${t("trips.title")} csv=${withPost(`trips-${period.from}-${period.to}`)} columns=${columns} rows=${rows} pageSize=${25}
           more=${isCut} loadAll=${loadAll}
           rowKey=${(trip) => trip.mrn} empty=${html`<${Empty} icon="calendar" title=${t("trips.empty")}>${t("period.advice")}<//>`} />
       <//>

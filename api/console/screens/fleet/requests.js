@@ -5,7 +5,7 @@ import { dateTime } from "../../core/format.js";
 import { getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantLabel, participantName } from "../../core/names.js";
-import { chosenPost, usePost } from "../../core/post.js";
+import { chosenPost, usePost, withPost } from "../../core/post.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import {
@@ -102,7 +102,7 @@ export function Requests({ caller }) {
   return html`
     <${Page} title=${t("requests.title")} actions=${html`<${PostPicker} />${add}`}>
       <${Loaded} result=${result}>
-        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv="requests" loadAll=${() => getAll("v1/records/trip", "records", { post })} columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
+        ${(rows) => html`<${Card} flush><${Table} label=${t("requests.title")} csv=${withPost("requests")} loadAll=${() => getAll("v1/records/trip", "records", { post })} columns=${columns} rows=${rows} rowKey=${({ subject }) => subject} empty=${empty} more=${more(rows)} /><//>`}
       <//>
     <//>
   `;

@@ -11,6 +11,8 @@ import { Badge, classes, html, RecordLink, stateName, toneOf } from "../../ui/in
 import { preloadMap, vehicleName } from "../../ui/map.js";
 
 export const STAGES = ["preparing", "to_border", "at_border", "to_destination", "arrived"];
+/** The stages to count trips by. A truck that has come back or been stopped for good is listed until its discharge. */
+export const stagesOf = (trips) => (trips.some(({ stage }) => stage === "ended") ? [...STAGES, "ended"] : STAGES);
 export const MOVING = ["started", "at_border", "offered", "handed_over"];
 const fleetSource = (post) => ({ key: query("v1/fleet", { post }) });
 const FLEET_EVERY_MS = 3_000;

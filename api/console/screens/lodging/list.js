@@ -4,7 +4,7 @@ import { preload, useSource } from "../../core/data.js";
 import { decimal } from "../../core/format.js";
 import { get, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { chosenPost, usePost } from "../../core/post.js";
+import { chosenPost, usePost, withPost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import {
   Badge,
@@ -84,7 +84,7 @@ export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINIT
   const cut = rows.length > limit && html`<span>${t("list.incomplete", { n: decimal(rows.length) })}</span>`;
   return html`
     <${Card} flush>
-      <${Table} label=${t("nav.declarations")} csv="declarations" columns=${columns} rows=${rows} pageSize=${25} rowKey=${({ ucr }) => ucr}
+      <${Table} label=${t("nav.declarations")} csv=${withPost("declarations")} columns=${columns} rows=${rows} pageSize=${25} rowKey=${({ ucr }) => ucr}
         rowTone=${toneOf} more=${more || cut} loadAll=${loadAll} empty=${empty ?? html`<${Empty} icon="file-text" title=${t("mirror.empty")} />`} />
     <//>
   `;

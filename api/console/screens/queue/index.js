@@ -8,7 +8,7 @@ import { t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { useObservable } from "../../core/observable.js";
 import { isUnsettled, outbox } from "../../core/outbox.js";
-import { usePost } from "../../core/post.js";
+import { usePost, withPost } from "../../core/post.js";
 import { sound } from "../../core/preferences.js";
 import { href } from "../../core/router.js";
 import { actionName, authorityName } from "../../core/terms.js";
@@ -131,7 +131,7 @@ function Items({ items, counts, contract }) {
   const total = contract ? counts[contract] : Object.values(counts).reduce((sum, count) => sum + count, 0);
   return html`
     <${Card} id="work" flush>
-      <${Table} label=${t("queue.title")} csv="work-queue" columns=${columns} rows=${rows} rowKey=${({ key }) => key}
+      <${Table} label=${t("queue.title")} csv=${withPost("work-queue")} columns=${columns} rows=${rows} rowKey=${({ key }) => key}
         loadAll=${() => getAll("v1/work", "work", { contract, post })}
         rowTone=${(item) => isUrgent(item) && "danger"} more=${total > rows.length && rows.length > 0 && t("decide.more")}
         empty=${html`<${Empty} icon="circle-check" title=${t("queue.empty")}>${t("queue.empty.about")}<//>`} />

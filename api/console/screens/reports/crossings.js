@@ -4,7 +4,7 @@ import { useData } from "../../core/data.js";
 import { age, decimal, number } from "../../core/format.js";
 import { authorities, getAll, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { usePost } from "../../core/post.js";
+import { usePost, withPost } from "../../core/post.js";
 import { href } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
 import { Card, Empty, html, Loaded, Page, Table, Tabs } from "../../ui/index.js";
@@ -41,7 +41,7 @@ export function Crossings({ query }) {
     ];
     return html`
       <${Card} flush>
-        <${Table} label=${t("statistics.crossed")} csv="crossings-${period.from}-${period.to}" columns=${columns} rows=${rows} rowKey=${(row) => row.mrn}
+        <${Table} label=${t("statistics.crossed")} csv=${withPost(`crossings-${period.from}-${period.to}`)} columns=${columns} rows=${rows} rowKey=${(row) => row.mrn}
           more=${isCut && t("list.incomplete", { n: decimal(rows.length) })} loadAll=${() => loadCrossings(period, post)}
           empty=${html`<${Empty} icon="chart-column" title=${t("figures.empty")}>${t("period.advice")}<//>`} />
       <//>
@@ -78,7 +78,7 @@ export function Vehicles({ params: [chosen], caller }) {
     }));
     return html`
       <${Tabs} label=${t("vehicles.title")} tabs=${tabs} />
-      <${Card} flush><${Table} label=${t("vehicles.title")} csv="foreign-vehicles" columns=${columns} rows=${within(host)} rowKey=${(row) => row.vehicle} /><//>
+      <${Card} flush><${Table} label=${t("vehicles.title")} csv=${withPost("foreign-vehicles")} columns=${columns} rows=${within(host)} rowKey=${(row) => row.vehicle} /><//>
     `;
   };
   return html`

@@ -4,7 +4,7 @@ import { preload, useData, useSource } from "../../core/data.js";
 import { date, dayOf, decimal, number } from "../../core/format.js";
 import { authorities, getAll, query as withQuery } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
-import { chosenPost, usePost } from "../../core/post.js";
+import { chosenPost, usePost, withPost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import { Chart } from "../../ui/chart.js";
 import { Card, classes, Empty, html, Loaded, Page, Stat, Table, Tabs } from "../../ui/index.js";
@@ -55,7 +55,8 @@ function Figures({ figures, transit }) {
   const mass = (name, tone) => ({
     title: t("statistics.in_tonnes", { what: t(`mirror.${name}`) }),
     type: "number",
-    value: (row) => row[name] / 1e6,
+    // Without any import figure there is nothing to compare, which is not an import of 0 t.
+    value: (row) => (name === "imported_g" && !row.imported_g && !row.compared_g ? null : row[name] / 1e6),
     cell: (row) =>
       row[name]
         ? html`<a class=${classes("entry-link", tone)} href=${address(row, name)}>${number(row[name] / 1e6)}</a>`
@@ -79,7 +80,7 @@ function Figures({ figures, transit }) {
   const rows = figures.toSorted(
     (one, other) => other.month.localeCompare(one.month) || other.declared_g - one.declared_g,
   );
-  return html`<${Table} label=${t("mirror.title")} csv="mirror-statistics" columns=${columns} rows=${rows} rowTone=${(row) => row.contested_g > 0 && "danger"} />`;
+  return html`<${Table} label=${t("mirror.title")} csv=${withPost("mirror-statistics")} columns=${columns} rows=${rows} rowTone=${(row) => row.contested_g > 0 && "danger"} />`;
 }
 
 /** By month, or by the heaviest headings if only one month has figures. */

@@ -9,7 +9,7 @@ import { postName } from "../../core/terms.js";
 import { Button, Card, html, Icon, Loaded, Page, RecordLink, Stat, stateName } from "../../ui/index.js";
 import { CorridorMap, vehicleName } from "../../ui/map.js";
 import { PostPicker } from "../../ui/post.js";
-import { preloadFleet, STAGES, troubleText, useFleet } from "../fleet/trips.js";
+import { preloadFleet, stagesOf, troubleText, useFleet } from "../fleet/trips.js";
 import {
   CrossedToday,
   crossingsHref,
@@ -30,14 +30,15 @@ const TROUBLE_ROWS = 3;
 const board = (show) => query(href("trucks"), { show });
 
 function Stages({ trips }) {
-  const counts = STAGES.map((stage) => trips.filter((trip) => trip.stage === stage));
+  const stages = stagesOf(trips);
+  const counts = stages.map((stage) => trips.filter((trip) => trip.stage === stage));
   const most = Math.max(1, ...counts.map(({ length }) => length));
   const bar = (count, name) => count > 0 && html`<i class=${name} style=${{ width: `${(100 * count) / most}%` }}></i>`;
   const row = (group, at) => {
     const troubled = group.filter(({ trouble }) => trouble).length;
     return html`
-      <a class="stage-row" href=${board(STAGES[at])}>
-        <span>${t(`stage.${STAGES[at]}`)}</span>
+      <a class="stage-row" href=${board(stages[at])}>
+        <span>${t(`stage.${stages[at]}`)}</span>
         <span class="stage-bar">${bar(group.length - troubled, "series-1")}${bar(troubled, "trouble")}</span>
         <strong>${decimal(group.length)}</strong>
       </a>

@@ -4,7 +4,7 @@ import { useData } from "../../core/data.js";
 import { date, decimal, number, zoneName } from "../../core/format.js";
 import { authorities, get, query as withQuery } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
-import { usePost } from "../../core/post.js";
+import { usePost, withPost } from "../../core/post.js";
 import { href } from "../../core/router.js";
 import { postName } from "../../core/terms.js";
 import { Button, Card, Empty, EntryLink, html, Loaded, Page, RecordLink, Stat, Table, Time } from "../../ui/index.js";
@@ -49,15 +49,16 @@ function Intervals({ figures }) {
   const hasParts = new Set(figures.map(({ report }) => report.from)).size > 1;
   const columns = [
     { title: t("post.interval"), value: ({ interval }) => word("interval", interval) },
-    !post && { title: t("nav.post"), value: (figure) => postName(figure.post) },
+    { title: t("nav.post"), value: (figure) => postName(figure.post), exportOnly: Boolean(post) },
     { title: t("statistics.direction"), value: ({ side }) => t(`figures.side.${side}`) },
-    hasParts && { title: t("period"), value: ({ report }) => rangeOf(report) },
-    { title: t("post.count"), type: "number", value: ({ all }) => all.count },
+    { title: t("period"), value: ({ report }) => rangeOf(report), exportOnly: !hasParts },
+    // A truck that is offered twice counts twice.
+    { title: t("statistics.count"), type: "number", value: ({ all }) => all.count },
     time("post.median", "p50_ms", 50),
     time("post.p95", "p95_ms", 95),
     time("post.max", "max_ms", 100),
   ];
-  return html`<${Table} label=${t("statistics.intervals")} csv="waiting-times" columns=${columns} rows=${figures} empty=${noFigures()} />`;
+  return html`<${Table} label=${t("statistics.intervals")} csv=${withPost("waiting-times")} columns=${columns} rows=${figures} empty=${noFigures()} />`;
 }
 
 const dayColumn = (dayOf) => ({
@@ -82,7 +83,7 @@ function Admitted({ traffic }) {
       total: number(traffic.mass_g / 1e6, 1),
     },
   ];
-  return html`<${Table} label=${t("statistics.admitted")} csv="admitted" columns=${columns} rows=${traffic.by_post.toReversed()} pageSize=${14} empty=${noFigures()} />`;
+  return html`<${Table} label=${t("statistics.admitted")} csv=${withPost("admitted")} columns=${columns} rows=${traffic.by_post.toReversed()} pageSize=${14} empty=${noFigures()} />`;
 }
 
 function Days({ figures }) {
@@ -106,7 +107,7 @@ function Days({ figures }) {
     ...authorities().map(({ name }) => mass(directionName(name), ({ departure }) => departure === name)),
     mass(t("table.total"), () => true),
   ];
-  return html`<${Table} label=${t("statistics.days")} csv="traffic" columns=${columns} rows=${rows} pageSize=${14} empty=${noFigures()} />`;
+  return html`<${Table} label=${t("statistics.days")} csv=${withPost("traffic")} columns=${columns} rows=${rows} pageSize=${14} empty=${noFigures()} />`;
 }
 
 export const preloadStatistics = ({ query }) => preloadFigures(periodOf(query, DEFAULT_DAYS));
@@ -194,7 +195,7 @@ export function Passages({ params }) {
         ${skip > 0 && startingAt(0, t("statistics.from_longest"))}
       </div>
       <${Card} flush>
-        <${Table} label=${t("passages.open")} csv="passages" loadAll=${loadAll} columns=${columns} rows=${rows} empty=${noFigures()}
+        <${Table} label=${t("passages.open")} csv=${withPost("passages", post)} loadAll=${loadAll} columns=${columns} rows=${rows} empty=${noFigures()}
           more=${skip + rows.length < count && startingAt(skip + rows.length, t("list.next"))} />
       <//>
     `;
