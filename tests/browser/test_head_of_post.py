@@ -71,7 +71,7 @@ def test_mirror_statistics_name_the_goods_and_do_not_call_a_pending_decision_a_d
         "2.5",
         "0",
         "0",
-        "0",
+        "",  # no import figure, which is not an import of 0 t
     ]
     page.locator("tbody a").first.click()
     expect(page.locator("[data-screen=counted] .record-link")).to_have_text(["MIRROR-1"])
