@@ -36,6 +36,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Problem": "api.problems:Problem",
         "add_GatewayServicer_to_server": "api.proto.gateway_pb2_grpc:add_GatewayServicer_to_server",
     },
+    "api.gateway.files.erasures": {
+        "Statement": "ledger.statement:Statement",
+    },
     "api.gateway.files.opening": {
         "find_box": "api.attachments.envelope:find_box",
         "open_envelope": "api.attachments.envelope:open_envelope",

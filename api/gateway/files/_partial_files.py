@@ -34,8 +34,10 @@ class PartialFiles:
         except FileNotFoundError:
             return 0
 
-    def append(self, sha256: bytes, source: str, part: bytes) -> None:
-        """Add a part. It is not synced: after a crash, the hash of the whole file finds a torn one."""
+    def append(self, sha256: bytes, source: str, offset: int, part: bytes) -> None:
+        """Add a part if it is the next. It is not synced: after a crash, the whole file's hash finds a torn one."""
+        if self.size(sha256, source) != offset:
+            return
         path = self._path(sha256, source)
         if not path.exists():
             self._evict_oldest()
@@ -68,9 +70,11 @@ class SharedPartialFiles:
         with self._database.transaction() as db:
             return int(db.execute(sql, (sha256, source)).fetchone()[0])
 
-    def append(self, sha256: bytes, source: str, part: bytes) -> None:
+    def append(self, sha256: bytes, source: str, offset: int, part: bytes) -> None:
         oldest = "SELECT sha256, source FROM partial_files GROUP BY sha256, source ORDER BY max(number) DESC OFFSET ?"
         with self._database.transaction("partial files") as db:
+            if self.size(sha256, source) != offset:  # another gateway has just received the same part
+                return
             db.execute("INSERT INTO partial_files (sha256, source, part) VALUES (?, ?, ?)", (sha256, source, part))
             db.execute(f"DELETE FROM partial_files WHERE (sha256, source) IN ({oldest})", (_MAX_PARTIAL_FILES,))
 

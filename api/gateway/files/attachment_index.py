@@ -40,7 +40,8 @@ CREATE TABLE IF NOT EXISTS files (
 CREATE INDEX IF NOT EXISTS files_age ON files (kind, stored_s);
 CREATE INDEX IF NOT EXISTS files_sender ON files (sender);
 CREATE TABLE IF NOT EXISTS unsettled (
-    token BLOB PRIMARY KEY, sha256 BLOB NOT NULL, since_s INTEGER NOT NULL
+    token BLOB PRIMARY KEY, sha256 BLOB NOT NULL, since_s INTEGER NOT NULL, sender TEXT NOT NULL,
+    reserved_bytes INTEGER NOT NULL
 ) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS usage (
     sender TEXT, kind TEXT, files INTEGER NOT NULL, size_bytes INTEGER NOT NULL, taken_bytes INTEGER NOT NULL,
@@ -172,6 +173,24 @@ class AttachmentIndex:
         rows = self._rows("SELECT kind, files, size_bytes, taken_bytes FROM usage WHERE sender = ?", sender)
         return {kind: _Usage(*totals) for kind, *totals in rows}
 
+    def quota_locked(self) -> AbstractContextManager[object]:
+        """Make the calls inside one transaction, during which no gateway reserves space. Lock the file first."""
+        return self._database.transaction("quota")
+
+    def claimed_bytes(self, besides: bytes, sender: str = ALL_SENDERS) -> int:
+        """Return the space of a sender's stored files and unfinished uploads, other than uploads of one hash."""
+        # One statement, so that an upload which finishes meanwhile is counted exactly once.
+        sql = """
+            SELECT (SELECT coalesce(sum(taken_bytes), 0) FROM usage WHERE sender = ?) + coalesce(sum(reserved), 0)
+            FROM (
+                SELECT max(reserved_bytes) AS reserved FROM unsettled u WHERE ? IN (sender, ?) AND sha256 != ?
+                    AND NOT EXISTS (SELECT 1 FROM files WHERE sha256 = u.sha256)
+                    AND NOT EXISTS (SELECT 1 FROM deleted WHERE sha256 = u.sha256)
+                GROUP BY sha256
+            ) AS uploads
+        """
+        return int(self._rows(sql, sender, sender, ALL_SENDERS, besides)[0][0])
+
     def recount_usage(self) -> None:
         """Count the totals anew. Nothing else may write meanwhile."""
         with self._database.transaction() as db:
@@ -180,11 +199,14 @@ class AttachmentIndex:
 
     # ---- changes of which the stored file may lag behind its row
 
-    def mark_unsettled(self, sha256: bytes, at_s: int) -> bytes:
-        """Record that a file is about to be written or removed, and return the token of that record."""
+    def mark_unsettled(self, sha256: bytes, at_s: int, sender: str = "", reserved_bytes: int = 0) -> bytes:
+        """Record that a file is about to be written or removed, and return the token of that record.
+
+        Until it is settled, `reserved_bytes` count towards the quotas.
+        """
         token = os.urandom(16)
         with self._database.transaction() as db:
-            db.execute("INSERT INTO unsettled VALUES (?, ?, ?)", (token, sha256, at_s))
+            db.execute("INSERT INTO unsettled VALUES (?, ?, ?, ?, ?)", (token, sha256, at_s, sender, reserved_bytes))
         return token
 
     def mark_settled(self, token: bytes) -> None:

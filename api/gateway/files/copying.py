@@ -244,7 +244,7 @@ class AttachmentCopier:
                 if held != offset:
                     return held
                 if offset + len(part) < size_bytes:
-                    await in_storage_thread(self._partial.append, sha256, tag, part)
+                    await in_storage_thread(self._partial.append, sha256, tag, offset, part)
                 else:
                     await self._complete(file, tag, part)
                 return offset + len(part)
@@ -463,7 +463,7 @@ class AttachmentCopier:
                 if (await asyncio.to_thread(hashlib.sha256, data)).digest() != file.sha256:
                     raise UnexpectedAnswer("the bytes do not have the hash in the statement")
                 return bytes(data)
-            await in_storage_thread(self._partial.append, file.sha256, source.tag, part)
+            await in_storage_thread(self._partial.append, file.sha256, source.tag, end - len(part), part)
         return None
 
     async def _fetch_part(self, source: _SourceGateway, file: WantedFile, offset: int) -> tuple[bytes, int]:

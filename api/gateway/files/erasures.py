@@ -19,7 +19,7 @@ from comity.api.gateway._access.access import AccessControl, Principal
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import require_store
-from comity.api.gateway.files._storage.threads import in_file_thread, in_storage_thread
+from comity.api.gateway.files._storage.threads import in_file_thread
 from comity.api.gateway.files.legal_holds import LegalHolds
 from comity.api.gateway.files.signed_records import StoredRequest
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
@@ -28,7 +28,6 @@ from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.kernel.machine import OFFICER, REGISTRAR
 from comity.ledger.errors import Malformed, Untrue
-from comity.ledger.statement import Statement
 
 RECORDS = "erasures"  # name of the database file in the attachments folder
 OPEN_MAX = 10_000
@@ -80,15 +79,14 @@ class ErasureRequests(SignedRequests):
         if erasure.erased is not None:
             await self._holds.check_not_held(statement.sub)
             await self._check_done(erasure.erased)
-        elif erasure.refusal is not None:
-            await in_storage_thread(self._check_request_is_open, statement)
-        elif await in_storage_thread(records.open_requests) >= OPEN_MAX:
-            raise Problem("overloaded", f"{OPEN_MAX} requests are open", retry_after_ms=60_000)
-        return await self.keep(statement, erasure.answers)
 
-    def _check_request_is_open(self, statement: Statement) -> None:
-        if not self.records.open(statement.sub) and not self.records.has(statement.id):
-            raise Problem("bad_erasure", f"no request about {statement.sub} is open")
+        def check_open_requests() -> None:
+            if erasure.refusal is not None and not records.open(statement.sub):
+                raise Problem("bad_erasure", f"no request about {statement.sub} is open")
+            if not erasure.answers and records.open_requests() >= OPEN_MAX:
+                raise Problem("overloaded", f"{OPEN_MAX} requests are open", retry_after_ms=60_000)
+
+        return await self.keep(statement, erasure.answers, check_open_requests)
 
     async def _check_done(self, erased: tuple[bytes, ...]) -> None:
         store = require_store(self._store)

@@ -225,17 +225,14 @@ class AttachmentService:
         return entry, await self.read(entry)
 
     async def read(self, entry: AttachmentInfo, part: range | None = None) -> bytes:
-        """Return the bytes of an entry that the caller was allowed to read, or a part of them.
-
-        Reading the first part verifies the whole file, so that a damaged one is noticed here, too.
-        """
-        if part is not None and part.start > 0:
-            data = await in_file_thread(self.store.get_part, entry.sha256, part.start, len(part))
+        """Return the bytes of an entry that the caller was allowed to read, or a part of them. Both are verified."""
+        if part is not None:
+            data = await in_file_thread(self.store.get_verified_part, entry.sha256, part.start, len(part))
         else:
             data = await in_file_thread(self.store.get, entry.sha256)
         if data is None:
             raise Problem("not_found")
-        return data if part is None else data[: len(part)]
+        return data
 
     async def entry(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> AttachmentInfo:
         """Return the metadata of an attachment that the caller may read, without reading its bytes."""

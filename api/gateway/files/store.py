@@ -25,6 +25,7 @@ from comity.api.attachments.envelope import parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, KINDS, TELEMETRY, AttachmentKind
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files._storage import file_format, folder
+from comity.api.gateway.files._storage.digest_cache import CHUNK_BYTES, DigestCache, chunk_digests
 from comity.api.gateway.files._storage.file_format import MAX_OVERHEAD_BYTES, MAX_STORED_BYTES
 from comity.api.gateway.files._storage.file_format import AttachmentInfo as AttachmentInfo
 from comity.api.gateway.files._storage.folder import DirectoryLocked as DirectoryLocked
@@ -66,6 +67,7 @@ class AttachmentStore:
     def __init__(self, limits: AttachmentLimits, wall_clock: Callable[[], float]) -> None:
         self._limits = limits
         self._clock = wall_clock
+        self._digests = DigestCache()
         # The database that the authority's gateways share, if they do.
         self.shared: Database | None = None
         self._blobs: BlobStore
@@ -185,35 +187,40 @@ class AttachmentStore:
         entry = AttachmentInfo(sha256, kind, by, int(self._clock()), len(data))
         subject = subject_in(kind, data) or about
         with self._index.locked(sha256):
-            if not self._admits(entry, is_copy=is_copy):
+            if not self._is_new(sha256):
                 return False
-            token = self._index.mark_unsettled(sha256, entry.stored_s)
+            token = self._reserve(entry, is_copy=is_copy)
             # Before the file, so that an erasure finds it even if this upload never finishes.
             if subject is not None:
                 self._index.add(sha256, subject)
         with self._index.locked(sha256):
-            is_new = self._admits(entry, is_copy=is_copy)
+            is_new = self._is_new(sha256)
             if is_new:
                 self._blobs.write(sha256, file_format.encode_stored(entry, data))
                 self._index.keep([_row_of(entry)])
             self._index.mark_settled(token)
         return is_new
 
-    def _admits(self, entry: AttachmentInfo, *, is_copy: bool) -> bool:
-        """Return whether a file is new. Gateways that share a quota can exceed it by one file each."""
-        limits = self._limits
-        if self._index.find(entry.sha256) is not None:
+    def _is_new(self, sha256: bytes) -> bool:
+        if self._index.find(sha256) is not None:
             return False
-        if self._index.is_deleted(entry.sha256):
-            raise AttachmentDeleted(f"{entry.sha256.hex()} was deleted at this gateway, and cannot be uploaded again")
-        own_bytes = sum(each.taken_bytes for each in self._index.usage(entry.by).values())
-        if not is_copy and own_bytes + entry.taken_bytes > limits.participant_quota_bytes:
-            raise QuotaExceeded(
-                f"{entry.by} has used its quota of {limits.participant_quota_bytes} bytes at this gateway"
-            )
-        if self.used_bytes + entry.taken_bytes > limits.quota_bytes:
-            raise QuotaExceeded(f"this gateway has used its quota of {limits.quota_bytes} bytes of attachments")
+        if self._index.is_deleted(sha256):
+            raise AttachmentDeleted(f"{sha256.hex()} was deleted at this gateway, and cannot be uploaded again")
         return True
+
+    def _reserve(self, entry: AttachmentInfo, *, is_copy: bool) -> bytes:
+        """Reserve a file's space within the quotas, and return the token of the unsettled upload.
+
+        The file is written later, so that no gateway waits for another's write. An interrupted upload keeps its space
+        until it is settled, because its file may have arrived.
+        """
+        index, of_sender, of_all = self._index, self._limits.participant_quota_bytes, self._limits.quota_bytes
+        with index.quota_locked():
+            if not is_copy and index.claimed_bytes(entry.sha256, entry.by) + entry.taken_bytes > of_sender:
+                raise QuotaExceeded(f"{entry.by} has used its quota of {of_sender} bytes at this gateway")
+            if index.claimed_bytes(entry.sha256) + entry.taken_bytes > of_all:
+                raise QuotaExceeded(f"this gateway has used its quota of {of_all} bytes of attachments")
+            return index.mark_unsettled(entry.sha256, entry.stored_s, entry.by, entry.taken_bytes)
 
     def get(self, sha256: bytes) -> bytes | None:
         """Return the bytes with this hash, or None. A corrupt file is moved to `damaged/`."""
@@ -230,7 +237,7 @@ class AttachmentStore:
         return None if stored is None else file_format.decode_stored(sha256, stored.data)
 
     def get_part(self, sha256: bytes, offset: int, length: int) -> bytes | None:
-        """Return up to `length` bytes from `offset`, or None. A part cannot be verified: its reader must do that."""
+        """Return up to `length` bytes from `offset`, or None. The part is not verified: its reader must do that."""
         row = self._index.find(sha256)
         if row is None:
             return None
@@ -240,6 +247,20 @@ class AttachmentStore:
             return stored.data[header_bytes : header_bytes + length]
         data = self.get(sha256)  # moves a corrupt file to `damaged/`
         return None if data is None else data[offset : offset + length]
+
+    def get_verified_part(self, sha256: bytes, offset: int, length: int) -> bytes | None:
+        """Like `get_part`, but return only bytes of the file with this hash. The first part verifies the whole file."""
+        if offset > 0 and (digests := self._digests.find(sha256)) is not None:
+            first, stop = offset // CHUNK_BYTES, -(-(offset + length) // CHUNK_BYTES)
+            chunks = self.get_part(sha256, first * CHUNK_BYTES, (stop - first) * CHUNK_BYTES)
+            if chunks is not None and chunk_digests(chunks) == digests[first:stop]:
+                return chunks[offset % CHUNK_BYTES :][:length]
+        data = self.get(sha256)
+        if data is None:
+            return None
+        if length < len(data):
+            self._digests.add(sha256, data)
+        return data[offset : offset + length]
 
     # ---- deletion
 

@@ -215,7 +215,7 @@ def _stop_if_held(client: Client, subjects: list[str]) -> None:
         day = time_text(each["time_ms"] // 1000, DAY)
         stop(
             f"nothing was deleted: {each['subject']} is under a legal hold since {day} by {each['by']}: "
-            f"{each['reason']}. `comity hold {each['subject']} --lift` lifts it",
+            f"{each['reason']}. `comity hold {each['subject']} --lift --reason TEXT` lifts it",
             EXIT_FAILED,
         )
 

@@ -1,6 +1,6 @@
 """The command `comity hold`: places, lifts and lists legal holds on the files that a gateway stores about a subject.
 
-A legal hold applies to one gateway only, so the command must be run at each.
+A legal hold applies to one gateway, or to all that share its storage.
 """
 
 from __future__ import annotations
@@ -32,7 +32,9 @@ if TYPE_CHECKING:
 @gateway_option()
 @signer_options
 @click.option(
-    "--reason", help="The reason, such as the number of a court order. Auditors can read it: do not name people."
+    "--reason",
+    help="Required to place or lift a hold: for example, the number of a court order. Auditors can read it: do not "
+    "name people.",
 )
 @click.option("--lift", is_flag=True, help="Lift the legal holds on SUBJECT, so that its files expire normally again.")
 @click.option("--yes", is_flag=True, help="Lift without asking.")
@@ -58,8 +60,8 @@ def hold(
     on a participant covers the files that it uploaded, and those about the declarations that it lodged and the
     movements that it drove. Files that were already deleted are not restored.
 
-    The gateway keeps a record of each hold and lift, signed with your key. Each gateway has its own holds: run the
-    command at each gateway of your authority, and ask the other authority to do the same.
+    The gateway keeps a record of each hold and lift, signed with your key. Run the command at each gateway of
+    your authority, or once if they share their storage, and ask the other authority to do the same.
 
     Exit status: 0 success, 1 refused or a listed record is not validly signed, 3 the gateway cannot be reached.
     """
@@ -74,7 +76,8 @@ def hold(
     if subject is None:
         stop("SUBJECT is missing: give a UCR, an MRN or a participant id, or list the holds with --list", EXIT_USAGE)
     if reason is None or not 1 <= len(reason.strip()) <= MAX_REASON_CHARS:
-        stop(f"give a reason with --reason, in at most {MAX_REASON_CHARS} characters", EXIT_USAGE)
+        action = "lifting" if lift else "placing"
+        stop(f"{action} a hold needs a reason: give --reason, in at most {MAX_REASON_CHARS} characters", EXIT_USAGE)
     if yes and not lift:
         stop("--yes applies only to --lift", EXIT_USAGE)
     signer = private_key(key)
@@ -100,7 +103,7 @@ def hold(
         elif lift:
             click.echo(f"{subject}: no hold is in force any more; its files expire normally again")
         else:
-            click.echo(f"{subject}: held; this gateway deletes nothing about it until `comity hold --lift`")
+            click.echo(f"{subject}: held; this gateway deletes nothing about it until the hold is lifted")
 
 
 def _show(client: Client, subject: str, as_json: bool) -> None:

@@ -88,12 +88,14 @@ def print_move_report(report: MoveReport, as_json: bool) -> None:
             f"{report.holds} holds and lifts, {report.erasures} erasure requests and responses, "
             f"{report.openings} openings, {report.notices} waiting vehicles and enrolment requests"
         )
+        if report.skipped_erased:
+            click.echo(f"skipped {report.skipped_erased} erased or expired files, which stay deleted")
     if report.cursor_key_replaced:
         _warn("the key for cursors has changed: restart every gateway that is running")
     if report.pending_deletions:
         _warn(
-            f"{len(report.pending_deletions)} files were deleted at one gateway and kept at another. The gateways "
-            "delete them at their start or within the hour, except while a hold covers them"
+            f"{len(report.pending_deletions)} files are stored with a pending deletion (--json lists them). The "
+            "gateways delete them at their start or within the hour, except while a legal hold covers them"
         )
     for subject in report.incomplete_erasures:
         _warn(f"{subject} was erased, but older files about it remain: run comity erase for it again")

@@ -368,5 +368,5 @@ def test_the_queue_serves_readers_first_then_declarations_then_tracks(tmp_path):
 def test_unfinished_downloads_are_limited_in_number(tmp_path):
     files = PartialFiles(tmp_path / "parts")
     for number in range(100):
-        files.append(bytes([number]), "source", b"part")
+        files.append(bytes([number]), "source", 0, b"part")
     assert (len(list((tmp_path / "parts").iterdir())), files.read(bytes([99]), "source")) == (64, b"part")

@@ -33,7 +33,10 @@ CREATE INDEX ON files (kind, stored_s, sha256);
 CREATE INDEX ON files (sender);
 CREATE TABLE about (subject TEXT, sha256 BYTEA, PRIMARY KEY (subject, sha256));
 CREATE INDEX ON about (sha256);
-CREATE TABLE unsettled (token BYTEA PRIMARY KEY, sha256 BYTEA NOT NULL, since_s BIGINT NOT NULL);
+CREATE TABLE unsettled (
+    token BYTEA PRIMARY KEY, sha256 BYTEA NOT NULL, since_s BIGINT NOT NULL, sender TEXT NOT NULL,
+    reserved_bytes BIGINT NOT NULL
+);
 CREATE TABLE usage (
     sender TEXT, kind TEXT, files BIGINT NOT NULL, size_bytes BIGINT NOT NULL, taken_bytes BIGINT NOT NULL,
     PRIMARY KEY (sender, kind)

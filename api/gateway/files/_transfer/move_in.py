@@ -37,7 +37,7 @@ _DELETIONS_PER_TRANSACTION = 200
 
 @dataclass(slots=True)
 class MoveReport:
-    """The numbers count what this run has added. The lists describe the result, so every run repeats them."""
+    """The numbers count what this run added or skipped. The lists describe the result, so every run repeats them."""
 
     copied: int = 0
     copied_bytes: int = 0
@@ -47,6 +47,8 @@ class MoveReport:
     openings: int = 0
     notices: int = 0
     cursor_key_replaced: bool = False
+    # The number of files that were not copied because they have been erased or have expired.
+    skipped_erased: int = 0
     # Files that one gateway has deleted and another still had, and which a hold may cover.
     pending_deletions: list[str] = field(default_factory=list)
     # Files of which there is no intact copy, and files that an index lists but nobody has.
@@ -139,6 +141,7 @@ class _FileMerger:
             batch = {each: deletions[each] for each in new[start : start + _DELETIONS_PER_TRANSACTION]}
             self._delete(batch, copies, in_bucket)
         deleted = shared.deleted(first_byte) if new else deleted
+        report.skipped_erased += len(copies.keys() & deleted.keys())
 
         links = {link for folder in self._folders for link in folder.links(first_byte) if link[1] not in deleted}
         if links := links - shared.links(first_byte):

@@ -6,12 +6,15 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from functools import partial
+from threading import Barrier
 
 import pytest
 
 from comity.api.attachments.kinds import PHOTO
 from comity.api.gateway.config import AttachmentLimits
+from comity.api.gateway.files._partial_files import PartialFiles, SharedPartialFiles
 from comity.api.gateway.files._storage import breaker
+from comity.api.gateway.files._storage.digest_cache import CHUNK_BYTES
 from comity.api.gateway.files._storage.interfaces import ConcurrentChange, StorageUnavailable
 from comity.api.gateway.files.signed_records import SignedRecords
 from comity.api.gateway.files.store import BLOCK_BYTES, DAY_S, AttachmentDeleted, AttachmentStore, QuotaExceeded
@@ -104,6 +107,69 @@ def test_a_random_history_agrees_with_a_model(site):
         assert set(store.about(by)) == {sha(each) for each, (sender, _) in kept.items() if sender == by}
     assert seen == {True, False, AttachmentDeleted, QuotaExceeded}
     assert sorted(each for _, each in store.deletions(0, 1000)) == sorted(map(sha, deleted))
+
+
+@pytest.mark.parametrize("site", ["folder", VERSIONED], indirect=True)
+@pytest.mark.parametrize("quota", ["quota_bytes", "participant_quota_bytes"])
+def test_uploads_that_race_fill_a_quota_exactly(site, quota):
+    stores, start = [site.open(**{quota: 3 * BLOCK_BYTES})], Barrier(8, timeout=120)
+    if site.limits.shared is not None:
+        stores.append(site.open(**{quota: 3 * BLOCK_BYTES}))
+    put(stores[0], photo(8))
+
+    def upload(number):
+        start.wait()
+        with suppress(QuotaExceeded):
+            return put(stores[number % len(stores)], photo(number))
+
+    with ThreadPoolExecutor(8) as pool:
+        assert list(pool.map(upload, range(8))).count(True) == 2
+    assert (stores[-1].used_bytes, stores[-1]._index.unsettled()) == (3 * BLOCK_BYTES, [])
+
+
+@pytest.mark.parametrize("site", ["folder", VERSIONED], indirect=True)
+@pytest.mark.parametrize("ending", ["repeated", "erased", "settled"])
+def test_an_interrupted_upload_keeps_its_space_once_and_until_it_ends(site, monkeypatch, ending):
+    store, data = site.open(participant_quota_bytes=2 * BLOCK_BYTES), photo(1)
+    for _ in range(3):
+        with monkeypatch.context() as patch, failing(patch, store._blobs, "write"):
+            put(store, data)
+    if ending == "repeated":
+        assert put(store, data)
+    assert (put(store, photo(2)), put(store, photo(3), OTHER)) == (True, True)
+    with pytest.raises(QuotaExceeded):
+        put(store, photo(4))
+    if ending == "settled":
+        site.now_s += 600
+        store.settle_interrupted()
+    else:
+        store.delete(sha(data))
+    assert put(store, photo(4))
+
+
+@pytest.mark.parametrize("site", ["folder", VERSIONED], indirect=True)
+def test_a_pushed_part_that_arrives_twice_is_kept_once(site):
+    shared = site.open().shared
+    files = PartialFiles(site.limits.directory / "parts") if shared is None else SharedPartialFiles(shared)
+    for offset, part in ((0, b"ab"), (0, b"ab"), (4, b"ef"), (2, b"cd")):
+        files.append(sha(b""), "source", offset, part)
+    assert files.read(sha(b""), "source") == b"abcd"
+
+
+@pytest.mark.parametrize("site", ["folder", VERSIONED], indirect=True)
+@pytest.mark.parametrize("was_read", [False, True])
+def test_a_changed_part_is_never_served(site, monkeypatch, was_read):
+    store, data = site.open(), photo(1, 2 * CHUNK_BYTES + 50)
+    put(store, data)
+    if was_read:
+        assert store.get_verified_part(sha(data), 0, 9) == data[:9]
+        with monkeypatch.context() as patch:
+            patch.setattr(store, "get", None)  # later parts do not read the whole file
+            for offset, length in ((1, 5), (CHUNK_BYTES - 1, 2), (CHUNK_BYTES, CHUNK_BYTES), (len(data) - 20, 99)):
+                assert store.get_verified_part(sha(data), offset, length) == data[offset : offset + length]
+    raw = store._blobs.read(sha(data), 0, 3 * CHUNK_BYTES).data
+    store._blobs.write(sha(data), raw[:-1] + bytes([raw[-1] ^ 1]))
+    assert (store.get_verified_part(sha(data), len(data) - 20, 20), store.is_damaged(sha(data))) == (None, True)
 
 
 def test_parts_are_cut_at_any_offset(site):

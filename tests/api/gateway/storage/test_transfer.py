@@ -343,6 +343,8 @@ def test_a_lost_bucket_is_refilled_without_what_was_erased_since(histories):
     assert "bucket" in faults()
     comity("backup", "attachments", "saved", status=3)
     assert comity("backup", "restore", "saved", "--json", status=1)["missing"] == [sha(C).hex()]
+    output = comity("backup", "restore", "saved")
+    assert ("skipped 1 erased or expired files" in output, "warning" in output) == (True, False)
     assert (state(), faults()) == (histories[1] | {"files": {A}}, {})
     comity("backup", "attachments", "saved")
     assert not path_of("saved", B).exists()

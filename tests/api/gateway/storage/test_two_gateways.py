@@ -9,12 +9,13 @@ from dataclasses import replace
 
 import pytest
 
+from comity.api.attachments.erasure import sign_request
 from comity.api.attachments.holds import sign_hold, sign_lift
 from comity.api.attachments.kinds import PHOTO
 from comity.api.client.async_http import AsyncClient
 from comity.api.gateway._server import maintenance, serve
 from comity.api.gateway.config import CopySettings, CopySource
-from comity.api.gateway.files import copying, legal_holds, service
+from comity.api.gateway.files import copying, erasures, legal_holds, service
 from comity.api.gateway.files._storage import leases, threads
 from comity.api.gateway.upstream import _read_barrier, pool
 from comity.ledger.algorithms import EDDSA, PrivateKey
@@ -350,3 +351,26 @@ async def test_a_stalled_bucket_holds_up_no_legal_hold_or_gate_alert(corridor, r
         assert not all(each.done() for each in stuck)
         relays["bucket"].restore()
         assert {each.status_code for each in await asyncio.gather(*stuck)} <= {200, 503}
+
+
+@pytest.mark.parametrize("is_shared", [False, True])
+async def test_erasure_requests_that_race_do_not_pass_their_limit(corridor, shared, monkeypatch, is_shared):
+    both_arrived, keep = asyncio.Barrier(2), erasures.ErasureRequests.keep
+
+    async def keep_together(*arguments):
+        await both_arrived.wait()
+        return await keep(*arguments)
+
+    async def ask(side, subject):
+        fields = {"iss": KZ_OFFICER, "subject": subject, "authority": KZ, "now_s": int(time.time())}
+        request = sign_request(corridor.people[KZ_OFFICER], **fields)
+        return await side.http.post("/v1/erasures", content=request.raw, headers=side.auth(KZ_OFFICER) | COSE)
+
+    monkeypatch.setattr(erasures, "OPEN_MAX", 1)
+    monkeypatch.setattr(erasures.ErasureRequests, "keep", keep_together)
+    async with AsyncExitStack() as stack, asyncio.timeout(240):
+        one = await stack.enter_async_context(sharing(corridor, shared if is_shared else None, 1))
+        two = await stack.enter_async_context(sharing(corridor, shared, 2)) if is_shared else one
+        answers = await asyncio.gather(ask(one, UCR), ask(two, OTHER_UCR))
+        assert [problem(each)[1] for each in answers if each.is_error] == ["overloaded"]
+        assert len(await listed(two, "erasures")) == 1

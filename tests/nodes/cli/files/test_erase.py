@@ -245,6 +245,7 @@ def test_a_hold_that_differs_from_its_signed_statement_is_detected(client: FakeC
 def test_a_hold_has_a_subject_and_a_reason(client: FakeClient) -> None:
     for arguments in ((), (UCR,), (UCR, "--reason", " "), (UCR, "--reason", "x", "--yes"), ("--list", "--lift")):
         assert hold(*arguments).exit_code == 2, arguments
+    assert "lifting a hold needs a reason" in hold(UCR, "--lift", "--yes").output
     assert client.held == []
 
 
