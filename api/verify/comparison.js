@@ -61,12 +61,20 @@ function* ofGoods(arrivals, onward) {
   if (!declared.every(Boolean)) return;
   const codes = listed(sorted(declared.flatMap(({ net_g }) => [...net_g.keys()])));
   if (codes !== listed(onward.net_g.keys())) yield difference("goods", "", codes, listed(onward.net_g.keys()));
+  else if (arrivals.length === 1 && massOf(arrivals[0])) yield* ofNetMasses(massOf(arrivals[0]), declared[0], onward);
+}
+
+function* ofNetMasses(arrived_g, earlier, onward) {
   // The items of a declaration that crossed in parts say nothing about one truck.
-  else if (arrivals.length === 1 && massesAgree(massOf(arrivals[0]), declared[0].gross_mass_g))
-    for (const [code, net_g] of onward.net_g) {
-      const earlier_g = declared[0].net_g.get(code);
-      if (net_g && earlier_g && !massesAgree(earlier_g, net_g)) yield difference("net_mass", code, earlier_g, net_g);
-    }
+  const isWhole = massesAgree(arrived_g, earlier.gross_mass_g);
+  const unknown = [];
+  for (const [code, net_g] of onward.net_g) {
+    const earlier_g = earlier.net_g.get(code);
+    if (!(isWhole && net_g && earlier_g)) unknown.push(code);
+    else if (!massesAgree(earlier_g, net_g)) yield difference("net_mass", code, earlier_g, net_g);
+  }
+  // With one code, the gross mass is that code's, and it is compared.
+  if (unknown.length && onward.net_g.size > 1) yield difference("not_compared", listed(unknown));
 }
 
 function* ofTransport(earlier, later) {

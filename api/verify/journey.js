@@ -117,7 +117,9 @@ function resultOf(checked, gaps, differences) {
   const verdicts = checked.map(({ verdict }) => verdict);
   if (verdicts.some((each) => each !== "holds")) return verdicts.includes("fails") ? "fails" : "not_checked";
   if (gaps.length) return "incomplete";
-  return differences.every(({ harmless }) => harmless) ? "holds" : "differs";
+  const found = differences.filter(({ harmless }) => !harmless);
+  if (!found.length) return "holds";
+  return found.every(({ kind }) => kind === "not_compared") ? "not_compared" : "differs";
 }
 
 function describe({ leg, kind, subject, expected, seen }) {

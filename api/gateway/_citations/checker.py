@@ -45,11 +45,17 @@ class CitationResult:
     def result(self) -> str:
         if any(each.is_invalid for each in self.cited):
             return "invalid"
-        if not all(each.is_harmless for each in self.differences):
+        if not all(each.is_harmless or each.is_uncompared for each in self.differences):
             return "differs"
+        if self.has_uncompared:
+            return "not_checked"
         if not self.cited or any(each.leg is None for each in self.cited):
             return "not_checked" if self.cited else "none"
         return "agrees" if self.transports and all(each.is_sealed for each in self.transports) else "agrees_so_far"
+
+    @property
+    def has_uncompared(self) -> bool:
+        return any(each.is_uncompared for each in self.differences)
 
     @property
     def digest(self) -> bytes:
@@ -102,6 +108,8 @@ class CitationChecker:
     def _needs_officer(self, found: CitationResult) -> bool:
         if found.result in ("agrees", "agrees_so_far") or found.answer_of(self._config.authority):
             return False
+        if found.has_uncompared:
+            return True
         # The other side's copy follows by itself, and the home side has the file already.
         return found.result != "not_checked" or any(each.reason not in ("", "not_copied") for each in found.cited)
 

@@ -27,6 +27,7 @@ RESULTS = {
     "not_checked": "a leg could not be checked",
     "incomplete": "every leg holds, but they are not one whole journey",
     "differs": "every leg holds, but there are differences",
+    "not_compared": "every leg holds, but not everything could be compared",
 }
 # The position of a leg, from 0, and what was found at it.
 Finding = tuple[int, Difference]
@@ -48,7 +49,10 @@ class JourneyReport:
             return "fails" if FAILS in verdicts else "not_checked"
         if self.gaps:
             return "incomplete"
-        return "holds" if all(each.is_harmless for _, each in self.differences) else "differs"
+        found = [each for _, each in self.differences if not each.is_harmless]
+        if not found:
+            return "holds"
+        return "not_compared" if all(each.is_uncompared for each in found) else "differs"
 
     @property
     def countries(self) -> str:

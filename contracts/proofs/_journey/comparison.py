@@ -29,6 +29,7 @@ DIFFERENCES = {
     "route": "declared as going {expected}, and now as going {seen}",
     "goods": "tariff codes: {expected} arrived, and {seen} are declared",
     "net_mass": "net mass of {subject}: {expected} arrived, and {seen} are declared",
+    "not_compared": "net mass of {subject}: not compared, because it is not known for both legs",
     "declared_mass": "gross mass: {expected} arrived, and {seen} are declared",
     "mass": "gross mass: {expected} arrived, and {seen} go on",
     "unweighed": "movement {subject} was not weighed",
@@ -64,6 +65,11 @@ class Difference(NamedTuple):
     @property
     def is_harmless(self) -> bool:
         return self.kind in _HARMLESS
+
+    @property
+    def is_uncompared(self) -> bool:
+        """Whether the legs neither agree nor differ in this."""
+        return self.kind == "not_compared"
 
     def text(self) -> str:
         expected, seen = (self._spelled(each) for each in (self.expected, self.seen))
@@ -154,11 +160,22 @@ def _of_goods(arrivals: Sequence[Arrival], onward: DeclaredGoods) -> Iterator[Di
     codes = {code for each in declared for code in each.net_g}
     if codes != onward.net_g.keys():
         yield Difference("goods", "", _listed(list(codes)), _listed(list(onward.net_g)))
+    elif len(arrivals) == 1 and arrivals[0].mass_g:
+        yield from _of_net_masses(arrivals[0].mass_g, declared[0], onward)
+
+
+def _of_net_masses(arrived_g: int, earlier: DeclaredGoods, onward: DeclaredGoods) -> Iterator[Difference]:
     # The items of a declaration that crossed in parts say nothing about one truck.
-    elif len(arrivals) == 1 and masses_agree(arrivals[0].mass_g, declared[0].gross_mass_g):
-        for code, net_g in onward.net_g.items():
-            if net_g and (earlier_g := declared[0].net_g[code]) and not masses_agree(earlier_g, net_g):
-                yield Difference("net_mass", code, earlier_g, net_g)
+    is_whole = masses_agree(arrived_g, earlier.gross_mass_g)
+    unknown = []
+    for code, net_g in onward.net_g.items():
+        if not (is_whole and net_g and earlier.net_g[code]):
+            unknown.append(code)
+        elif not masses_agree(earlier.net_g[code], net_g):
+            yield Difference("net_mass", code, earlier.net_g[code], net_g)
+    # With one code, the gross mass is that code's, and it is compared.
+    if unknown and len(onward.net_g) > 1:
+        yield Difference("not_compared", _listed(unknown))
 
 
 def _of_transport(earlier: Transport, later: Transport) -> Iterator[Difference]:

@@ -1,6 +1,7 @@
 """A crossing certificate becomes the onward declaration, with what its holder can open."""
 
 import json
+import re
 from functools import cache
 
 import pytest
@@ -92,7 +93,7 @@ def test_a_part_of_a_declaration_has_the_mass_that_crossed_and_no_guessed_figure
     result = onward(Border("CN", "KZ").cross(content(60, value=PRICE), 19)[0])
     declared = result.payload["content"]
     assert (declared["gross_mass_g"], "value" in declared, "mass_g" in declared["goods"][0]) == (19 * T, False, False)
-    assert [each.code for each in result.warnings] == ["import.part_crossed"]
+    assert [each.code for each in result.warnings] == ["import.part_crossed", "import.previous_leg"]
 
 
 def test_only_goods_that_provably_crossed_go_on():
@@ -147,3 +148,9 @@ def test_a_check_that_was_asked_for_is_never_skipped(tmp_path):
     assert "the trust files are of comity.example/kz-az" in wrong.stdout + wrong.stderr
     uncited = run("import", TRANSIT_SAMPLE, *options, "--out", tmp_path / "b")
     assert "cites no certificate" in uncited.stdout + uncited.stderr
+
+
+def test_a_declaration_without_net_masses_is_told_that_they_were_not_compared():
+    raw = re.sub(rb"<csdo:UnifiedNetMass.*", b"", TRANSIT_SAMPLE.read_bytes())
+    [warning] = onward(raw, cites=[Border("CN", "KZ").cross(content())[0]]).warnings
+    assert warning.startswith("previous leg: net mass of 080810, 200290: not compared")

@@ -10,7 +10,7 @@ from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.kinds import DOCUMENT
 from comity.api.gateway.routes._records import citations
 from tests.api.gateway.document_support import DECLARANT, KZ, KZ_OFFICER, PUBLIC_KEYS, corridor, problem
-from tests.contracts.proofs.journey_support import Border, T, citation, content
+from tests.contracts.proofs.journey_support import APPLES, PASTE, Border, T, citation, content
 
 __all__ = ["corridor"]  # a fixture
 
@@ -123,6 +123,17 @@ async def test_no_citation_that_was_not_verified_reads_as_an_agreement(post):
     assert (await post.shown("KZ-5")).cited[0].border == "UZ-KZ"
     post.trust_file.unlink()
     assert await post.result("KZ-5") == ("not_checked", "no_trust_file")
+
+
+async def test_net_masses_that_cannot_be_compared_are_no_agreement(post):
+    ucr = await post.lodge("KZ-1", Border("CN", "KZ").cross(content(goods={APPLES: 0, PASTE: 0})))
+    post.carry(ucr)
+    assert (await post.result(ucr), await post.queue()) == (("not_checked", "not_compared"), [ucr])
+    post.border.must(
+        "declaration.note", KZ_OFFICER, ucr, {"kind": "remark", "sha256": bytes.fromhex((await post.shown(ucr)).digest)}
+    )
+    post.publish(ucr)
+    assert await post.queue() == []
 
 
 async def test_a_certificate_is_imported_with_the_gateways_trust_files(post):

@@ -39,7 +39,7 @@ def citation(certificate, ucr, **changes):
 
 
 def content(tonnes=19, cites=(), goods=None, origin="CN", destination="AZ", **more):
-    """`goods` has the net tonnes of each code."""
+    """`goods` has the net tonnes of each code, or 0 to leave them out."""
     items = goods or {APPLES: tonnes - 2, PASTE: 1}
     return {
         "consignor": "Yili Fruit",
@@ -47,7 +47,10 @@ def content(tonnes=19, cites=(), goods=None, origin="CN", destination="AZ", **mo
         "origin": origin,
         "destination": destination,
         "gross_mass_g": round(tonnes * T),
-        "goods": [{"hs": hs, "description": "goods", "mass_g": round(net * T)} for hs, net in items.items()],
+        "goods": [
+            {"hs": hs, "description": "goods", **({"mass_g": round(net * T)} if net else {})}
+            for hs, net in items.items()
+        ],
         "containers": [],
         **({"documents": list(cites)} if cites else {}),
         **more,
@@ -243,6 +246,8 @@ class Journeys:
         self.add("beyond tolerance", first, self.onward(tonnes=18.904))
         self.add("circuits", first, self.onward(content(19, cites, {CIRCUITS: 18})))
         self.add("proportions", first, self.onward(content(19, cites, {APPLES: 1, PASTE: 17})))
+        self.add("net masses left out", first, self.onward(content(19, cites, {APPLES: 0, PASTE: 0})))
+        self.add("one net mass left out", first, self.onward(content(19, cites, {APPLES: 0, PASTE: 17})))
         self.add("resealed", first, self.onward(seals=["KZ9999999"]))
         self.add("seal added", first, self.onward(seals=["CN0000001", "KZ9999999"]))
         self.add("reloaded", first, self.onward(vehicle="KZ/111AAA02", trailer="KZ/22BBB02"))
@@ -281,6 +286,8 @@ class Journeys:
         add(
             "without net masses", *Border("CN", "KZ").cross(content() | {"goods": [{"hs": APPLES, "description": "x"}]})
         )
+        add("arrived without net masses", *Border("CN", "KZ").cross(content(goods={APPLES: 0, PASTE: 0})))
+        add("part of a declaration", *Border("CN", "KZ").cross(content(60)))
         many = content(goods={f"{hs}{n:04}": 0.1 for hs in (APPLES, PASTE) for n in range(60)})
         add("goods list", *Border("CN", "KZ").cross(fold_if_large("CN26-1", many, bytes)[0]))
         many["goods"][1]["tariff_codes"] = [{"country": "CN", "code": many["goods"][1]["hs"]}]
