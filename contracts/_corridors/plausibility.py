@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
-from itertools import pairwise
+from itertools import combinations, pairwise
 
 from comity.contracts.kernel._corridor import Corridor, Country, Point, Route, format_offset
 from comity.contracts.kernel.identifiers import MAX_LATITUDE_UDEG
@@ -16,6 +16,16 @@ _DAY_MIN = 24 * 60
 _MAX_SOLAR_DIFFERENCE_MIN = 210
 _MAX_SPEED_KM_H = 100
 _MIN_POST_DISTANCE_M = 10
+_MIN_CORRIDOR_M = 30
+_MIN_LIMIT_MIN = 10
+_ISO_639_1 = """
+aa ab ae af ak am an ar as av ay az ba be bg bi bm bn bo br bs ca ce ch co cr cs cu cv cy da de dv dz ee el en eo es
+et eu fa ff fi fj fo fr fy ga gd gl gn gu gv ha he hi ho hr ht hu hy hz ia id ie ig ii ik io is it iu ja jv ka kg ki
+kj kk kl km kn ko kr ks ku kv kw ky la lb lg li ln lo lt lu lv mg mh mi mk ml mn mr ms mt my na nb nd ne ng nl nn no
+nr nv ny oc oj om or os pa pi pl ps pt qu rm rn ro ru rw sa sc sd se sg si sk sl sm sn so sq sr ss st su sv sw ta te
+tg th ti tk tl tn to tr ts tt tw ty ug uk ur uz ve vi vo wa wo xh yi yo za zh zu
+"""
+_LANGUAGES = frozenset(_ISO_639_1.split())
 _MAX_DETOUR_FACTOR, _DETOUR_ALLOWANCE_M = 5, 20_000
 # The lead bytes of UTF-8 for Greek, Cyrillic, Armenian and Arabic, read as Latin-1. Their other bytes are often lost.
 _find_lead_bytes = re.compile(r"[Î-Ù][^\x00-\x7f]?[Î-Ù][^\x00-\x7f]?[Î-Ù]").search
@@ -25,7 +35,16 @@ def corridor_warnings(corridor: Corridor) -> list[str]:
     if not corridor.agreed:
         return []
     found = [line for country in corridor.countries for line in _of_zone(corridor, country)]
+    for country in corridor.countries:
+        found += _of_languages(f"country {country.code}", country.languages)
+    for one, other in combinations(corridor.posts, 2):
+        same = [
+            each for each, name in sorted(one.names.items()) if name.casefold() == other.names.get(each, "").casefold()
+        ]
+        if same:
+            found.append(f"posts {one.code} and {other.code} have the same name in {', '.join(same)}")
     for post in corridor.posts:
+        found += _of_languages(f"post {post.code}", sorted(post.names))
         garbled = ", ".join(language for language, name in sorted(post.names.items()) if _is_garbled(name))
         if garbled:
             found.append(f"post {post.code}: the name in {garbled} looks garbled: check the file's encoding")
@@ -45,6 +64,12 @@ def _points(corridor: Corridor, route: Route) -> list[Point]:
 
 def _length_m(points: Sequence[Point]) -> float:
     return sum(distance_m(one, [other]) for one, other in pairwise(points))
+
+
+def _of_languages(owner: str, languages: Iterable[str]) -> Iterator[str]:
+    for each in languages:
+        if len(each) == len("en") and each not in _LANGUAGES:
+            yield f"{owner}: {each} is no language code of ISO 639-1: it often differs from the country's code"
 
 
 def _of_zone(corridor: Corridor, country: Country) -> Iterator[str]:
@@ -74,6 +99,11 @@ def _of_route(route: Route, points: list[Point]) -> Iterator[str]:
         yield f"it doubles back: list `via` from {route.posts[0]} to {route.posts[1]}, and check the posts' positions"
     if length_m / 1000 > _MAX_SPEED_KM_H * limit_min / 60:
         yield f"{length}, which is too far for its limits of {limit_min} min in all"
+    if route.corridor_m < _MIN_CORRIDOR_M:
+        yield f"`corridor_m` is {route.corridor_m}, which is within the error of a satellite position: it is in metres"
+    for end, limit_s in (("border", route.limit_to_border_s), ("destination", route.limit_to_destination_s)):
+        if limit_s < 60 * _MIN_LIMIT_MIN:
+            yield f"`limit_to_{end}_min` is {limit_s // 60}, which a truck can hardly keep: it is in minutes"
 
 
 def _swapped_point(points: list[Point], length_m: float) -> Point | None:
