@@ -39,11 +39,10 @@ def _money_sum(what: Message, total: Money | None, parts: Sequence[Money | None]
     if total is None:
         return
     currencies = {each.currency for each in parts if each is not None}
-    if currencies and total.currency not in currencies:
+    if currencies - {total.currency}:
         yield Message("import.total_currency", what=what, stated=total.currency, items=tuple(sorted(currencies)))
-    else:
-        amounts = [each.amount if each is not None and each.currency == total.currency else None for each in parts]
-        yield from _sum(what, total.amount, amounts, f" {total.currency}")
+    amounts = [each.amount if each is not None and each.currency == total.currency else None for each in parts]
+    yield from _sum(what, total.amount, amounts, f" {total.currency}")
 
 
 def _sum(

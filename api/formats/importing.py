@@ -15,7 +15,7 @@ from comity.api.formats import registry
 from comity.api.formats._combining import combine
 from comity.api.formats._control_totals import ControlTotal, control_totals, stated_totals
 from comity.api.formats._crossing.cited import cited_goods
-from comity.api.formats._crossing.differences import warn_of_differences
+from comity.api.formats._crossing.differences import warn_of_differences, warn_of_other_home
 from comity.api.formats._overrides import apply_overrides
 from comity.api.formats._questions import Question
 from comity.api.formats._to_content import ContentBuilder, filled
@@ -186,6 +186,8 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
             options.authorities.get(payload.get("home", "")) or declaration.country or declaration.dispatch_country
         )
         warn_of_differences(subject, country, payload["content"], report)
+        if "home" in payload and payload["home"] not in options.authorities:
+            warn_of_other_home(payload["home"], report)
     elif options.read.previous.must_verify and not report.arrivals:
         report.warn(Message("import.nothing_cited"))
     return ImportResult(

@@ -2,22 +2,53 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any
 
 from comity.api._messages import Message
 from comity.api.formats.model import plain
 from comity.api.formats.report import Report
-from comity.contracts.proofs._journey.comparison import compare
-from comity.contracts.proofs._journey.legs import goods_in
+from comity.contracts.proofs._journey.comparison import Difference, compare
+from comity.contracts.proofs._journey.legs import Transport, goods_in
 
 
 def warn_of_differences(ucr: str, home_country: str, content: Mapping[str, Any], report: Report) -> None:
-    """Compare a valid content with the legs that it cites. No onward truck is known yet."""
-    for found in compare(report.arrivals, goods_in(ucr, home_country, content), ()):
+    """Compare a valid content with the legs that it cites. Of the onward truck, only what is declared is known."""
+    differences = compare(report.arrivals, goods_in(ucr, home_country, content), ())
+    for arrival in report.arrivals:
+        differences += _of_declared_transport(arrival.leg.transport, content, report.seals)
+    for found in differences:
         values = {"subject": found.subject, "expected": _spelled(found.expected), "seen": _spelled(found.seen)}
         report.warn(Message("import.previous_leg", text=Message(f"journey.{found.kind}", **values)))
+
+
+def warn_of_other_home(home: str, report: Report) -> None:
+    """For a home authority whose country is unknown: only the one that received the goods is surely in theirs."""
+    for leg in (each.leg for each in report.arrivals if each.leg.to_authority != home):
+        report.warn(
+            Message("import.other_home", authority=f"{leg.to_authority:.80}", country=leg.to_country, home=home)
+        )
+
+
+def _of_declared_transport(
+    arrived: Transport, content: Mapping[str, Any], seals: Sequence[str]
+) -> Iterator[Difference]:
+    vehicles = content.get("vehicles", ())
+    plates = {_bare(each["id"]) for each in vehicles}
+    if plates and _bare(arrived.vehicle.partition("/")[2]) not in plates:
+        declared = ("/".join(filter(None, (each.get("country"), each["id"]))) for each in vehicles)
+        yield Difference("vehicle", "", arrived.vehicle, ", ".join(declared))
+    before, after = set(arrived.containers), set(content.get("containers", ()))
+    # Of several declarations on one truck, each may be in only some of its containers.
+    if after - before or (before - after and len(arrived.crossed_g) == 1):
+        yield Difference("containers", "", ", ".join(sorted(before)), ", ".join(sorted(after)))
+    if seals and not set(map(_bare, arrived.intact_seals)) <= set(map(_bare, seals)):
+        yield Difference("seals", "", ", ".join(arrived.intact_seals), f"{', '.join(seals):.400}")
+
+
+def _bare(number: str) -> str:
+    return "".join(filter(str.isalnum, number.upper()))
 
 
 def kilograms(mass_g: int) -> Message:

@@ -16,6 +16,7 @@ from comity.api.formats.report import Report
 from comity.api.formats.xml import Element
 
 _ROOT, _ITEM = "TransitDeclaration", "TransitGoodsItemDetails"
+_SEAL = "CustomsIdentificationMeansId"
 _NAMESPACE_PREFIX = "urn:EEC:R:048:TransitDeclaration:v"
 _VERSIONS = ("1.0.0",)
 _NOT_SHARED = {
@@ -62,6 +63,8 @@ class _TransitReader(_Reader):
         self._vehicles()
         for shipment in shipments:
             self._goods(shipment)
+        self._check_containers(root.find("ContainerIndicator"))
+        self._report.seals += [each.text for each in root.walk() if each.name == _SEAL and each.text]
         self._totals(shipments)
         self._carnet(root.find("TIRCarnetIdDetails"))
         for document in declaration.documents:
@@ -103,7 +106,6 @@ class _TransitReader(_Reader):
 
     def _vehicles(self) -> None:
         declaration, modes = self._declaration, self._tables.get(schema.TRANSPORT_TABLE)
-        self._root.find("ContainerIndicator").derive("containers", "follows from the containers of the items")
         for means in self._root.find_all("TransportMeansItemDetails"):
             mode = means.find("UnifiedTransportModeCode")
             if declaration.transport_mode:

@@ -142,9 +142,16 @@ class _Reader:
             self._national_field(name, root.find(path))
         self._transport(shipment.find("GDConsignmentDetails"))
         self._items()
+        self._check_containers(shipment.find("GDConsignmentDetails").find("ContainerIndicator"))
         for warning in contradictions(declaration):
             self._report.warn(warning)
         return declaration
+
+    def _check_containers(self, indicator: Element) -> None:
+        containers = {each for item in self._declaration.items for each in item.containers}
+        if indicator.text.lower() in (("false", "0") if containers else ("true", "1")):
+            self._report.warn(Message("import.container_indicator", stated=indicator.text, got=len(containers)))
+        indicator.derive("containers", "follows from the containers of the items")
 
     def _direction(self) -> None:
         kind = self._root.find("DeclarationKindCode")
@@ -196,7 +203,6 @@ class _Reader:
 
     def _transport(self, consignment: Element) -> None:
         declaration = self._declaration
-        consignment.find("ContainerIndicator").derive("containers", "follows from the containers of the items")
         transport = consignment.find("BorderTransportDetails")
         inland = consignment.find("ArrivalDepartureTransportDetails")
         if transport.is_blank():

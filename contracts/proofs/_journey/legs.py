@@ -74,6 +74,7 @@ class Leg:
     genesis_sha256: bytes
     from_country: str
     to_country: str
+    to_authority: str
     transport: Transport
     declarations: Mapping[str, DeclaredGoods | None]
 
@@ -161,6 +162,7 @@ def leg_of(raw: bytes, certificate: Certificate, record: Movement) -> Leg:
         genesis_sha256=sha256(certificate.raw_entries[0][1]).digest(),
         from_country=countries[record.plan.departure],
         to_country=countries.get(record.plan.destination, ""),
+        to_authority=record.plan.destination,
         transport=transport,
         declarations={
             ucr: None if each is None else declared_goods(each)

@@ -18,7 +18,7 @@ from comity.contracts.declaration.commitments import encode_openings
 from comity.contracts.declaration.private_fields import default_sealed_fields
 from comity.contracts.proofs._journey.check import check_journey
 from tests.api.formats.support import TRANSIT_SAMPLE
-from tests.contracts.proofs.journey_support import APPLES, CIRCUITS, Border, T, citation, content
+from tests.contracts.proofs.journey_support import APPLES, BOX, CIRCUITS, Border, T, citation, content
 from tests.nodes.cli_support import run
 
 KEYS = {name: EnvelopePrivateKey.generate().public for name in ("kz-customs", "az-customs")}
@@ -37,9 +37,9 @@ def sealed_leg(declared, tonnes=19):
     return certificate, encode_openings(sealed.openings), sealed.goods and sealed.goods.encode()
 
 
-def onward(file, *files, trusted=True, ucr="", cites=()):
+def onward(file, *files, trusted=True, ucr="", cites=(), home="kz-customs"):
     previous = PreviousLeg([trust_file()] if trusted else [], files, ucr)
-    sides = {"home": "kz-customs", "partner": "az-customs"}
+    sides = {"home": home, "partner": "az-customs"}
     return import_file(InputFile(file), ImportOptions(**sides, read=ReadOptions(previous=previous), cites=cites))
 
 
@@ -154,3 +154,25 @@ def test_a_declaration_without_net_masses_is_told_that_they_were_not_compared():
     raw = re.sub(rb"<csdo:UnifiedNetMass.*", b"", TRANSIT_SAMPLE.read_bytes())
     [warning] = onward(raw, cites=[Border("CN", "KZ").cross(content())[0]]).warnings
     assert warning.startswith("previous leg: net mass of 080810, 200290: not compared")
+
+
+def test_the_declared_vehicle_containers_and_seals_are_compared_with_those_that_arrived():
+    def warnings(old, new, certificate):
+        return onward(
+            TRANSIT_SAMPLE.read_text(encoding="utf-8").replace(old, new).encode(), cites=[certificate]
+        ).warnings
+
+    truck = Border("CN", "KZ").cross(content())[0]
+    assert warnings("777ABC18", "777 abc-18", truck) == ()
+    assert warnings("777ABC18", "999ZZZ01", truck) == (
+        "previous leg: vehicle: KZ/777ABC18 arrived, and KZ/999ZZZ01 goes on",
+    )
+    assert warnings("CN0000001", "KZ999", truck) == ("previous leg: seals: CN0000001 arrived, and KZ999 go on",)
+    boxed = Border("CN", "KZ").cross(content(containers=[BOX]), containers=[BOX])[0]
+    assert onward(boxed).warnings == ()
+    assert warnings("", "", boxed) == (f"previous leg: containers: {BOX} arrived, and none go on",)
+
+
+def test_an_authority_that_did_not_receive_the_goods_is_not_assumed_to_be_in_their_country():
+    result = onward(Border("CN", "KZ").cross(content())[0], home="ge-customs")
+    assert [each.code for each in result.warnings] == ["import.other_home"]

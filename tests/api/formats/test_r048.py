@@ -14,7 +14,7 @@ TOTALS = re.search(r"<casdo:GoodsQuantity>.*</casdo:TotalAmount>", TRUCK, re.DOT
 BOXED = """</cacdo:CargoPackagePalletDetails><cacdo:ContainerListDetails><cacdo:ContainerDetails>
 <casdo:ContainerId>CSQU3054383</casdo:ContainerId></cacdo:ContainerDetails></cacdo:ContainerListDetails>"""
 SECOND = SHIPMENT.replace("CMR-0417", "CMR-0418").replace("</cacdo:CargoPackagePalletDetails>", BOXED)
-TWO_SHIPMENTS = TRUCK.replace(TOTALS, "").replace(SHIPMENT, SHIPMENT + SECOND)
+TWO_SHIPMENTS = TRUCK.replace(TOTALS, "").replace(SHIPMENT, SHIPMENT + SECOND).replace(">false<", ">true<")
 GROUPAGE = TWO_SHIPMENTS.replace("Baku Foods", "Ganja Foods", 1)
 
 
@@ -109,3 +109,16 @@ def test_an_r055_that_names_no_member_state_warns_too():
 def test_another_version_is_refused():
     with pytest.raises(FormatError, match=r"expected version 1\.0\.0, got 2\.0\.0"):
         imported(TRUCK.replace("TransitDeclaration:v1.0.0", "TransitDeclaration:v2.0.0").encode())
+
+
+def test_a_container_indicator_that_the_items_contradict_is_reported():
+    wheat = (TRANSIT_SAMPLE.parent / "wheat-r055.xml").read_text(encoding="utf-8")
+    for text, old, new in ((TRUCK, "false", "true"), (TRUCK, "false", "1"), (wheat, "true", "false")):
+        changed = text.replace(f"ContainerIndicator>{old}", f"ContainerIndicator>{new}")
+        codes = [[each.code for each in imported(raw.encode()).warnings] for raw in (text, changed)]
+        assert [each.count("import.container_indicator") for each in codes] == [0, 1]
+
+
+def test_a_total_value_cannot_stand_for_items_in_another_currency():
+    mixed = TRUCK.replace('"USD" currencyCodeListId="2022">1200', '"EUR" currencyCodeListId="2022">1200')
+    assert [each.code for each in imported(mixed.encode()).warnings] == ["import.total_currency"]
