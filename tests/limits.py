@@ -107,7 +107,7 @@ INTERNAL = """
     api.bridge._drivers.mqtt api.bridge._fleet.fleet api.bridge._fleet.intervals api.bridge._fleet.runner
     api.bridge._lane.pictures api.bridge.counters api.certificates.* api.client.* api.formats.tabular._totals
     api.gateway._records.lists api.gateway.cache.* api.gateway.files.store
-    api.gateway.files._storage.threads api.gateway.files.legal_holds
+    api.gateway.files._storage.threads api.gateway.files.legal_holds contracts._corridors.plausibility
     api.gateway.reference_check api.gateway.routes._log.events api.gateway.routes._log.log
     api.gateway.routes._network.governance api.gateway.upstream.* api.runtime.* contracts.escort.record_extension
     contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.proofs.file_verifier
