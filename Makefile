@@ -73,7 +73,7 @@ check: setup web-check
 	$(BIN)/python -m tests.generated
 	$(BIN)/hadolint -c docker/.hadolint.yaml docker/Dockerfile
 	$(BIN)/yamllint --strict -c docker/.yamllint.yaml docker
-	$(BIN)/check-jsonschema --builtin-schema vendor.compose-spec docker/compose.yaml
+	$(BIN)/check-jsonschema --builtin-schema vendor.compose-spec docker/compose.yaml docker/compose.shared.yaml
 	$(BIN)/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/ci.yml
 
 # The manual as a site, in build/site. It works from the file system, search included.

@@ -3,7 +3,9 @@
 #   first=docker/network/gateways/kz-kgd-gateway-1
 #   cat docker/shared/storage.toml >> $first/gateway.toml
 #   (umask 077; openssl rand -hex 24 > $first/database-password.key; openssl rand -hex 24 > $first/bucket-secret.key)
-#   comity gateway init docker/network/gateways/kz-kgd-gateway-2 --name kz-kgd-gateway-2 --like $first/gateway.toml --ca docker/network/authorities/kz-kgd --host kz-kgd-gateway-2 --listen-host 0.0.0.0 --base-port 7006
+#   comity gateway init docker/network/gateways/kz-kgd-gateway-2 --name kz-kgd-gateway-2 \
+#     --like $first/gateway.toml --ca docker/network/authorities/kz-kgd \
+#     --host kz-kgd-gateway-2 --listen-host 0.0.0.0 --base-port 7006
 #   sed -i 's/^gateways = \[/&"kz-kgd-gateway-2", /' docker/network/validators/kz-kgd-*/validator.toml
 #   export DATABASE_PASSWORD=$(cat $first/database-password.key) BUCKET_SECRET=$(cat $first/bucket-secret.key)
 #   chown -R 10001:10001 docker/network/validators docker/network/gateways

@@ -124,6 +124,7 @@ class Gateway:
         store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
         self._barrier = None if store is None or store.shared is None else ReadBarrier(pool)
         folder = None if config.attachments is None else config.attachments.directory
+        self._assigned_cursors: SecretBox | None = None
         self.notices = NoticeStore(folder, config.authority, None if store is None else store.shared)
         self.asking = EnrolmentQueue(notices=self.notices)
         self.attended = GateAlerts(notices=self.notices)
@@ -167,7 +168,11 @@ class Gateway:
 
     @property
     def cursors(self) -> SecretBox:
-        return self.notices.cursor_box
+        return self._assigned_cursors or self.notices.cursor_box
+
+    @cursors.setter
+    def cursors(self, box: SecretBox) -> None:
+        self._assigned_cursors = box
 
     @property
     def storage_name(self) -> str:

@@ -119,7 +119,7 @@ def test_the_commands_for_shared_storage_make_the_gateways_that_its_services_exp
     monkeypatch.chdir(tmp_path)
     assert run("network", "init", "docker/network", "--host", "{name}", "--base-port", "7000").exit_code == 0
     shutil.copytree(DOCKER / "shared", "docker/shared")
-    first, *commands = (line[4:] for line in text.splitlines() if line.startswith("#   "))
+    first, *commands = (line[4:] for line in text.replace("\\\n#", "").splitlines() if line.startswith("#   "))
     for command in commands[:-2]:  # the last two need root and Docker
         words = shlex.split(command.replace("$first", first.partition("=")[2]))
         if words[0] == "comity":
