@@ -1,5 +1,6 @@
 """A derived UCR is private, and a file is still lodged once: across keys, and across the upgrade."""
 
+from contextlib import closing
 from functools import partial
 from types import SimpleNamespace
 
@@ -11,6 +12,8 @@ from comity.api.client.exchange import ProblemError
 from comity.api.connect._followers.records import Intent
 from comity.api.connect._inputs.exports import ExportPlanner
 from comity.api.connect._inputs.identity import Identity
+from comity.api.connect._links import Links
+from comity.api.connect._store import Store
 from comity.api.formats._already_lodged import Candidate, candidate_subjects, is_same_declaration
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.interface import InputFile
@@ -92,8 +95,14 @@ def test_a_failed_lookup_is_not_taken_for_an_empty_one():
         find_by_fingerprint(SimpleNamespace(find=find), "0" * 32)
 
 
+@pytest.fixture
+def store(tmp_path):
+    with closing(Store(tmp_path, durable=False)) as opened:
+        yield opened
+
+
 @pytest.mark.parametrize(("declarant", "statements"), [("kz/agro", 0), ("kz/rival", 1)])
-def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(declarant, statements):
+def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(declarant, statements, store):
     ledger = Ledger(wheat(), OLD)
     content = content_of(ledger.payload["content"])
     record = SimpleNamespace(
@@ -115,7 +124,7 @@ def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(decl
     )
     opener = SimpleNamespace(open=lambda *_: SimpleNamespace(status="open", content=ledger.result.payload["content"]))
     sides = [SimpleNamespace(name=name, country=name[:2].upper()) for name in KEYS]
-    links, genesis = SimpleNamespace(add=lambda *_: None), SimpleNamespace(authorities=sides)
+    links, genesis = Links(store), SimpleNamespace(authorities=sides)
     planner = ExportPlanner(records, links, opener, genesis, CodeTables(), ledger, NEW)
     source = SimpleNamespace(carrier="", mappings=None, has_unique_ids=False, declarants={"*": "kz/agro"})
     (planned,) = planner.intents(source, InputFile(wheat(), "wheat.xml"), Identity((b"",)))

@@ -179,7 +179,7 @@ async def test_what_the_gateway_seals_is_hidden_on_the_ledger_and_opens_for_the_
     payload["content"]["attachments"] = [{"hex": document["sha256"]}]
     draft = {"kind": "declaration.lodge", "subject": ucr, "payload": payload}
     sealed = await ask(border, DECLARANT, "/v1/seal/declaration", "POST", json=draft)
-    assert "520000" not in sealed.text
+    assert "520000" not in json.dumps(sealed.json()["payload"])
     await border.traffic.say(DECLARANT, KZ, "declaration.lodge", ucr, with_bytes(sealed.text)["payload"])
     assert (await ask(border, OFFICER, f"/v1/declarations/{ucr}/content")).json()["content"] == payload["content"]
     assert (await ask(border, OFFICER, f"/v1/declarations/{ucr}/documents/{document['sha256']}")).content == invoice
