@@ -47,7 +47,7 @@ BATCH = "batch"
 SUBJECT, NAME = "subject", "name"
 NAME_CHARS = 64
 # Each word of a name costs a row of the index, which is written with the block.
-MAX_NAMES_PER_STATEMENT = 100
+MAX_NAMES_PER_STATEMENT = 20
 LOOKUP_KINDS = (*MENTIONED.values(), BATCH, SUBJECT, NAME, TEXT, FINGERPRINT)
 NOT_COVERED = ("registry", "governance")
 

@@ -108,9 +108,9 @@ def test_a_declaration_is_found_by_its_parties_documents_and_first_goods() -> No
     def found(typed: str) -> set[str]:
         return {each.key for each in ledger.index.find("text", fold(typed), limit=500)[0]}
 
-    for typed in ("粮油", "abai agro", "inv-2026-117", "пшеница", "партия 96"):
+    for typed in ("粮油", "abai agro", "inv-2026-117", "пшеница", "партия 16"):
         assert found(typed) == {f"declaration/{UCR}"}, typed
-    assert found("Aliya") == found("партия 97") == set()
+    assert found("Aliya") == found("партия 17") == set()
 
 
 def test_matches_of_a_part_come_in_pages_without_gap_or_repetition() -> None:
