@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from typing import cast
 
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort._account import crossed_at_ms
+from comity.contracts.escort._account import crossed_at_ms, last_handover
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement, Plan, load_movement
 from comity.contracts.escort.timeline import UNDER_WAY, Lot, Timeline
@@ -122,8 +122,8 @@ def without_what_was_yielded(draft: MovementDraft, allocation: Allocation) -> Al
     start_ms, found = started_ms(draft.plan, draft.timeline), Counter(allocation)
     documents = dict.fromkeys(share.document for share in allocation)
     for other in _users(draft.working, documents):
-        abroad = [each for each in timeline_of(other).custody if each.authority == other.plan.destination]
-        if abroad and abroad[0].happened_ms < start_ms <= abroad[0].recorded_ms:
+        handover = last_handover(other.plan, timeline_of(other))
+        if handover is not None and handover.happened_ms < start_ms <= handover.recorded_ms:
             for share, amount in load_allocation(draft.working, other.plan.mrn).items():
                 if share.part in (TOTAL, OVERDRAWN):
                     found[Share(share.document, "", OVERDRAWN)] += amount if share.part == TOTAL else -amount
