@@ -15,6 +15,7 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from hashlib import sha256
 
 from nacl.secret import SecretBox
@@ -121,7 +122,7 @@ class Gateway:
         self.counts = StateCountCache(pool)
         self.reports = ReportCache()
         # The store comes first: it creates the folder and locks other gateways out.
-        store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
+        store = _open_store(config)
         self._barrier = None if store is None or store.shared is None else ReadBarrier(pool)
         folder = None if config.attachments is None else config.attachments.directory
         self._assigned_cursors: SecretBox | None = None
@@ -475,6 +476,18 @@ class Gateway:
             self.copier.close()
         self.notices.close()
         self.attaching.close()
+
+
+def _open_store(config: GatewayConfig) -> AttachmentStore | None:
+    limits = config.attachments
+    if limits is None:
+        return None
+    if limits.shared is None:
+        return AttachmentStore(limits, time.time)
+    from comity.api.gateway.files._transfer.move_in import require_moved_in  # needs the extra `storage`
+
+    moved_in = partial(require_moved_in, limits.directory, limits.shared, config.authority)
+    return AttachmentStore(limits, time.time, moved_in)
 
 
 def _signers_of(checkpoint: bytes) -> frozenset[bytes]:

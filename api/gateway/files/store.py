@@ -61,10 +61,13 @@ class AttachmentDeleted(Exception):
 class AttachmentStore:
     """The attachment store. `wall_clock` returns seconds since the epoch. Calls block, and raise OSError.
 
-    Only one process may use a folder: a second one gets DirectoryLocked.
+    Only one process may use a folder: a second one gets DirectoryLocked. Shared storage is unavailable until
+    `precondition` has returned without an OSError.
     """
 
-    def __init__(self, limits: AttachmentLimits, wall_clock: Callable[[], float]) -> None:
+    def __init__(
+        self, limits: AttachmentLimits, wall_clock: Callable[[], float], precondition: Callable[[], None] | None = None
+    ) -> None:
         self._limits = limits
         self._clock = wall_clock
         self._digests = DigestCache()
@@ -76,8 +79,9 @@ class AttachmentStore:
             from comity.api.gateway.files._storage.s3 import S3BlobStore  # noqa: I001
             from comity.api.gateway.files._storage.postgres import PostgresDatabase
 
-            self.shared = PostgresDatabase(limits.shared.database, limits.shared.schema, limits.shared.owner)
-            self._blobs = S3BlobStore(limits.shared.bucket, self.shared)
+            storage = limits.shared
+            self.shared = PostgresDatabase(storage.database, storage.schema, storage.owner, precondition)
+            self._blobs = S3BlobStore(storage.bucket, self.shared)
             self._index = AttachmentIndex(self.shared)
             return
         self._blobs = folder.FolderBlobStore(limits.directory)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import hashlib
 import secrets
 import threading
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -58,12 +58,16 @@ def _storable(parameters: Sequence[Any]) -> list[Any]:
 
 
 class PostgresDatabase:
-    """`owner` names the ledger and the authority. A schema that another owner has used is refused."""
+    """`owner` names the ledger and the authority. A schema that another owner has used is refused.
 
-    def __init__(self, address: str, schema: str, owner: str) -> None:
+    `precondition` runs before the first transaction. While it raises OSError, the database counts as unavailable.
+    """
+
+    def __init__(self, address: str, schema: str, owner: str, precondition: Callable[[], None] | None = None) -> None:
         self._options: dict[str, Any] = _CONNECTION_DEFAULTS | conninfo_to_dict(address)
         self._schema = schema
         self._owner = owner
+        self._precondition = precondition
         self._breaker = CircuitBreaker(DATABASE)
         # There are never more connections than there have been concurrent transactions.
         self._idle: list[psycopg.Connection[Any]] = []
@@ -157,4 +161,9 @@ class PostgresDatabase:
         if layout != LAYOUT:
             raise self._breaker.trip(f"schema {self._schema} has layout {layout}: upgrade this gateway")
         connection.commit()
+        if self._precondition is not None:
+            try:
+                self._precondition()
+            except OSError as error:
+                raise self._breaker.trip(str(error)) from error
         self._is_prepared = True

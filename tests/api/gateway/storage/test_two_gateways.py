@@ -4,7 +4,7 @@ import asyncio
 import threading
 import time
 from collections import Counter
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, closing
 from dataclasses import replace
 
 import pytest
@@ -17,6 +17,9 @@ from comity.api.gateway._server import maintenance, serve
 from comity.api.gateway.config import CopySettings, CopySource
 from comity.api.gateway.files import copying, erasures, legal_holds, service
 from comity.api.gateway.files._storage import leases, threads
+from comity.api.gateway.files._transfer.move_in import move_in
+from comity.api.gateway.files._transfer.shared_state import SharedState
+from comity.api.gateway.files._transfer.source_folder import locked_folder
 from comity.api.gateway.upstream import _read_barrier, pool
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from tests.api.conftest import until
@@ -374,3 +377,19 @@ async def test_erasure_requests_that_race_do_not_pass_their_limit(corridor, shar
         answers = await asyncio.gather(ask(one, UCR), ask(two, OTHER_UCR))
         assert [problem(each)[1] for each in answers if each.is_error] == ["overloaded"]
         assert len(await listed(two, "erasures")) == 1
+
+
+async def test_a_gateway_uses_the_shared_storage_only_once_its_folder_has_been_moved_in(corridor, shared):
+    name = f"{KZ}-gateway-1"
+    async with corridor.gateway(KZ, name=name) as alone:
+        await alone.put(GATE, PHOTO, PICTURE)
+        assert (await say(alone, signed(alone, sign_hold, GATE))).status_code < 300
+    async with sharing(corridor, shared, 1) as one:
+        assert problem(await one.get(KZ_OFFICER, "/v1/holds")) == UNAVAILABLE
+        assert problem(await delete(one, PICTURE)) == UNAVAILABLE
+        assert await storage_up(one) == {"database": 0, "bucket": 0}
+        with locked_folder(corridor.directory / name, KZ) as folder, closing(SharedState(shared)) as state:
+            move_in([folder], state, KZ, lambda *_: None)
+        holds = await eventually(lambda: one.get(KZ_OFFICER, "/v1/holds"))
+        assert [each["subject"] for each in holds.json()["holds"]] == [GATE]
+        assert (await delete(one, PICTURE)).status_code == 409
