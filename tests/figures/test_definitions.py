@@ -26,7 +26,9 @@ from tests.contracts.escort.v4.post_support import (
     STEPPE,
     WHY,
     T,
+    bolt,
 )
+from tests.contracts.escort.v5.border_support import shares
 from tests.figures.day_support import query_tables
 from tests.figures.ledger_support import (
     BAKETU,
@@ -343,6 +345,20 @@ def test_lost_goods_have_not_arrived_and_goods_that_never_left_have_not_returned
     with built(tmp_path, p.entries()) as database:
         returned_g = {row["mrn"]: row["returned_g"] for row in rows(database, "loads") if row["returned_g"]}
     assert returned_g == {turned_back: 30 * T, came_back: 30 * T}
+
+
+@pytest.mark.parametrize(("taken_off", "expected_t"), [("sealed", 0), ("started", 10)])
+def test_goods_that_are_taken_off_have_returned_only_if_they_had_started(tmp_path, taken_off, expected_t):
+    p = ChainedBorder()
+    stays, leaves = p.declare(20), p.declare(10)
+    mrn = p.trip([stays, leaves], taken_off, load={"shares": shares({stays: 20, leaves: 10})})
+    p.wait(60)
+    p.do("amend", KZ, mrn, {"declarations": [stays], "mass_g": 35 * T, "seals": [bolt("N1")], **WHY})
+    p.wait(60)
+    if taken_off == "sealed":
+        p.on(mrn, "started")
+    with built(tmp_path, p.entries()) as database:
+        assert {row["ucr"]: row["returned_g"] for row in rows(database, "loads")} == {stays: 0, leaves: expected_t * T}
 
 
 async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():

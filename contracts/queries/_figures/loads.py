@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from comity.contracts.escort import record as states
 from comity.contracts.escort._account import CROSSED, RETURNED, account_of
+from comity.contracts.escort._v5.precedence import started_ms
 from comity.contracts.escort.changeover import timeline_of
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.timeline import PLANNED
@@ -17,8 +18,10 @@ def returned_g(record: Movement) -> Counter[str]:
     """Return the grams that came back, by UCR. The account gives the same status to goods that never left."""
     timeline, masses_g = timeline_of(record), Counter[str]()
     if timeline.phase != PLANNED and timeline.milestone != states.REFUSED:
+        start_ms = started_ms(record.plan, timeline)
+        left_behind = {ucr for ucr, _, _, parted_ms, _ in record.extension.parted if parted_ms < start_ms}
         for entry in account_of(record):
-            if entry.status == RETURNED:
+            if entry.status == RETURNED and entry.ucr not in left_behind:
                 masses_g[entry.ucr] += entry.mass_g
     return masses_g
 
