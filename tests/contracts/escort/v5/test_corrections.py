@@ -12,6 +12,7 @@ from tests.contracts.escort.v5.border_support import (
     UNWEIGHED,
     WHEAT,
     Border,
+    a_moment,
     mixed_load,
     shares,
     unweighed,
@@ -429,3 +430,16 @@ def test_goods_are_changed_only_while_all_movements_can_be_matched_again(p, monk
     content = p.content(120, hs=WHEAT, item={"mass_g": 60 * T, "description": "durum"}, **CITES)
     p.do("declaration.correct", KZ, wheat, {"content": content, "reason": "typing error"})
     assert len(matched) == 2
+
+
+def test_a_second_crossing_comes_before_a_truck_that_started_later(p):
+    p.certificate(30)
+    first = p.trip(p.wheat(30), "handed_over")
+    p.rule(first, "departing")
+    crossed_ms = a_moment(p)
+    p.do("turn_back", KZ, first, WHY)
+    second = p.trip(p.wheat(30), "at_border")
+    p.try_to_rule(first, "handed_over", happened_ms=crossed_ms)
+    p.wait(MINUTE)
+    p.try_to_rule(second, "handed_over")
+    assert (p.breaches(first), p.breaches(second)) == ([], ["document"])
