@@ -34,11 +34,7 @@ function agreed(text, find) {
  * Two Cyrillic letters are an abbreviation, never a code in look-alike letters: `КР` is not KP.
  * @param {string} text
  */
-export const countryCode = (text) =>
-  agreed(text, (part) => {
-    const key = lookupKey(part.replace(MADE_IN, ""));
-    return COUNTRIES.get(key) ?? (/^[a-z]{2}$/.test(key) ? key.toUpperCase() : undefined);
-  });
+export const countryCode = (text) => agreed(text, (part) => COUNTRIES.get(lookupKey(part.replace(MADE_IN, ""))));
 
 /** @param {string} text a name, a code, or a number of the EAEU's classifier */
 export const unitCode = (text) =>

@@ -40,10 +40,10 @@ class Names:
         return self._tables.get("eaeu-units").to_standard(text.zfill(3)) if text.isdigit() else ""
 
     def _country(self, text: str) -> str:
-        name = self._mapping.countries.get(lookup_key(text)) or _MADE_IN.sub("", text)
-        key = lookup_key(name).replace(".", "")
+        stated = self._mapping.countries.get(lookup_key(text))
+        key = lookup_key(stated or _MADE_IN.sub("", text)).replace(".", "")
         country = self._tables.get("sheet-countries").to_standard(key)
-        return country or (key.upper() if re.fullmatch("[a-z]{2}", key) else "")
+        return country or (key.upper() if stated and re.fullmatch("[a-z]{2}", key) else "")
 
 
 def spellings(tables: CodeTables) -> dict[str, Any]:

@@ -177,6 +177,15 @@ def test_cells_in_two_languages_are_read_if_both_agree():
     assert len(imported(text.replace("Китай", "Казахстан").replace("шт.", "кг").encode()).problems) == 2
 
 
+@pytest.mark.parametrize(("cell", "origin"), [("pe", "PE"), ("UK", "GB"), ("EU", "EU"), ("PC", None), ("SU", None)])
+def test_two_letters_are_an_origin_only_if_they_are_a_countrys_code(cell, origin):
+    result = imported(f"Goods;Origin;G.W. (kg)\nKettle;{cell};610".encode())
+    if origin is None:
+        assert ["expected a country" in str(each) for each in result.problems] == [True]
+    else:
+        assert [item["origin"] for item in result.payload["content"]["goods"]] == [origin]
+
+
 def test_thirds_are_not_refused_for_their_rounding():
     rows = [
         ["Goods", "Net weight (kg)", "Gross weight (kg)"],
