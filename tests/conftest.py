@@ -8,7 +8,10 @@ import os
 import pytest
 from hypothesis import HealthCheck, settings
 
+from comity.nodes.provisioning import rehearsal_network
+
 pytest_plugins = ["tests.policy"]
+LOWEST_PORT = 10_000
 
 # Shared machines stall for seconds: a deadline per example would test the machine, not the code.
 # Examples are seeded, so that a run can be repeated. `make soak` searches with fresh ones.
@@ -17,6 +20,14 @@ settings.register_profile(
 )
 settings.register_profile("soak", parent=settings.get_profile("default"), max_examples=2000, derandomize=False)
 settings.load_profile(os.environ.get("COMITY_HYPOTHESIS_PROFILE", "default"))
+
+
+def pytest_configure():
+    """Give each parallel worker ports of its own, below those that the commands in subprocesses choose."""
+    if worker := os.environ.get("PYTEST_XDIST_WORKER"):
+        size = (rehearsal_network.FREE_PORT_RANGE[0] - LOWEST_PORT) // int(os.environ["PYTEST_XDIST_WORKER_COUNT"])
+        low = LOWEST_PORT + size * int(worker.removeprefix("gw"))
+        rehearsal_network.FREE_PORT_RANGE = (low, low + size)
 
 
 @pytest.hookimpl(wrapper=True)

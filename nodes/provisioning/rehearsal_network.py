@@ -26,6 +26,8 @@ import socket
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
+from itertools import cycle, islice
 from pathlib import Path
 from typing import Any
 
@@ -429,15 +431,19 @@ def _resolve(host: str) -> tuple[int, str]:
     return family, str(address[0])
 
 
+@cache
+def _port_candidates(low: int, high: int) -> Iterator[int]:
+    """One sequence for the process, because a port that was chosen looks free until its server has started."""
+    return cycle(random.SystemRandom().sample(range(low, high), high - low))
+
+
 def free_ports(base_port: int | None, host: str) -> Iterator[int]:
     if base_port is not None:
         yield from range(base_port, 65_536)
         raise ConfigError(f"base_port {base_port}: not enough ports above it")
     low, high = FREE_PORT_RANGE
     family, address = _resolve(host)
-    given: set[int] = set()
-    # The choice of ports is never hashed, so it may be random.
-    for port in random.SystemRandom().sample(range(low, high), high - low):
+    for port in islice(_port_candidates(low, high), high - low):
         with socket.socket(family, socket.SOCK_STREAM) as probe:
             try:
                 probe.bind((address, port))
@@ -448,7 +454,6 @@ def free_ports(base_port: int | None, host: str) -> Iterator[int]:
                     f"{host}: no address of this machine, so no free port can be looked for: give --listen-host, or "
                     f"--base-port ({error.strerror})"
                 ) from error
-        given.add(port)
         yield port
     raise ConfigError(f"no free port between {low} and {high} on {host}")
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import socket
 import stat
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -314,3 +315,8 @@ def test_a_remote_host_fails_immediately_when_free_ports_are_searched(
         next(free_ports(None, host))
     assert asked == [host]
     assert next(free_ports(7000, host)) == 7000
+
+
+def test_two_searches_in_one_process_choose_different_ports_although_none_is_bound_yet():
+    one, other = (set(islice(free_ports(None, "127.0.0.1"), 200)) for _ in range(2))
+    assert len(one | other) == 400
